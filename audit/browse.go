@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxStride is the maximum number of leaves (ledger entries) that [Log.Back] fetches in one step.
+// maxStride is the maximum number of leaves (ledger entries) that [Log.ReadBackwards] fetches in one step.
 const maxStride = ahead * ledger.TileWidth
 
 // Span is a range of leaves.
@@ -19,10 +19,10 @@ type Span struct {
 	From, Until uint64 // From is inclusive, Until is exclusive
 }
 
-// Back reads a span of the ledger from newest to oldest, and returns a line for each leaf that
+// ReadBackwards reads a span of the ledger from newest to oldest, and returns a line for each leaf that
 // matches the filter. It stops after limit lines or maxLeaves leaves. The result rest is the unread
 // part of the span.
-func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
+func (l *Log) ReadBackwards(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
 	end := rest.Until - min(rest.Until, uint64(maxLeaves))
 	stride := uint64(ledger.TileWidth) // start small: one bundle of leaves can be 16 MiB

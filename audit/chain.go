@@ -28,7 +28,7 @@ type nodeRecord struct {
 
 func (c *chain) take(command *risk.Command, signed SignedHeader) {
 	switch p := command.Params.(type) {
-	case *risk.Found:
+	case *risk.FoundNetwork:
 		*c = chain{keys: []SignedHeader{signed}, hub: command.Author}
 	case *risk.ReplaceHubKeys:
 		c.replaced = true

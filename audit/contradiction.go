@@ -77,7 +77,7 @@ func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed
 		return nil // the earlier audit used a different node
 	}
 	if err != nil {
-		return &KeptError{dir, "has no checkpoint that can be read"}
+		return &SavedStateError{dir, "has no checkpoint that can be read"}
 	}
 	if old.Size > signed.Size {
 		return &ShorterError{Size: signed.Size, Before: old.Size}

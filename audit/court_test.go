@@ -28,7 +28,7 @@ type testCourt struct {
 // its keys often.
 func newTestCourt(t testing.TB, nodes int) *testCourt {
 	c := &testCourt{t: t, hub: risk.ID{1}, key: keyOf(0)}
-	c.applyOrder(&risk.Found{Name: "big", Origin: bigOrigin, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(c.key)}})
+	c.applyOrder(&risk.FoundNetwork{Name: "big", Origin: bigOrigin, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(c.key)}})
 	for i := range 20 {
 		c.applyOrder(&risk.AddKey{Reporter: c.hub, Key: publicOf(keyOf(100 + i))})
 	}

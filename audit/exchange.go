@@ -24,28 +24,28 @@ import (
 // Signatures prove that the messages and receipts are genuine. Nothing proves that they are
 // complete, so a reader must trust whoever created the Exchange.
 type Exchange struct {
-	Network  string    `json:"network"`
-	Size     uint64    `json:"ledger_size"` // ledger size when the list of nodes was read
-	AtMs     int64     `json:"read_at_ms"`
-	Readings []Reading `json:"nodes"`
+	Network  string         `json:"network"`
+	Size     uint64         `json:"ledger_size"` // ledger size when the list of nodes was read
+	AtMs     int64          `json:"read_at_ms"`
+	Readings []NodeMessages `json:"nodes"`
 }
 
-// Reading contains the messages of one node, or the error from reading them. A node that was read
+// NodeMessages contains the messages of one node, or the error from reading them. A node that was read
 // twice has two Readings.
-type Reading struct {
+type NodeMessages struct {
 	Node        string               `json:"node"`
 	Institution string               `json:"institution"` // empty if the address is not in the ledger
 	Error       string               `json:"error,omitempty"`
 	Messages    []*apiv1.KeptMessage `json:"messages"`
 }
 
-// Ask reads messages from the node at an address and calls visit for each. threadID is the id of a
+// MessageReader reads messages from the node at an address and calls visit for each. threadID is the id of a
 // hold or warning, or "" for all messages.
-type Ask func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error
+type MessageReader func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error
 
-// AskAs returns an Ask that uses the credentials of a profile. It treats an unknown hold or warning
+// NewMessageReader returns a MessageReader that uses the credentials of a profile. It treats an unknown hold or warning
 // as having no messages.
-func AskAs(profile *client.Profile) Ask {
+func NewMessageReader(profile *client.Profile) MessageReader {
 	return func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error {
 		c, err := client.Dial(profile, address)
 		if err != nil {
@@ -60,21 +60,21 @@ func AskAs(profile *client.Profile) Ask {
 	}
 }
 
-// ReadBoth reads both sides of an institution's conversations. It starts with the node at address.
+// ReadBothSides reads both sides of an institution's conversations. It starts with the node at address.
 // It then reads all nodes of the institutions that occur in that node's messages, because any one
 // node may lack some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in their readings.
-func (s *Signers) ReadBoth(ctx context.Context, address, threadID string, read Ask) (*Exchange, error) {
-	first := Reading{Node: address}
+func (s *Signers) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+	first := NodeMessages{Node: address}
 	if err := read(ctx, address, threadID, func(msg *apiv1.KeptMessage) { first.Messages = append(first.Messages, msg) }); err != nil {
 		return nil, err
 	}
 	if n := s.nodeAt(address); n != nil {
 		first.Node, first.Institution = n.Name, n.Institution
 	}
-	e := &Exchange{Network: s.Network, Size: s.Size, Readings: []Reading{first}}
+	e := &Exchange{Network: s.Network, Size: s.Size, Readings: []NodeMessages{first}}
 	threadIDs, partners := map[string]bool{}, map[string]bool{}
 	for _, msg := range first.Messages {
 		if m := decodeUnverified(msg); m.From != m.To {
@@ -112,14 +112,14 @@ func (s *Signers) currentNodesByInstitution(institutions map[string]bool, exclud
 }
 
 // readNodes reads the institutions concurrently and adds the messages for which isWanted is true.
-func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Signer, threadID string, read Ask, isWanted func(*apiv1.KeptMessage) bool) {
+func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Signer, threadID string, read MessageReader, isWanted func(*apiv1.KeptMessage) bool) {
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	for institution, nodes := range institutions {
 		group.Go(func() {
-			list := make([]Reading, 0, len(nodes))
+			list := make([]NodeMessages, 0, len(nodes))
 			for _, n := range nodes {
-				r := Reading{Node: n.Name, Institution: institution}
+				r := NodeMessages{Node: n.Name, Institution: institution}
 				err := read(ctx, n.API, threadID, func(msg *apiv1.KeptMessage) {
 					if isWanted(msg) {
 						r.Messages = append(r.Messages, msg)
@@ -136,7 +136,7 @@ func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Sig
 		})
 	}
 	group.Wait()
-	slices.SortStableFunc(e.Readings[1:], func(a, b Reading) int { return strings.Compare(a.Institution, b.Institution) })
+	slices.SortStableFunc(e.Readings[1:], func(a, b NodeMessages) int { return strings.Compare(a.Institution, b.Institution) })
 }
 
 // answeredInstitutions returns the institutions with at least one node that answered.
@@ -160,8 +160,8 @@ func (e *Exchange) unreadInstitutions() map[string]bool {
 	return unreadInstitutions
 }
 
-// WhyNot describes why none of an institution's nodes could be read.
-func (e *Exchange) WhyNot(institution string) string {
+// DescribeReadErrors describes why none of an institution's nodes could be read.
+func (e *Exchange) DescribeReadErrors(institution string) string {
 	var reasons []string
 	for _, r := range e.Readings {
 		if r.Institution == institution && r.Error != "" {
@@ -203,8 +203,8 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	return messages, lackingInstitutions
 }
 
-// Only removes all messages that are not about the given holds and warnings.
-func (e *Exchange) Only(threads []*Correspondence) {
+// RetainThreads removes all messages that are not about the given holds and warnings.
+func (e *Exchange) RetainThreads(threads []*Correspondence) {
 	threadIDs := map[string]bool{}
 	for _, c := range threads {
 		threadIDs[c.About] = true

@@ -10,7 +10,7 @@ import (
 
 // hub is what the network's id and the hub's own signed commands say about its keys.
 type hub struct {
-	founding *risk.Found
+	founding *risk.FoundNetwork
 	id       risk.ID
 	network  risk.Hash
 	keys     map[risk.ID]risk.PublicKey
@@ -29,7 +29,7 @@ func hubOf(chain []SignedHeader, network risk.Hash) (*hub, error) {
 	if err != nil {
 		return nil, fmt.Errorf("keys[0]: %w", err)
 	}
-	founding, ok := command.Params.(*risk.Found)
+	founding, ok := command.Params.(*risk.FoundNetwork)
 	if !ok {
 		return nil, errors.New("keys[0]: founds nothing")
 	}

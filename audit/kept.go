@@ -19,7 +19,7 @@ import (
 // If the replica is kept, the next audit reads only new leaves. Its directory contains:
 //
 //	state/      the state after the last leaf, and the Merkle tree's right edge
-//	seal        the hash of the state when it was closed; see store.Seal
+//	seal        the hash of the state when it was closed; see Store.Fingerprint
 //	checkpoint  the newest signed checkpoint that covers the leaves, for `audit prove --since`
 //	last        the inclusion proof of the last leaf for that checkpoint
 //	contradicts a signed checkpoint that contradicts the saved one; see [ChangedError]
@@ -36,14 +36,14 @@ const (
 	keptContradiction = "contradicts"
 )
 
-// KeptError means that the files of an earlier audit are unusable. It is not evidence against a
+// SavedStateError means that the files of an earlier audit are unusable. It is not evidence against a
 // node. Run a full audit to find out whether a node is at fault.
-type KeptError struct {
+type SavedStateError struct {
 	Dir    string
 	Reason string
 }
 
-func (e *KeptError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
+func (e *SavedStateError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
 
 // isStateOnly reports whether the replica omits the leaves and stores only the state and the tree's
 // right edge.
@@ -81,7 +81,7 @@ func (r *Replica) openState() (err error) {
 	}
 	r.store, err = store.Open(state, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.isStateOnly()})
 	if errors.Is(err, store.ErrDamaged) {
-		return &KeptError{r.dir, "is damaged"}
+		return &SavedStateError{r.dir, "is damaged"}
 	}
 	if err != nil {
 		return err
@@ -109,13 +109,13 @@ func (r *Replica) verifySeal() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	seal, err := r.store.Seal()
+	seal, err := r.store.Fingerprint()
 	if err != nil || strings.TrimSpace(string(savedSeal)) == seal.String() {
 		return err
 	}
 	digest, err := r.store.Rescan()
 	if err == nil && digest != r.store.Digest() {
-		err = &KeptError{r.dir, "was changed since it was verified"}
+		err = &SavedStateError{r.dir, "was changed since it was verified"}
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (r *Replica) verifySeal() error {
 // closeKept closes the state and writes its seal. A crash in between leaves a stale seal, which
 // only makes the next audit slower.
 func (r *Replica) closeKept() error {
-	seal, err := r.store.Seal()
+	seal, err := r.store.Fingerprint()
 	if err = errors.Join(err, r.store.Close()); err == nil {
 		err = durable.ReplaceFile(filepath.Join(r.dir, keptSeal), []byte(seal.String()+"\n"))
 	}
@@ -163,7 +163,7 @@ func (r *Replica) resume(ctx context.Context, signed *Signed, size uint64) error
 		return err
 	}
 	if last.State != r.store.Digest() {
-		return &KeptError{r.dir, "contains a state that does not match the ledger"}
+		return &SavedStateError{r.dir, "contains a state that does not match the ledger"}
 	}
 	return nil
 }

@@ -127,7 +127,7 @@ func TestAuditNoticesChangesInItsDirectory(t *testing.T) {
 			c.change(t, keepDir)
 			l.reportMany(10, 1)
 			_, err = l.verifyOnce(Options{Keep: keepDir})
-			_, isNoticed := errors.AsType[*KeptError](err)
+			_, isNoticed := errors.AsType[*SavedStateError](err)
 			if c.passes && err != nil || !c.passes && !isNoticed {
 				t.Errorf("the next run returns %v", err)
 			}

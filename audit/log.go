@@ -60,13 +60,13 @@ func OpenLog(address, logKey string, config *tls.Config) (*Log, error) {
 
 func newLog(address string, verifier ledger.Verifier, config *tls.Config) *Log {
 	l := &Log{address: address, origin: verifier.Name(), verifier: verifier, http: &http.Client{}, tiles: map[ledger.Tile][]byte{}}
-	l.Renew(config)
+	l.SetTLSConfig(config)
 	return l
 }
 
-// Renew sets the TLS settings for new connections, because the network has a new CA. The Log must
+// SetTLSConfig sets the TLS settings for new connections, because the network has a new CA. The Log must
 // not be in use meanwhile.
-func (l *Log) Renew(config *tls.Config) {
+func (l *Log) SetTLSConfig(config *tls.Config) {
 	l.http.CloseIdleConnections()
 	l.tls = config
 	l.http.Transport = &http.Transport{TLSClientConfig: config.Clone(), MaxIdleConnsPerHost: ahead, ForceAttemptHTTP2: true,

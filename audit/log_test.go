@@ -73,12 +73,12 @@ func TestLogUsesNewCA(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 	log := &Log{address: strings.TrimPrefix(server.URL, "https://"), http: &http.Client{}}
-	log.Renew(&tls.Config{RootCAs: x509.NewCertPool()})
+	log.SetTLSConfig(&tls.Config{RootCAs: x509.NewCertPool()})
 	defer log.Close()
 	if data, err := log.get(t.Context(), "tile/0/000", 100); err == nil {
 		t.Errorf("a node of an unknown CA was believed: %q", data)
 	}
-	log.Renew(server.Client().Transport.(*http.Transport).TLSClientConfig)
+	log.SetTLSConfig(server.Client().Transport.(*http.Transport).TLSClientConfig)
 	if data, err := log.get(t.Context(), "tile/0/000", 100); err != nil || string(data) != "tile" {
 		t.Errorf("%q, %v", data, err)
 	}

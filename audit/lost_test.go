@@ -215,7 +215,7 @@ func (network *testNetwork) liftAll(profile string, reason risk.LiftReason, ids 
 }
 
 // newPastState rebuilds the state at a ledger size.
-func (network *testNetwork) newPastState(log *Log, size uint64) *Then {
+func (network *testNetwork) newPastState(log *Log, size uint64) *PastState {
 	network.t.Helper()
 	signed, err := log.Checkpoint(network.ctx)
 	network.must(err)
@@ -224,18 +224,18 @@ func (network *testNetwork) newPastState(log *Log, size uint64) *Then {
 	network.t.Cleanup(func() { _ = replica.Close() })
 	keys, err := node.LoadTokenKeys(filepath.Join(network.net.Plan.Nodes[0].Dir, "token.keys"))
 	network.must(err)
-	pastState, err := replica.Then(network.ctx, keys, time.Time{})
+	pastState, err := replica.StateAt(network.ctx, keys, time.Time{})
 	network.must(err)
 	return pastState
 }
 
 // checkPast repeats a check in a past state. It returns the advice, or a short description of why
 // it is unknown.
-func (network *testNetwork) checkPast(pastState *Then, kind, value string) string {
+func (network *testNetwork) checkPast(pastState *PastState, kind, value string) string {
 	network.t.Helper()
 	q := &client.Question{}
 	network.must(q.Set(kind, value))
-	answer, err := pastState.Ask(network.ctx, q)
+	answer, err := pastState.CheckQuestion(network.ctx, q)
 	unknown, isUnknown := errors.AsType[*UnknownAnswerError](err)
 	if !isUnknown {
 		network.must(err)

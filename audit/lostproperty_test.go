@@ -191,7 +191,7 @@ func (history *randomLedger) report(author ledgertest.Author) {
 		item := risk.Item{Op: risk.ItemPublish, Kind: kind, Code: 12, Level: 2, List: risk.ListBlack, Expiry: history.At.Add(30 * 24 * time.Hour).UnixMilli(),
 			SourceDate: sourceDate, Origin: origin, Commitment: body.Commit()}
 		if i > 0 {
-			item = risk.Item{Op: risk.ItemAlso, Kind: kind, Commitment: body.Commit()}
+			item = risk.Item{Op: risk.ItemAddIdentifier, Kind: kind, Commitment: body.Commit()}
 		}
 		items, bodies = append(items, item), append(bodies, body)
 	}
@@ -219,7 +219,7 @@ func (history *randomLedger) execute(author ledgertest.Author, p risk.Params, it
 	}
 	history.sent[applied.Leaf] = slices.Clone(bodies)
 	for i, out := range applied.Result.Outcomes {
-		if out.Status == risk.Created || out.Status == risk.CreatedBeside {
+		if out.Status == risk.Created || out.Status == risk.CreatedParallel {
 			history.ids = append(history.ids, risk.ListingID{Leaf: applied.Leaf, Item: uint16(i)})
 		}
 	}

@@ -98,7 +98,7 @@ func (m *Monitor) restoreState() error {
 	for index := m.savedSize; index < m.Size(); index++ {
 		leaf, err := m.replica.store.Leaf(index)
 		if err != nil {
-			return &KeptError{m.replica.dir, "is damaged"}
+			return &SavedStateError{m.replica.dir, "is damaged"}
 		}
 		m.visit(index, leaf)
 	}

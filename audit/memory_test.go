@@ -143,22 +143,22 @@ func TestLedgerIsReadBackwards(t *testing.T) {
 	signed, err := log.Checkpoint(t.Context())
 	l.must(err)
 	clear(l.requestCounts)
-	lines, rest, err := log.Back(t.Context(), signed, Span{0, signed.Size}, Filter{}, 50, 10_000)
+	lines, rest, err := log.ReadBackwards(t.Context(), signed, Span{0, signed.Size}, Filter{}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 50 || lines[0].Leaf != 2502 || lines[49].Leaf != 2453 || rest != (Span{0, 2453}) || l.requestCounts["entries"] > 2 {
 		t.Errorf("%d lines from %d on, rest %v, after %d bundles", len(lines), lines[0].Leaf, rest, l.requestCounts["entries"])
 	}
-	lines, rest, err = log.Back(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 1000)
+	lines, rest, err = log.ReadBackwards(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 1000)
 	l.must(err)
 	if len(lines) != 0 || rest != (Span{0, 1453}) {
 		t.Errorf("%d lines, rest %v: too many leaves were read", len(lines), rest)
 	}
-	lines, rest, err = log.Back(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 10_000)
+	lines, rest, err = log.ReadBackwards(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 1 || lines[0].Leaf != 2 || rest != (Span{}) {
 		t.Errorf("%d lines, rest %v", len(lines), rest)
 	}
-	lines, _, err = log.Back(t.Context(), signed, Span{0, signed.Size}, Filter{Listing: risk.ListingID{Leaf: 1200}}, 50, 10_000)
+	lines, _, err = log.ReadBackwards(t.Context(), signed, Span{0, signed.Size}, Filter{Listing: risk.ListingID{Leaf: 1200}}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 1 || lines[0].Leaf != 1200 {
 		t.Errorf("got %d lines for one listing, want 1", len(lines))

@@ -28,8 +28,8 @@ type ProvenMessage struct {
 	Err        error     // set if the signature or the receipt is wrong
 }
 
-// Message verifies one message and its receipt.
-func (s *Signers) Message(stored *apiv1.KeptMessage) ProvenMessage {
+// VerifyMessage verifies one message and its receipt.
+func (s *Signers) VerifyMessage(stored *apiv1.KeptMessage) ProvenMessage {
 	signed, receipt := stored.GetSigned(), stored.GetReceipt()
 	m := ProvenMessage{Message: partner.Message{PartnerMessage: &apiv1.PartnerMessage{}, Encoded: signed.GetMessage()}, Hash: sha256.Sum256(signed.GetMessage())}
 	if err := m.UnmarshalVT(m.Encoded); err != nil || m.About == "" {
@@ -73,14 +73,16 @@ func (s *Signers) Message(stored *apiv1.KeptMessage) ProvenMessage {
 // is a request not to pay out an order yet, and a warning is about suspicious orders.
 type Correspondence struct {
 	About    string
-	Hold     *partner.Holding // nil if it is a warning, or the request is missing
-	Warning  *partner.Warned  // nil if it is a hold, or the first message is missing
-	Messages []ProvenMessage  // begins with the request or warning, if it was found
-	NotAsked []string         // institutions with no reachable node
+	Hold     *partner.HoldState    // nil if it is a warning, or the request is missing
+	Warning  *partner.WarningState // nil if it is a hold, or the first message is missing
+	Messages []ProvenMessage       // begins with the request or warning, if it was found
+	NotAsked []string              // institutions with no reachable node
 }
 
-// Whole reports whether the opening request or warning was found, rather than only replies.
-func (c *Correspondence) Whole() bool { return partner.Opens(c.Messages[0].PartnerMessage) }
+// HasOpeningMessage reports whether the opening request or warning was found, rather than only replies.
+func (c *Correspondence) HasOpeningMessage() bool {
+	return partner.IsOpening(c.Messages[0].PartnerMessage)
+}
 
 // IsWarning reports whether the messages are about a warning, even if only replies were found.
 func (c *Correspondence) IsWarning() bool {
@@ -98,7 +100,7 @@ func (c *Correspondence) Parties() (from, to string) {
 // MayBeAbout reports whether the messages may concern an order. If the opening message is missing,
 // they may concern any order.
 func (c *Correspondence) MayBeAbout(order string) bool {
-	return !c.Whole() || slices.Contains(c.Messages[0].Orders, order)
+	return !c.HasOpeningMessage() || slices.Contains(c.Messages[0].Orders, order)
 }
 
 // messageCopies combines the copies of one message from all institutions.
@@ -115,7 +117,7 @@ func (c *messageCopies) add(s *Signers, stored *apiv1.KeptMessage, institution s
 	if c.firstCopy != nil && (proto.Equal(c.firstCopy, stored) || proto.Equal(c.firstCopy.Signed, stored.Signed) && stored.Receipt == nil) {
 		return
 	}
-	m, oldCopy := s.Message(stored), c.ProvenMessage
+	m, oldCopy := s.VerifyMessage(stored), c.ProvenMessage
 	if m.Err != nil && institution != "" {
 		m.Err = fmt.Errorf("%w (in the copy of %s)", m.Err, institution)
 	}
@@ -126,10 +128,10 @@ func (c *messageCopies) add(s *Signers, stored *apiv1.KeptMessage, institution s
 	c.Err = cmp.Or(oldCopy.Err, m.Err)
 }
 
-// Correspond groups messages by hold or warning, and compares the two institutions' copies. It
+// GroupMessages groups messages by hold or warning, and compares the two institutions' copies. It
 // computes the state of each hold or warning as of e.AtMs, ignoring invalid messages and an
 // institution's messages to itself.
-func (s *Signers) Correspond(e *Exchange) (result []*Correspondence) {
+func (s *Signers) GroupMessages(e *Exchange) (result []*Correspondence) {
 	copiesByHash, threads := map[ledger.Hash]*messageCopies{}, map[string][]*messageCopies{}
 	for _, r := range e.Readings {
 		for _, stored := range r.Messages {
@@ -193,7 +195,7 @@ func (c *Correspondence) mayBeDeleted(startedAt, now int64) bool {
 	} else if c.Warning != nil {
 		endedAt = c.Warning.EndedAtMs
 	}
-	return endedAt != 0 && endedAt+partner.Keep.Milliseconds() <= now
+	return endedAt != 0 && endedAt+partner.Retention.Milliseconds() <= now
 }
 
 // missingAt returns the institution that should have a message but does not, or "". The receiver is

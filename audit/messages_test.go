@@ -120,9 +120,9 @@ func (l *testMessages) signers() *Signers {
 func (l *testMessages) readBoth() []*Correspondence {
 	l.t.Helper()
 	s := l.signers()
-	e, err := s.ReadBoth(l.t.Context(), "w1:2", "", l.askNode)
+	e, err := s.ReadBothSides(l.t.Context(), "w1:2", "", l.askNode)
 	l.must(err)
-	return s.Correspond(e)
+	return s.GroupMessages(e)
 }
 
 // listFaults describes the missing messages and the messages with a bad signature.
@@ -194,7 +194,7 @@ func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
 
 func TestMessagesMayBeDeletedAfter180Days(t *testing.T) {
 	l := newTestMessages(t)
-	l.requestTime -= partner.Keep.Milliseconds()
+	l.requestTime -= partner.Retention.Milliseconds()
 	requestMessage, heldMessage, returnedMessage := l.holdMessages()
 	l.messages["w1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	if got := listFaults(l.readBoth()[0]); len(got) != 0 {
@@ -208,8 +208,8 @@ func TestHoldWithoutItsRequestIsFound(t *testing.T) {
 	l.messages["w1:2"] = []*apiv1.KeptMessage{heldMessage, returnedMessage}
 	l.nodeErrors["a1:2"], l.nodeErrors["a2:2"] = errors.New("down"), errors.New("down")
 	c := l.readBoth()[0]
-	if from, to := c.Parties(); c.Whole() || c.IsWarning() || from != "wallet" || to != "acquirer" {
-		t.Errorf("the hold is from %s to %s, whole %v", from, to, c.Whole())
+	if from, to := c.Parties(); c.HasOpeningMessage() || c.IsWarning() || from != "wallet" || to != "acquirer" {
+		t.Errorf("the hold is from %s to %s, whole %v", from, to, c.HasOpeningMessage())
 	}
 	if !c.MayBeAbout("T-1") {
 		t.Error("MayBeAbout returned false although the request is missing")
@@ -239,10 +239,10 @@ func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
 			if got := strings.Join(listFaults(c), ", "); got != "returned is wrong" || c.Hold.State != partner.Held {
 				t.Fatalf("got faults %q and hold state %s", got, c.Hold.State)
 			}
-			if text, leftAt := c.Messages[2].Err.Error(), apiv1.Moment(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
+			if text, leftAt := c.Messages[2].Err.Error(), apiv1.FormatMillis(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
 				t.Errorf("the error of a message from a node that had left is %s; want the time %s", text, leftAt)
 			}
-			if s := KeptSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
+			if s := LoadSavedSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
 				t.Errorf("the saved file has %d leaves and %d nodes", s.Size, len(s.Nodes))
 			}
 		})
@@ -266,13 +266,13 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 	requestMessage, heldMessage, returnedMessage := l.holdMessages()
 	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	s := l.signers()
-	e, err := s.ReadBoth(t.Context(), "w1:2", testHoldID, l.askNode)
+	e, err := s.ReadBothSides(t.Context(), "w1:2", testHoldID, l.askNode)
 	l.must(err)
 	data, err := e.Encode()
 	l.must(err)
 	decoded, err := ReadExchange(data)
 	l.must(err)
-	if got := listFaults(KeptSigners(l.keepDir).Correspond(decoded)[0]); !slices.Equal(got, []string{"returned is missing at wallet"}) {
+	if got := listFaults(LoadSavedSigners(l.keepDir).GroupMessages(decoded)[0]); !slices.Equal(got, []string{"returned is missing at wallet"}) {
 		t.Errorf("the decoded file has the faults %q", got)
 	}
 	for i := range data {

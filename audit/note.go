@@ -16,8 +16,8 @@ import (
 // Some commands carry an explanatory text: either a plain note, or the encrypted (sealed) text of a
 // complaint.
 
-// opsWithNote are the operations whose items carry a text. Only the text of ItemWords is encrypted.
-var opsWithNote = []risk.ItemOp{risk.ItemLift, risk.ItemSuspend, risk.ItemResume, risk.ItemUnprotect, risk.ItemWords}
+// opsWithNote are the operations whose items carry a text. Only the text of ItemSealedText is encrypted.
+var opsWithNote = []risk.ItemOp{risk.ItemLift, risk.ItemSuspend, risk.ItemResume, risk.ItemUnprotect, risk.ItemSealedText}
 
 // noteIndex returns the index of the first accepted item that carries a text, or -1.
 func noteIndex(leaf *risk.Leaf, command *risk.Command) int {
@@ -49,7 +49,7 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 			return &BadLeaf{line.Leaf, "the text that the node returned differs from the signed text"}
 		}
 	}
-	if command.Items[index].Op == risk.ItemWords {
+	if command.Items[index].Op == risk.ItemSealedText {
 		line.Why, line.Sealed = l.words.read(ctx, command.Params, bodies)
 	} else if index < len(bodies) {
 		line.Why = string(bodies[index].Data)
@@ -100,7 +100,7 @@ func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	return id, false
 }
 
-func summarise(words *client.Words) string {
+func summarise(words *client.ComplaintContent) string {
 	var attachmentNames []string
 	for _, paper := range words.Papers {
 		attachmentNames = append(attachmentNames, paper.Name)
@@ -109,11 +109,11 @@ func summarise(words *client.Words) string {
 }
 
 // open decrypts the text of an item. It returns nil if no key fits.
-func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
+func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d == nil || len(d.session.Profile.SealingKeys) == 0 {
 		return nil
 	}
-	if words, err := d.session.Profile.OpenWords(body); err == nil {
+	if words, err := d.session.Profile.DecryptContent(body); err == nil {
 		return words
 	}
 	return d.openShared(ctx, complaint, body)
@@ -121,7 +121,7 @@ func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body [
 
 // openShared decrypts a text that was shared with this institution after it was written. The key is
 // in a later step of the complaint.
-func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
+func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d.node == nil {
 		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)
 		if err != nil {
@@ -133,7 +133,7 @@ func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, 
 	if err != nil {
 		return nil // the text is optional
 	}
-	for i, step := range d.session.Profile.OpenSteps(record) {
+	for i, step := range d.session.Profile.DecryptSteps(record) {
 		if step.Words != nil && string(record.Steps[i].Words) == string(body) {
 			return step.Words
 		}

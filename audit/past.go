@@ -74,7 +74,7 @@ func (r *Replica) feed(to *store.Store, size uint64) error {
 
 // Past answers checks as of the replica's own size. Keys are the token keys; the replica must have
 // been made with bodies. If listings have lost their words since, answers may be wrong;
-// [Replica.Then] recognises them.
+// [Replica.StateAt] recognises them.
 func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
@@ -83,9 +83,9 @@ func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, e
 	return node.NewPast(ctx, r.store, keys, time.UnixMilli(clock.Time))
 }
 
-// Then is a [node.Past] with the keyring that makes tokens for it, and with the listings that have
+// PastState is a [node.Past] with the keyring that makes tokens for it, and with the listings that have
 // lost their words since.
-type Then struct {
+type PastState struct {
 	*node.Past
 	Keyring *client.Keyring
 	replica *Replica
@@ -93,11 +93,11 @@ type Then struct {
 }
 
 // Close closes the replica.
-func (t *Then) Close() error { return t.replica.Close() }
+func (t *PastState) Close() error { return t.replica.Close() }
 
-// Then is [Replica.Past] for those who have questions with identifiers. The time is that of the
+// StateAt is [Replica.Past] for those who have questions with identifiers. The time is that of the
 // checks; zero, or one before the replica's last leaf, is the time of that leaf.
-func (r *Replica) Then(ctx context.Context, keys []node.TokenKey, at time.Time) (*Then, error) {
+func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
 		return nil, err
@@ -116,13 +116,13 @@ func (r *Replica) Then(ctx context.Context, keys []node.TokenKey, at time.Time) 
 		return nil, err
 	}
 	lost, err := r.findLost(ctx, now)
-	return &Then{past, ring, r, lost}, err
+	return &PastState{past, ring, r, lost}, err
 }
 
 // Check answers one question. If the answer of that time is not known any more, Check returns a
 // [*UnknownAnswerError] and also a response, which is based on the listings whose words are still kept.
 // The receiver is a value because released programs use it so.
-func (t Then) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+func (t PastState) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	answer, err := t.Past.Check(ctx, req)
 	if err != nil {
 		return nil, err
@@ -130,8 +130,8 @@ func (t Then) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckR
 	return answer, t.lost.errorFor(req)
 }
 
-// Ask is [Then.Check] for a question with identifiers.
-func (t *Then) Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
+// CheckQuestion is [PastState.Check] for a question with identifiers.
+func (t *PastState) CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
 	var notKnown error
 	answer, err := q.AskOffline(ctx, t.Keyring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 		notKnown = t.lost.errorFor(req)

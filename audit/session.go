@@ -69,8 +69,8 @@ type Verification struct {
 	Passed func()
 }
 
-// Account holds the results of a verification. After an error, it may be incomplete.
-type Account struct {
+// VerificationResult holds the results of a verification. After an error, it may be incomplete.
+type VerificationResult struct {
 	Signed *Signed      // the checkpoint that was verified
 	Report *Report      // nil if the ledger did not pass
 	Nodes  []NodeReport // results for the records of each node
@@ -78,15 +78,15 @@ type Account struct {
 }
 
 // Verify verifies the current ledger. On error, it returns the partial results, or nil if it could
-// not fetch a checkpoint. Bad records on a node are reported in [Account.Nodes] rather than as an
+// not fetch a checkpoint. Bad records on a node are reported in [VerificationResult.Nodes] rather than as an
 // error.
-func (s *Session) Verify(ctx context.Context, v Verification) (*Account, error) {
+func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResult, error) {
 	signed, err := s.Log.Checkpoint(ctx)
 	if err != nil {
 		return nil, err
 	}
 	v.Network = s.Network
-	account := &Account{Signed: signed}
+	account := &VerificationResult{Signed: signed}
 	if v.Evidence && v.Anew {
 		err = s.Log.compareWithSavedCheckpoint(ctx, v.Keep, signed)
 	}
@@ -119,16 +119,16 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*Account, error) 
 	return account, errors.Join(err, replica.Close())
 }
 
-// Then rebuilds the state at a past ledger size, so that payments can be checked against it; see
-// [Replica.Then]. Data erased since then is missing. The report describes the applied part of the
+// StateAt rebuilds the state at a past ledger size, so that payments can be checked against it; see
+// [Replica.StateAt]. Data erased since then is missing. The report describes the applied part of the
 // ledger.
-func (s *Session) Then(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*Then, *Report, error) {
+func (s *Session) StateAt(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
 	o.Network, o.Bodies = s.Network, true
 	replica, report, err := VerifyAt(ctx, s.Log, signed, size, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	past, err := replica.Then(ctx, keys, at)
+	past, err := replica.StateAt(ctx, keys, at)
 	if err != nil {
 		return nil, nil, errors.Join(err, replica.Close())
 	}

@@ -47,7 +47,7 @@ type Signer struct {
 func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 	s := &Signers{}
 	if o.Keep != "" && !o.Anew {
-		s = KeptSigners(o.Keep)
+		s = LoadSavedSigners(o.Keep)
 	}
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
@@ -97,9 +97,9 @@ func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signe
 	})
 }
 
-// KeptSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty if the
+// LoadSavedSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty if the
 // file is missing or damaged.
-func KeptSigners(dir string) *Signers {
+func LoadSavedSigners(dir string) *Signers {
 	data, err := os.ReadFile(filepath.Join(dir, keptSigners))
 	if err != nil {
 		return &Signers{}
@@ -180,9 +180,9 @@ func (s *Signers) nodeAt(address string) (match *Signer) {
 	return match
 }
 
-// Know reports whether s contains all nodes that signed the messages and receipts in e. If not, s
+// CoversExchange reports whether s contains all nodes that signed the messages and receipts in e. If not, s
 // may be out of date.
-func (s *Signers) Know(e *Exchange) bool {
+func (s *Signers) CoversExchange(e *Exchange) bool {
 	knownIDs := map[string]bool{"": true}
 	for _, n := range s.Nodes {
 		knownIDs[n.ID] = true
@@ -219,7 +219,7 @@ func (s *Signers) findSigner(nodeID string, signedAt int64, verify func(ledger.V
 		}
 	}
 	if signer != nil {
-		err = fmt.Errorf("%s of %s signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.Moment(signedAt), apiv1.Moment(signer.LeftMs))
+		err = fmt.Errorf("%s of %s signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.FormatMillis(signedAt), apiv1.FormatMillis(signer.LeftMs))
 	}
 	return signer, err
 }

@@ -28,11 +28,11 @@ func (p Phrase) String() string {
 // institution, and the command's comment. Both may be empty.
 func describeSubject(params risk.Params) (about Phrase, comment string) {
 	switch p := params.(type) {
-	case *risk.Found:
+	case *risk.FoundNetwork:
 		return phrase("%s", p.Name), ""
 	case *risk.Admit:
 		return phrase("%s as %s", p.Reporter, p.Role), ""
-	case *risk.Apply:
+	case *risk.RecordApplication:
 		return phrase("%s as %s", p.Reporter, p.Role), ""
 	case *risk.Advance:
 		return phrase("%s to %s", p.Reporter, p.To), p.Comment

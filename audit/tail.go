@@ -63,7 +63,7 @@ type Count struct {
 }
 
 // statuses are the possible results of an item, in the order in which people read them.
-var statuses = []risk.Status{risk.Created, risk.CreatedBeside, risk.Shared, risk.Revised, risk.WasRenewed, risk.Extended, risk.Unchanged,
+var statuses = []risk.Status{risk.Created, risk.CreatedParallel, risk.Shared, risk.Revised, risk.WasRenewed, risk.Extended, risk.Unchanged,
 	risk.WasSuspended, risk.WasResumed, risk.Lifted, risk.StatusUndone, risk.StatusRestored, risk.Erased, risk.Kept, risk.Noted, risk.Refused}
 
 // Counts returns the number of items for each result.
@@ -80,7 +80,7 @@ func (l *Line) Counts() (counts []Count) {
 func (l *Line) Listings() []risk.ListingID {
 	list := make([]risk.ListingID, len(l.Results))
 	for i, o := range l.Results {
-		if list[i] = o.Target; o.Status == risk.Created || o.Status == risk.CreatedBeside {
+		if list[i] = o.Target; o.Status == risk.Created || o.Status == risk.CreatedParallel {
 			list[i] = risk.ListingID{Leaf: l.Leaf, Item: uint16(i)}
 		}
 	}

@@ -53,7 +53,7 @@ func newTestLedger(t testing.TB) *testLedger {
 		hub: [2]ed25519.PrivateKey{testKey("hub one"), testKey("hub two")}, member: testKey("member"), node: testKey("node")}
 	l.reopen()
 	t.Cleanup(func() { l.must(l.store.Close()) })
-	founding := &risk.Found{Name: "paper", Origin: testOrigin, Protocol: risk.ProtocolVersion, Threshold: 2,
+	founding := &risk.FoundNetwork{Name: "paper", Origin: testOrigin, Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(l.hub[0]), publicOf(l.hub[1])}, EpochKey: risk.Hash{9}}
 	l.id = l.propose(hubID, founding, nil, nil, l.hub[:]...).ID()
 	l.propose(hubID, &risk.Admit{Reporter: memberID, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(l.member)}}, nil, nil, l.hub[:]...)

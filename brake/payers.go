@@ -36,9 +36,9 @@ func NewPayers(slots int) *Payers {
 	return &Payers{fingerprints: hugepages.Make[uint32](buckets * bucketSize)}
 }
 
-// KeyOf returns the table key for a token, the keyed hash of a payer's or payee's identifier. The
+// TokenKey returns the table key for a token, the keyed hash of a payer's or payee's identifier. The
 // result is stable until the network rotates its token key.
-func KeyOf(kind risk.Kind, token *risk.Token) uint64 {
+func TokenKey(kind risk.Kind, token *risk.Token) uint64 {
 	return mixBits(binary.LittleEndian.Uint64(token[:8]) + uint64(kind))
 }
 
@@ -94,12 +94,12 @@ func (p *Payers) Has(key uint64) bool {
 	return false
 }
 
-// Places returns the number of slots in the table.
-func (p *Payers) Places() int { return len(p.fingerprints) }
+// Slots returns the number of slots in the table.
+func (p *Payers) Slots() int { return len(p.fingerprints) }
 
-// Forget clears one of several equal parts of the table. part is its index, and parts is their
+// ClearPart clears one of several equal parts of the table. part is its index, and parts is their
 // number.
-func (p *Payers) Forget(part, parts int) {
+func (p *Payers) ClearPart(part, parts int) {
 	buckets := len(p.fingerprints) / bucketSize
 	for i := buckets * part / parts * bucketSize; i < buckets*(part+1)/parts*bucketSize; i++ {
 		atomic.StoreUint32(&p.fingerprints[i], 0)

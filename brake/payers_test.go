@@ -48,7 +48,7 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 
 func TestMergeAndForget(t *testing.T) {
 	known, other := NewPayers(1000), NewPayers(1000)
-	if !known.IsEmpty() || known.Places() != other.Places() {
+	if !known.IsEmpty() || known.Slots() != other.Slots() {
 		t.Error("want new tables to be empty and of equal size")
 	}
 	for key := range uint64(200) {
@@ -65,7 +65,7 @@ func TestMergeAndForget(t *testing.T) {
 		if known.IsEmpty() {
 			t.Errorf("the table is empty after %d of 7 parts were forgotten", part)
 		}
-		known.Forget(part, 7)
+		known.ClearPart(part, 7)
 	}
 	if !known.IsEmpty() {
 		t.Error("some payers are not forgotten")
@@ -74,13 +74,13 @@ func TestMergeAndForget(t *testing.T) {
 
 func TestKeyDependsOnKindAndToken(t *testing.T) {
 	token := risk.Token{1, 2, 3}
-	keys := []uint64{KeyOf(risk.KindCard, &token), KeyOf(risk.KindAccount, &token), KeyOf(risk.KindCard, &risk.Token{1, 2, 4})}
+	keys := []uint64{TokenKey(risk.KindCard, &token), TokenKey(risk.KindAccount, &token), TokenKey(risk.KindCard, &risk.Token{1, 2, 4})}
 	slices.Sort(keys)
 	if len(slices.Compact(keys)) != 3 {
 		t.Errorf("%x: keys of different payers are the same", keys)
 	}
 	// Keys are persisted, so they must never change.
-	if key := KeyOf(risk.KindCard, &token); key != 0xc191bc828f32fc57 {
+	if key := TokenKey(risk.KindCard, &token); key != 0xc191bc828f32fc57 {
 		t.Errorf("got key %#x, want the frozen value", key)
 	}
 }

@@ -42,10 +42,10 @@ type activeRules struct {
 // period holds the programs that run until end, in Unix milliseconds.
 type period struct {
 	end           int64
-	program       *rules.Program // the active set minus braked and disabled rules; may be nil
-	replacements  *rules.Program // former rules that replace braked rules; may be nil
-	formerProgram *rules.Program // the former set on the first day; else nil
-	wants         rules.Wants    // facts that these sets and the staged set read
+	program       *rules.Program    // the active set minus braked and disabled rules; may be nil
+	replacements  *rules.Program    // former rules that replace braked rules; may be nil
+	formerProgram *rules.Program    // the former set on the first day; else nil
+	wants         rules.NeededFacts // facts that these sets and the staged set read
 }
 
 // noActiveRules is the initial, empty value of a checker's rules.
@@ -153,14 +153,14 @@ func (a *activeRules) prepare(old *activeRules, now int64) {
 func (a *activeRules) newPeriodUntil(until int64) period {
 	p := period{end: until}
 	if a.stagedProgram != nil {
-		p.wants.Join(a.stagedProgram.Wants())
+		p.wants.Merge(a.stagedProgram.NeededFacts())
 	}
 	if a.program == nil {
 		return p
 	}
 	off, formerOff := offBefore(a.rulesOff, until), offBefore(a.formerRulesOff, until)
 	p.program = removeRules(a.program, slices.Concat(off, a.brakedRules))
-	p.wants.Join(a.program.Wants())
+	p.wants.Merge(a.program.NeededFacts())
 	if a.formerProgram != nil && until <= a.activeSince+firstDay {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
@@ -170,7 +170,7 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 		})...)
 	}
 	if p.formerProgram != nil || p.replacements != nil {
-		p.wants.Join(a.formerProgram.Wants())
+		p.wants.Merge(a.formerProgram.NeededFacts())
 	}
 	return p
 }

@@ -75,7 +75,7 @@ func TestDamageIsReportedBeforeTheFilterIsBuilt(t *testing.T) {
 	c := newStartedChecker(t, source, Config{})
 	k := keyNumber(1)
 	c.Absorb(source.list(k))
-	source.pages.Store(&map[uint64]map[Key][]risk.Standing{source.last: {}})
+	source.pages.Store(&map[uint64]map[Key][]risk.ListingDetail{source.last: {}})
 	if v := mustCheck(t, c, queryFor(k)); v.Advice != risk.Deny || c.Stats().Damage != 1 {
 		t.Errorf("a listing that came in is not there: %+v", v)
 	}
@@ -102,7 +102,7 @@ func (d *buildHook) Tokens(version uint64, yield func(risk.Kind, risk.Token, Sum
 	return d.testSource.Tokens(version, yield)
 }
 
-func (d *buildHook) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, Sum, error) {
+func (d *buildHook) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
 	list, sum, err := d.testSource.Standing(version, kind, token)
 	if d.losesListing && len(list) > 1 {
 		list = list[:1]
@@ -125,7 +125,7 @@ func TestListingsAddedDuringTheFirstBuildGetTheirSumInTheNext(t *testing.T) {
 	c.SetFresh(time.Now())
 	c.Begin(source, Batch{Version: b.last, Head: risk.Head{Size: b.last}})
 	source.onBuild = func() {
-		c.Absorb(b.write(func(page map[Key][]risk.Standing) {
+		c.Absorb(b.write(func(page map[Key][]risk.ListingDetail) {
 			second := authorityListing(k, b.last+1)
 			second.Body.Action = risk.Observe
 			page[k] = append(slices.Clone(page[k]), second)

@@ -88,10 +88,10 @@ func BenchmarkBuild(b *testing.B) {
 	}
 }
 
-func toTouched(keys []Key) []Touched {
-	list := make([]Touched, len(keys))
+func toTouched(keys []Key) []KeySum {
+	list := make([]KeySum, len(keys))
 	for i, k := range keys {
-		list[i] = Touched{k, 1}
+		list[i] = KeySum{k, 1}
 	}
 	return list
 }

@@ -15,19 +15,19 @@ import (
 // testSource is a Source for tests: it keeps every version of a small state. One
 // goroutine writes, any number read.
 type testSource struct {
-	pages  atomic.Pointer[map[uint64]map[Key][]risk.Standing]
+	pages  atomic.Pointer[map[uint64]map[Key][]risk.ListingDetail]
 	last   uint64
 	onRead atomic.Pointer[func(version uint64, k Key) error] // called by Standing, which returns its error; nil for none
 }
 
 func newTestSource() *testSource {
 	source := &testSource{}
-	source.pages.Store(&map[uint64]map[Key][]risk.Standing{0: {}})
+	source.pages.Store(&map[uint64]map[Key][]risk.ListingDetail{0: {}})
 	return source
 }
 
 // write adds a version, and returns its batch.
-func (source *testSource) write(edit func(page map[Key][]risk.Standing), linked, unlinked []Key) Batch {
+func (source *testSource) write(edit func(page map[Key][]risk.ListingDetail), linked, unlinked []Key) Batch {
 	pages := maps.Clone(*source.pages.Load())
 	page := maps.Clone(pages[source.last])
 	edit(page)
@@ -50,15 +50,15 @@ func (source *testSource) batchSince(version uint64, linked, unlinked []Key) Bat
 		return sum
 	}
 	for _, k := range linked {
-		batch.Linked = append(batch.Linked, Touched{k, delta(k)})
+		batch.Linked = append(batch.Linked, KeySum{k, delta(k)})
 	}
 	for _, k := range unlinked {
-		batch.Unlinked = append(batch.Unlinked, Touched{k, delta(k)})
+		batch.Unlinked = append(batch.Unlinked, KeySum{k, delta(k)})
 	}
 	return batch
 }
 
-func sumOf(list []risk.Standing) (sum Sum) {
+func sumOf(list []risk.ListingDetail) (sum Sum) {
 	for i := range list {
 		sum += Sum(40_503 * (list[i].Listing.ID.Leaf + 1))
 	}
@@ -67,7 +67,7 @@ func sumOf(list []risk.Standing) (sum Sum) {
 
 // list links one active listing to each key.
 func (source *testSource) list(keys ...Key) Batch {
-	return source.write(func(page map[Key][]risk.Standing) {
+	return source.write(func(page map[Key][]risk.ListingDetail) {
 		for _, k := range keys {
 			page[k] = append(slices.Clone(page[k]), authorityListing(k, source.last+1))
 		}
@@ -76,7 +76,7 @@ func (source *testSource) list(keys ...Key) Batch {
 
 // unlist removes all listings of each key.
 func (source *testSource) unlist(keys ...Key) Batch {
-	return source.write(func(page map[Key][]risk.Standing) {
+	return source.write(func(page map[Key][]risk.ListingDetail) {
 		for _, k := range keys {
 			delete(page, k)
 		}
@@ -85,10 +85,10 @@ func (source *testSource) unlist(keys ...Key) Batch {
 
 // dropOldVersions drops every version but the last.
 func (source *testSource) dropOldVersions() {
-	source.pages.Store(&map[uint64]map[Key][]risk.Standing{source.last: (*source.pages.Load())[source.last]})
+	source.pages.Store(&map[uint64]map[Key][]risk.ListingDetail{source.last: (*source.pages.Load())[source.last]})
 }
 
-func (source *testSource) page(version uint64) (map[Key][]risk.Standing, error) {
+func (source *testSource) page(version uint64) (map[Key][]risk.ListingDetail, error) {
 	page, ok := (*source.pages.Load())[version]
 	if !ok {
 		return nil, fmt.Errorf("version %d: %w", version, ErrGone)
@@ -96,7 +96,7 @@ func (source *testSource) page(version uint64) (map[Key][]risk.Standing, error) 
 	return page, nil
 }
 
-func (source *testSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, Sum, error) {
+func (source *testSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
 	if fault := source.onRead.Load(); fault != nil {
 		if err := (*fault)(version, Key{kind, token}); err != nil {
 			return nil, 0, err
@@ -135,8 +135,8 @@ func keysFrom(from, n int) []Key {
 const farFuture = int64(1) << 60
 
 // authorityListing returns a listing of the hub that repeats the list of an authority.
-func authorityListing(k Key, leaf uint64) risk.Standing {
-	return risk.Standing{ByHub: true,
+func authorityListing(k Key, leaf uint64) risk.ListingDetail {
+	return risk.ListingDetail{ByHub: true,
 		Listing: risk.Listing{ID: risk.ListingID{Leaf: leaf}, Reporter: risk.ID{1}, State: risk.Active,
 			Item: risk.Item{Kind: k.Kind, Code: 2, Level: 1, List: risk.ListBlack, Expiry: farFuture,
 				Origin: risk.OriginNamed(risk.OriginAuthority, "a court")}},
@@ -148,7 +148,7 @@ func authorityListing(k Key, leaf uint64) risk.Standing {
 func queryFor(keys ...Key) *Query {
 	q := &Query{}
 	for _, k := range keys {
-		q.Subjects = append(q.Subjects, Subject{Kind: k.Kind, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: k.Kind, Token: k.Token}}})
+		q.Subjects = append(q.Subjects, Subject{Kind: k.Kind, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}})
 	}
 	return q
 }

@@ -20,13 +20,13 @@ func TestRuleAboutTwoListingsIsLimitedByTheWeakerOne(t *testing.T) {
 	source, payee, payer := newTestSource(), keyNumber(1), keyNumber(2)
 	c := newChecker(t, source, 0, Config{})
 	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(bothListed)}}})
-	c.Absorb(source.write(func(page map[Key][]risk.Standing) {
+	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) {
 		word := authorityListing(payee, source.last+1)
 		word.Body.Action, word.Listing.Item.List = risk.Observe, risk.ListWatch
-		page[payee] = []risk.Standing{word}
+		page[payee] = []risk.ListingDetail{word}
 		report := authorityListing(payer, source.last+1)
 		report.ByHub, report.Listing.ID.Item, report.Listing.Reporter, report.Listing.Item.Origin = false, 1, risk.ID{7}, risk.Origin{}
-		page[payer] = []risk.Standing{report}
+		page[payer] = []risk.ListingDetail{report}
 	}, []Key{payee, payer}, nil))
 	q := queryFor(payee, payer)
 	q.Subjects[1].Role = risk.RolePayer

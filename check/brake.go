@@ -93,7 +93,7 @@ func (w *work) isStoppedByFormer() bool {
 	stopped := decision.Advice > risk.Observe
 	if !stopped && len(decision.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
 		w.dropKnownWords(decision)
-		stopped = former.Missed(&w.facts, decision) != nil
+		stopped = former.RuleMissedBySpelling(&w.facts, decision) != nil
 	}
 	clear(decision.Unknown) // release the strings of the caller's query
 	return stopped

@@ -39,7 +39,7 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 	t.Helper()
 	checker := &firstDayTest{now: time.UnixMilli(startTime)}
 	source := newTestSource()
-	checker.Checker = newChecker(t, source, 0, Config{Dynamics: NewDynamics(100), MaxAge: 1e6 * time.Hour,
+	checker.Checker = newChecker(t, source, 0, Config{Dynamics: NewVelocityCounters(100), MaxAge: 1e6 * time.Hour,
 		Now: func() time.Time { return checker.now },
 		OnFirstDayPayment: func(payment *FirstDayPayment) {
 			copied := *payment
@@ -73,7 +73,7 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777", "fails deny 1 / (payment.amount - 5) > 2", "seen observe true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, listedPayee)
 	foreign, lookUp, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
-	foreign.Foreign, lookUp.Payment.Phase, post.Payment.Phase = &Foreign{}, risk.PhasePre, risk.PhasePost
+	foreign.Foreign, lookUp.Payment.Phase, post.Payment.Phase = &ForeignDetails{}, risk.PhasePre, risk.PhasePost
 	onboarding.Payment.Phase, onboarding.Payment.Purpose = risk.PhasePre, risk.PurposeOnboarding
 	pre := newPaymentQuery(5000, testPayee)
 	pre.Payment.Phase = risk.PhasePre

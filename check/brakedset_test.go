@@ -56,7 +56,7 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 			q.Payment.Country = rapid.SampledFrom([]string{"", "CN", "SGP"}).Draw(t, "country")
 			q.Payment.Phase = rapid.SampledFrom([]risk.Phase{risk.PhasePre, risk.PhaseIn, risk.PhasePost}).Draw(t, "phase")
 			if q.Foreign = nil; rapid.Bool().Draw(t, "of another institution") {
-				q.Foreign = &Foreign{}
+				q.Foreign = &ForeignDetails{}
 			}
 			if got, want := describeAnswer(t, brakedChecker, q), describeAnswer(t, expectedChecker, q); got != want {
 				t.Fatalf("with braked rules %v, got:\n%s\nwant:\n%s", braked, got, want)
@@ -66,7 +66,7 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 }
 
 func newTestChecker(t *rapid.T, b Batch) *Checker {
-	c, err := New(Config{Dynamics: NewDynamics(100), MaxAge: time.Hour, Now: func() time.Time { return time.UnixMilli(startTime) }})
+	c, err := New(Config{Dynamics: NewVelocityCounters(100), MaxAge: time.Hour, Now: func() time.Time { return time.UnixMilli(startTime) }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -162,7 +162,7 @@ func (f *filter) surelyContains(p uint64) bool {
 // must notice if keys are missing there.
 func (c *Checker) build(ctx context.Context, source Source, version uint64) (*index, error) {
 	var builder indexBuilder
-	err := source.Tokens(version, stopIfDone(ctx, func(t Touched) error {
+	err := source.Tokens(version, stopIfDone(ctx, func(t KeySum) error {
 		builder.add(c.hasher.fingerprint(t.Key), t.Sum)
 		return nil
 	}))
@@ -179,14 +179,14 @@ func (c *Checker) build(ctx context.Context, source Source, version uint64) (*in
 }
 
 // stopIfDone wraps a function for a scan, so that the scan stops soon after ctx ends.
-func stopIfDone(ctx context.Context, do func(Touched) error) func(risk.Kind, risk.Token, Sum) error {
+func stopIfDone(ctx context.Context, do func(KeySum) error) func(risk.Kind, risk.Token, Sum) error {
 	const often = 1024
 	n := 0
 	return func(kind risk.Kind, token risk.Token, sum Sum) error {
 		if n++; n%often == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		return do(Touched{Key{kind, token}, sum})
+		return do(KeySum{Key{kind, token}, sum})
 	}
 }
 

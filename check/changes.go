@@ -3,8 +3,8 @@ package check
 import "sync/atomic"
 
 // A node can save its payment counters and the amount statistics ("habits") of payers and payees,
-// so that they survive a restart. It calls [Dynamics.Track] before the first check,
-// [Dynamics.AppendChanges] periodically, and [Dynamics.Restore] at the next start. None of these
+// so that they survive a restart. It calls [VelocityCounters.TrackChanges] before the first check,
+// [VelocityCounters.AppendChanges] periodically, and [VelocityCounters.Restore] at the next start. None of these
 // calls blocks a check. The data is saved in chunks of limited size, called portions.
 
 // dirtyBits has one bit per table entry, which is set if the entry changed since the last take. A
@@ -34,8 +34,8 @@ func (m dirtyBits) take(word int) uint64 {
 	return atomic.SwapUint64(&m[word], 0)
 }
 
-// Track starts to record changes. It must be called before the first check.
-func (d *Dynamics) Track() {
+// TrackChanges starts to record changes. It must be called before the first check.
+func (d *VelocityCounters) TrackChanges() {
 	d.changed = newDirtyBits(len(d.slots))
 	d.payments.newSets, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
@@ -46,12 +46,12 @@ func (d *Dynamics) Track() {
 // Groups returns the number of groups, which are the units of change tracking. The groups of
 // subjects come first, with 64 subjects each. They are followed by groups of 512 payments, and then
 // by groups of 64 habits.
-func (d *Dynamics) Groups() int {
+func (d *VelocityCounters) Groups() int {
 	return len(d.changed) + len(d.payments.newSets) + d.habits.groups()
 }
 
-// Renew marks everything in a group as changed.
-func (d *Dynamics) Renew(group int) {
+// MarkGroupChanged marks everything in a group as changed.
+func (d *VelocityCounters) MarkGroupChanged(group int) {
 	tables := []dirtyBits{d.changed, d.payments.changedSets}
 	if habits := d.habits.current.Load(); habits != nil {
 		tables = append(tables, habits.changed)
@@ -79,8 +79,8 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 //
 // A portion normally includes only the payments of the last two minutes. It includes the last day
 // for a group that was renewed or whose older entries changed. So call AppendChanges at least every
-// two minutes, or call [Dynamics.Renew] for all groups first.
-func (d *Dynamics) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
+// two minutes, or call [VelocityCounters.MarkGroupChanged] for all groups first.
+func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {
 		to = min(to, subjectGroups)

@@ -64,7 +64,7 @@ var errBadPortion = errors.New("is not saved data about payments")
 
 // appendSubjects appends the changed subjects of a group, and removes those that were idle for too
 // long. If concurrent writes prevent a consistent read, the subject stays dirty for the next call.
-func (d *Dynamics) appendSubjects(dst []byte, group int, now int64) []byte {
+func (d *VelocityCounters) appendSubjects(dst []byte, group int, now int64) []byte {
 	for changed := d.changed.take(group); changed != 0; changed &= changed - 1 {
 		index := group*bitsPerWord + bits.TrailingZeros64(changed)
 		if index >= len(d.slots) {

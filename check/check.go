@@ -92,7 +92,7 @@ func (w *work) reset(view *View, q *Query) {
 	w.resetTallies()
 	w.resetPayee()
 	w.facts.ResetOnly(w.setFacts)
-	w.setFacts = rules.Named{}
+	w.setFacts = rules.FilledSubjects{}
 	w.facts.Payment = q.Payment
 	if w.phase = q.Payment.Phase; !w.phase.Valid() {
 		w.phase = risk.PhaseIn
@@ -146,7 +146,7 @@ func (w *work) findListings(q *Query, last bool) bool {
 			}
 			key := Key{asked.Kind, asked.Token}
 			exception, isExcepted := w.exceptions.find(fingerprint, key, w.now)
-			if isExcepted && !exception.WithListing() {
+			if isExcepted && !exception.HasListing() {
 				isReplaced = true
 				w.addReason(overrideReason(exception, i))
 			}
@@ -165,7 +165,7 @@ func (w *work) findListings(q *Query, last bool) bool {
 				w.reportDamage(key, err, i)
 				continue
 			}
-			if isExcepted && exception.WithListing() && exception.hasCurrentListing(list, w.now) {
+			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) {
 				w.addReason(overrideReason(exception, i))
 			}
 			if q.Foreign != nil {

@@ -57,7 +57,7 @@ func TestAgeGrowsWhenTheWallClockIsSetBackOrTheMachineSleeps(t *testing.T) {
 func TestQueryErrorsNameTheField(t *testing.T) {
 	one := Subject{Kind: risk.KindIP, Role: risk.RolePayer}
 	many := one
-	many.Asked = make([]risk.Asked, risk.MaxAsked/2+1)
+	many.Asked = make([]risk.TokenLookup, risk.MaxTokenLookups/2+1)
 	for i := range many.Asked {
 		many.Asked[i].Kind = risk.KindIP
 	}
@@ -72,7 +72,7 @@ func TestQueryErrorsNameTheField(t *testing.T) {
 		{"no kind", Query{Subjects: []Subject{one, {Role: risk.RolePayee}}}, "subjects[1].kind"},
 		{"an unknown kind", Query{Subjects: []Subject{{Kind: risk.Kinds, Role: risk.RolePayee}}}, "subjects[0].kind"},
 		{"no role", Query{Subjects: []Subject{{Kind: risk.KindIP}}}, "subjects[0].role"},
-		{"an unknown kind asked", Query{Subjects: []Subject{{Kind: risk.KindIP, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: 200}}}}}, "subjects[0].asked[0].kind"},
+		{"an unknown kind asked", Query{Subjects: []Subject{{Kind: risk.KindIP, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: 200}}}}}, "subjects[0].asked[0].kind"},
 		{"a negative age", Query{MaxAge: -1}, "max_age"},
 	} {
 		err := c.Check(&test.query, &risk.Verdict{})
@@ -243,21 +243,21 @@ func TestExplainUsesTheFactsOfTheCheck(t *testing.T) {
 // knows.
 type editedSource struct {
 	*testSource
-	edit func(list []risk.Standing) []risk.Standing
+	edit func(list []risk.ListingDetail) []risk.ListingDetail
 }
 
-func (p *editedSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, Sum, error) {
+func (p *editedSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
 	list, _, err := p.testSource.Standing(version, kind, token)
 	list = p.edit(list)
 	return list, sumOf(list), err
 }
 
 func TestFewerOrOlderListingsAreDamage(t *testing.T) {
-	all := func(list []risk.Standing) []risk.Standing { return list }
-	for name, give := range map[string]func([]risk.Standing) []risk.Standing{
-		"one of two": func(list []risk.Standing) []risk.Standing { return list[:1] },
-		"none":       func([]risk.Standing) []risk.Standing { return nil },
-		"one that was before": func(list []risk.Standing) []risk.Standing {
+	all := func(list []risk.ListingDetail) []risk.ListingDetail { return list }
+	for name, give := range map[string]func([]risk.ListingDetail) []risk.ListingDetail{
+		"one of two": func(list []risk.ListingDetail) []risk.ListingDetail { return list[:1] },
+		"none":       func([]risk.ListingDetail) []risk.ListingDetail { return nil },
+		"one that was before": func(list []risk.ListingDetail) []risk.ListingDetail {
 			older := slices.Clone(list)
 			older[1].Listing.ID.Leaf -= 2
 			older[1].Listing.State = risk.Withdrawn
@@ -290,7 +290,7 @@ func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 // The facts of a check must not remain for the next one, although only the used facts are cleared.
 func TestFactsAreResetAfterEachCheck(t *testing.T) {
 	book := newTestSource()
-	c := newChecker(t, book, 0, Config{Dynamics: NewDynamics(1000), MaxAge: time.Hour})
+	c := newChecker(t, book, 0, Config{Dynamics: NewVelocityCounters(1000), MaxAge: time.Hour})
 	listed := keysFrom(0, 4)
 	b := book.list(listed...)
 	b.Rules = []RuleSet{{Version: 1, Text: []byte(velocityRules)}}
@@ -313,10 +313,10 @@ func requireNoFactLeft(t *testing.T, c *Checker, asked []Key) {
 		}
 	}
 	q.work.facts.ResetOnly(q.work.setFacts)
-	all := append(append([]rules.About{q.work.facts.Any}, q.work.facts.ByRole[:]...), q.work.facts.ByKind[:]...)
+	all := append(append([]rules.SubjectFacts{q.work.facts.Any}, q.work.facts.ByRole[:]...), q.work.facts.ByKind[:]...)
 	for i := range all {
 		all[i].Codes = nil
-		if !reflect.DeepEqual(all[i], rules.About{}) {
+		if !reflect.DeepEqual(all[i], rules.SubjectFacts{}) {
 			t.Errorf("About %d of a check is left: %+v", i, all[i])
 		}
 	}

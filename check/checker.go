@@ -30,7 +30,7 @@ func New(config Config) (*Checker, error) {
 	}
 	c := &Checker{config: config, hasher: newHasher(config.Seed), members: newMembers(config.Members), buildSignal: make(chan struct{}, 1)}
 	c.view.Store(&View{
-		policy: risk.DefaultPolicy(), protections: &risk.Shelter{}, exceptions: c.NoExceptions(), identities: c.NoExceptions(),
+		policy: risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),
 		filter: filter{recent: emptyLayer(), base: newIndex(nil, bloomBlocks(0))},
 		rules:  noActiveRules,
 		next:   make(chan struct{}),
@@ -48,8 +48,8 @@ type Batch struct {
 	// listing. Each key has the change of its sum. A key can be in a list several times, and in
 	// both lists. Unlinked keys can still have other listings, so the checker looks them up in the
 	// Source.
-	Linked   []Touched
-	Unlinked []Touched
+	Linked   []KeySum
+	Unlinked []KeySum
 
 	// Rules has the active rule set, followed by older ones in case it does not compile. It is
 	// empty if this set and the fields that go with it have not changed. Version 0 means that there
@@ -83,11 +83,11 @@ type Batch struct {
 	Protocol uint32
 
 	// Protected has all protections. It is nil if they have not changed.
-	Protected []*risk.Protected
+	Protected []*risk.ProtectionDetail
 }
 
-// Touched is a key with its sum, or with the change of its sum.
-type Touched struct {
+// KeySum is a key with its sum, or with the change of its sum.
+type KeySum struct {
 	Key
 	Sum Sum
 }
@@ -140,7 +140,7 @@ func (c *Checker) needsBuild() bool {
 
 // computeChanges returns the keys of a batch with their new sums, and separately the keys that have no
 // listings any more.
-func (c *Checker) computeChanges(old *View, b *Batch) (listed []Touched, gone []Key) {
+func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []Key) {
 	added := make(map[Key]Sum, len(b.Linked)+len(b.Unlinked))
 	for _, t := range b.Linked {
 		added[t.Key] += t.Sum
@@ -159,7 +159,7 @@ func (c *Checker) computeChanges(old *View, b *Batch) (listed []Touched, gone []
 		if sum == 0 && lost[k] && isGone(old.source, b.Version, k) {
 			gone = append(gone, k)
 		} else {
-			listed = append(listed, Touched{k, sum})
+			listed = append(listed, KeySum{k, sum})
 		}
 	}
 	return listed, gone
@@ -185,7 +185,7 @@ func (v *View) update(b *Batch, sets *nextRules) {
 		v.protocol = b.Protocol
 	}
 	if b.Protected != nil {
-		v.protections = risk.NewShelter(b.Protected)
+		v.protections = risk.NewProtectionIndex(b.Protected)
 	}
 	if sets != nil {
 		v.rules = sets.replace(v.rules)

@@ -20,7 +20,7 @@ type Config struct {
 
 	// Dynamics has the payments that this node has counted, for rules that read counts. Nil means
 	// that none are counted.
-	Dynamics *Dynamics
+	Dynamics *VelocityCounters
 
 	// Members is the size of the cache of listed tokens for [Checker.Member]. A token takes about
 	// 20 bytes. Zero means no cache.
@@ -30,7 +30,7 @@ type Config struct {
 	// such a value by members do not count, and a payer's identity check does not have to cover it.
 	// Nobody is called only in these two cases, and returns a note for the answer. Nil means that
 	// all values name somebody.
-	Nobody func(q *Query, subject int, asked *risk.Asked) (note Note, nobody bool)
+	Nobody func(q *Query, subject int, asked *risk.TokenLookup) (note Note, nobody bool)
 
 	// Products returns the products that the payee's acquirer may use at a time, for rules that
 	// read them. Nil means that no acquirer may use any.

@@ -42,7 +42,7 @@ type Stats struct {
 	Bytes  int // memory of the filter
 
 	Seen     int    // subjects with counts of payments
-	Unlearnt uint64 // payments that were not counted; see Dynamics.Lost
+	Unlearnt uint64 // payments that were not counted; see VelocityCounters.Lost
 }
 
 // Stats returns counters and sizes for metrics.

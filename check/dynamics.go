@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Dynamics has the payments that this node itself has counted for each subject (事中交易动态): counts,
+// VelocityCounters has the payments that this node itself has counted for each subject (事中交易动态): counts,
 // amounts and counterparties in windows, and usual amounts. This data never leaves the node. The
 // number of subjects is fixed. Each subject belongs to a set of four slots, where a new subject
 // replaces the one that was idle longest.
@@ -21,14 +21,14 @@ import (
 // No check waits for another. A slot has one writer at a time. If a check finds it in use, it gives
 // up after a few tries, and Lost counts the payment. The same checks in the same order have the
 // same result on every machine, so that a replay is reliable.
-type Dynamics struct {
+type VelocityCounters struct {
 	slots       []slot
 	sets        uint64
 	payments    paymentTable
 	habits      habitTable
 	changed     dirtyBits            // slots that have changed; nil if they are not saved
 	isRestoring atomic.Bool          // saved data is being loaded; see Restore
-	shortNote   atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindShortMemory
+	shortNote   atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindMemoryShortage
 
 	_ [64]byte // separates the counters from the data that checks read
 
@@ -85,22 +85,24 @@ const BytesPerSubject = 56 + 8 + rules.Windows*bucketsPerWindow*32
 // query about it counts it again.
 const paymentsEach = 32
 
-// NewDynamics allocates memory for a number of subjects, rounded up to a multiple of four.
-func NewDynamics(subjects int) *Dynamics { return NewDynamicsFor(subjects, 0) }
+// NewVelocityCounters allocates memory for a number of subjects, rounded up to a multiple of four.
+func NewVelocityCounters(subjects int) *VelocityCounters {
+	return NewVelocityCountersWithPayments(subjects, 0)
+}
 
-// NewDynamicsFor also sets how many payments are remembered. A payment takes one place for each of
+// NewVelocityCountersWithPayments also sets how many payments are remembered. A payment takes one place for each of
 // its subjects that are counted. Zero means 32 places for each subject.
-func NewDynamicsFor(subjects, payments int) *Dynamics {
+func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
 	sets := max(1, (subjects+slotsPerSet-1)/slotsPerSet)
-	return &Dynamics{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
+	return &VelocityCounters{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
 }
 
 // Lost returns the number of payments that were not counted, because other checks were using the
 // slots.
-func (d *Dynamics) Lost() uint64 { return d.lost.Load() }
+func (d *VelocityCounters) Lost() uint64 { return d.lost.Load() }
 
 // Subjects returns the number of subjects in memory.
-func (d *Dynamics) Subjects() int { return int(d.subjectCount.Load()) }
+func (d *VelocityCounters) Subjects() int { return int(d.subjectCount.Load()) }
 
 // hashKey returns a number for a key, the same in every process. It needs no hash function, because
 // tokens are keyed hashes already.
@@ -115,13 +117,13 @@ func mixBits(p uint64) uint64 {
 	return p ^ p>>29
 }
 
-func (d *Dynamics) slotsOf(hash uint64) []slot {
+func (d *VelocityCounters) slotsOf(hash uint64) []slot {
 	i := d.firstSlot(hash)
 	return d.slots[i : i+slotsPerSet]
 }
 
 // firstSlot returns the index of the first slot in a subject's set.
-func (d *Dynamics) firstSlot(hash uint64) uint64 { return mixBits(hash) % d.sets * slotsPerSet }
+func (d *VelocityCounters) firstSlot(hash uint64) uint64 { return mixBits(hash) % d.sets * slotsPerSet }
 
 // subjectPayment is a payment from the view of one of its subjects.
 type subjectPayment struct {
@@ -144,7 +146,7 @@ type subjectPayment struct {
 // read sets the facts about a subject before this payment. If an earlier query has counted the
 // payment, read subtracts it, so that both queries get the same answer. It returns false if the
 // subject is not known.
-func (d *Dynamics) read(hash uint64, s *subjectPayment, into *rules.Moves) bool {
+func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velocity) bool {
 	if s.place = (entryPlace{}); s.hash != 0 {
 		s.place = d.payments.find(s.hash, s.now, s.hasID)
 	}
@@ -166,7 +168,7 @@ func (d *Dynamics) read(hash uint64, s *subjectPayment, into *rules.Moves) bool 
 			return true
 		}
 	}
-	*into = rules.Moves{}
+	*into = rules.Velocity{}
 	e, ok := d.habits.find(hash, s.now)
 	if ok && e.currency() == s.currency {
 		e.habit().setFactsFor(s, into)
@@ -177,8 +179,8 @@ func (d *Dynamics) read(hash uint64, s *subjectPayment, into *rules.Moves) bool 
 	return ok
 }
 
-func (sl *slot) read(s *subjectPayment, into *rules.Moves) {
-	*into = rules.Moves{}
+func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
+	*into = rules.Velocity{}
 	for w := range sl.windows {
 		if s.unreadWindows>>w&1 == 1 { // saves reading four cache lines
 			continue
@@ -213,7 +215,7 @@ func (sl *slot) read(s *subjectPayment, into *rules.Moves) {
 }
 
 // setFactsFor writes the facts about the usual amounts before this payment to into.
-func (h habit) setFactsFor(s *subjectPayment, into *rules.Moves) {
+func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
 	if s.place.isCounted && s.place.entry&changedHabit != 0 {
 		h = h.remove(s.amount)
 	}
@@ -239,7 +241,7 @@ func addCapped(a, b int64) int64 {
 }
 
 // countPayment counts a payment for a subject, once.
-func (d *Dynamics) countPayment(hash uint64, s *subjectPayment) {
+func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	place := d.payments.add(s.place, s.hash, s.now)
 	if place.isCounted {
 		d.updateUsual(hash, s, place)
@@ -273,7 +275,7 @@ func (d *Dynamics) countPayment(hash uint64, s *subjectPayment) {
 
 // updateUsual updates a payment that was counted before. The newest answer decides whether the
 // payment was stopped, and so whether it is a usual amount.
-func (d *Dynamics) updateUsual(hash uint64, s *subjectPayment, at entryPlace) {
+func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPlace) {
 	belongs := s.isUsual && s.amount > 0
 	if belongs == (at.entry&changedHabit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^changedHabit) {
 		return
@@ -305,7 +307,7 @@ const noSlot = math.MaxUint64
 // lockSlot finds the slot of a subject, or one for a new subject, and locks it. It returns the index of
 // the slot and its turn. To unlock the slot, the caller sets the turn to turn+2, or to turn if
 // nothing was changed.
-func (d *Dynamics) lockSlot(hash uint64) (place uint64, sequence uint32) {
+func (d *VelocityCounters) lockSlot(hash uint64) (place uint64, sequence uint32) {
 	first := d.firstSlot(hash)
 	set := d.slots[first : first+slotsPerSet]
 	for range maxAttempts {
@@ -334,7 +336,7 @@ func (d *Dynamics) lockSlot(hash uint64) (place uint64, sequence uint32) {
 }
 
 // removeIdle removes the subject of a slot if its last payment was too long ago.
-func (d *Dynamics) removeIdle(sl *slot, now int64) {
+func (d *VelocityCounters) removeIdle(sl *slot, now int64) {
 	sequence := atomic.LoadUint32(&sl.sequence)
 	if sequence%2 != 0 || !atomic.CompareAndSwapUint32(&sl.sequence, sequence, sequence+1) {
 		return // a check is writing to it

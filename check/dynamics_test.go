@@ -13,13 +13,13 @@ import (
 
 const startTime = int64(1_767_225_600_000) // when an eighth of each window but the longest begins
 
-func velocityAt(d *Dynamics, k Key, now, amount int64) rules.Moves {
-	var m rules.Moves
+func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
+	var m rules.Velocity
 	d.read(hashKey(k), &subjectPayment{now: now, amount: amount, currency: encodeCurrency("CNY")}, &m)
 	return m
 }
 
-func countUsual(d *Dynamics, k Key, at, amount int64) {
+func countUsual(d *VelocityCounters, k Key, at, amount int64) {
 	d.countPayment(hashKey(k), &subjectPayment{now: at, amount: amount, currency: encodeCurrency("CNY"), isUsual: true})
 }
 
@@ -27,7 +27,7 @@ func countUsual(d *Dynamics, k Key, at, amount int64) {
 func TestWindowsEndOnTime(t *testing.T) {
 	lengths := [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
 	for w, length := range lengths {
-		d, k := NewDynamics(4), keyNumber(1)
+		d, k := NewVelocityCounters(4), keyNumber(1)
 		countUsual(d, k, startTime, 100)
 		countUsual(d, k, startTime, 250)
 		for _, c := range []struct {
@@ -45,7 +45,7 @@ func TestWindowsEndOnTime(t *testing.T) {
 // The usual amounts of a subject have a mean and a standard deviation. Stopped payments do not
 // count, and a new currency starts again.
 func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
-	d, k := NewDynamics(4), keyNumber(1)
+	d, k := NewVelocityCounters(4), keyNumber(1)
 	for i := range int64(10) {
 		countUsual(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
@@ -65,7 +65,7 @@ func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 
 func TestCounterpartiesAreEstimated(t *testing.T) {
 	for _, many := range []int{1, 2, 5, 20, 100} {
-		d, k := NewDynamics(4), keyNumber(1)
+		d, k := NewVelocityCounters(4), keyNumber(1)
 		for i := range 3 * many {
 			d.countPayment(hashKey(k), &subjectPayment{now: startTime, counterparty: rand.New(rand.NewPCG(uint64(i%many), 1)).Uint64()})
 		}
@@ -77,7 +77,7 @@ func TestCounterpartiesAreEstimated(t *testing.T) {
 
 // A new subject replaces the one that was idle longest. No subject may get the counts of another.
 func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
-	d := NewDynamics(4)
+	d := NewVelocityCounters(4)
 	for i := range 5 {
 		countUsual(d, keyNumber(i), startTime+int64(i), 100)
 	}
@@ -98,7 +98,7 @@ func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
 // either for the subject or as lost.
 func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	const each, writers = 5_000, 4
-	d, k := NewDynamics(4), keyNumber(1)
+	d, k := NewVelocityCounters(4), keyNumber(1)
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
@@ -121,7 +121,7 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 func TestNewSubjectGetsOneSlot(t *testing.T) {
 	const rounds, writers = 3_000, 4
 	for round := range rounds {
-		d, k := NewDynamics(4), keyNumber(round)
+		d, k := NewVelocityCounters(4), keyNumber(round)
 		start := make(chan struct{})
 		var all sync.WaitGroup
 		for range writers {
@@ -151,7 +151,7 @@ rules:
 // amounts, and checks in the phase post do not count.
 func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 	now := time.UnixMilli(startTime)
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewDynamics(100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 	b := Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}}
 	c.Absorb(b)
 	payments := 0
@@ -159,7 +159,7 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 		payments++
 		q := queryFor(Key{risk.KindMerchant, risk.Token{9, byte(payee)}})
 		payer := Key{risk.KindAccount, risk.Token{1}}
-		q.Subjects = append(q.Subjects, Subject{Kind: payer.Kind, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: payer.Kind, Token: payer.Token}}})
+		q.Subjects = append(q.Subjects, Subject{Kind: payer.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: payer.Kind, Token: payer.Token}}})
 		q.Payment = risk.Payment{TransactionID: fmt.Sprint(payments), Amount: amount, Currency: "CNY", Phase: phase}
 		return mustCheck(t, c, q).Advice
 	}
@@ -196,14 +196,14 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 // A payer has several identifiers, in any order, and some of them change with each payment.
 func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 	now := time.UnixMilli(startTime)
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewDynamics(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	payments := byte(0)
 	pay := func(amount int64) risk.Advice {
 		payments++ // each from another address
 		q := queryFor(Key{risk.KindMerchant, risk.Token{9}})
 		for _, k := range []Key{{risk.KindIP, risk.Token{7, payments}}, {risk.KindAccount, risk.Token{1}}} {
-			q.Subjects = append(q.Subjects, Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: k.Kind, Token: k.Token}}})
+			q.Subjects = append(q.Subjects, Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}})
 		}
 		q.Payment = risk.Payment{TransactionID: fmt.Sprint(payments), Amount: amount, Currency: "CNY", Phase: risk.PhaseIn}
 		return mustCheck(t, c, q).Advice
@@ -240,17 +240,17 @@ func TestChecksWithDynamicsAllocateNothing(t *testing.T) {
 	}
 }
 
-// newTrackedDynamics returns a Dynamics that records changes, as in a node.
-func newTrackedDynamics(subjects int) *Dynamics {
-	d := NewDynamics(subjects)
-	d.Track()
+// newTrackedDynamics returns a VelocityCounters that records changes, as in a node.
+func newTrackedDynamics(subjects int) *VelocityCounters {
+	d := NewVelocityCounters(subjects)
+	d.TrackChanges()
 	return d
 }
 
 func BenchmarkDynamics(b *testing.B) {
 	for _, bench := range []struct {
 		name, id string
-		dynamics *Dynamics
+		dynamics *VelocityCounters
 	}{{"without", "", nil}, {"with", "", newTrackedDynamics(32_768)}, {"identified", "T-20261222-00000001", newTrackedDynamics(32_768)}} {
 		b.Run(bench.name, func(b *testing.B) {
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: bench.dynamics, MaxAge: time.Hour})

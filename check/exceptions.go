@@ -43,17 +43,17 @@ type Exception struct {
 // InForce reports whether the exception applies at time now.
 func (e *Exception) InForce(now int64) bool { return e.Advice != 0 && now < e.Expires }
 
-// WithListing reports whether the exception is tied to a listing.
-func (e *Exception) WithListing() bool { return !e.Reporter.IsZero() }
+// HasListing reports whether the exception is tied to a listing.
+func (e *Exception) HasListing() bool { return !e.Reporter.IsZero() }
 
 // relistMillis is the tolerated clock skew between a node and the network. It is used to match an
 // exception to a listing by time when Leaf is unknown.
 const relistMillis = int64(time.Hour / time.Millisecond)
 
-// CameWith reports whether the exception may be tied to a given listing of e.Reporter. leaf and
+// MayBelongToListing reports whether the exception may be tied to a given listing of e.Reporter. leaf and
 // reportedAt are the ledger index and the time of that listing's first report. A subject that was
 // lifted and reported again has a different listing.
-func (e *Exception) CameWith(leaf uint64, reportedAt int64) bool {
+func (e *Exception) MayBelongToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
 		return reportedAt <= e.Changed+relistMillis
 	}
@@ -61,10 +61,10 @@ func (e *Exception) CameWith(leaf uint64, reportedAt int64) bool {
 }
 
 // hasCurrentListing reports whether list contains the tied listing and that listing is current.
-func (e *Exception) hasCurrentListing(list []risk.Standing, now int64) bool {
-	return slices.ContainsFunc(list, func(s risk.Standing) bool {
+func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool {
+	return slices.ContainsFunc(list, func(s risk.ListingDetail) bool {
 		l := &s.Listing
-		return l.Reporter == e.Reporter && isCurrent(l, now) && e.CameWith(l.ID.Leaf, l.ReportedAt)
+		return l.Reporter == e.Reporter && isCurrent(l, now) && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
 	})
 }
 
@@ -106,8 +106,8 @@ func (x *Exceptions) mayContain(fingerprint uint64) bool {
 	return x.filter != nil && x.filter.bloomMayContain(fingerprint)
 }
 
-// Of returns the last change for a key, or nil. The exception may have ended.
-func (x *Exceptions) Of(k Key) *Exception {
+// Lookup returns the last change for a key, or nil. The exception may have ended.
+func (x *Exceptions) Lookup(k Key) *Exception {
 	for _, rows := range [...][]exceptionRow{x.recentRows, x.baseRows} {
 		pos, _ := slices.BinarySearchFunc(rows, k, func(r exceptionRow, k Key) int {
 			return cmp.Or(bytes.Compare(r.token[:], k.Token[:]), cmp.Compare(x.distinct[r.exception].Kind, k.Kind))
@@ -124,7 +124,7 @@ func (x *Exceptions) find(fingerprint uint64, k Key, now int64) (*Exception, boo
 	if !x.mayContain(fingerprint) {
 		return nil, false
 	}
-	e := x.Of(k)
+	e := x.Lookup(k)
 	return e, e != nil && e.InForce(now)
 }
 
@@ -182,7 +182,7 @@ func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []
 	for _, c := range changes {
 		for _, token := range c.Tokens {
 			exception := c.Exception
-			if old := x.Of(Key{exception.Kind, token}); old != nil {
+			if old := x.Lookup(Key{exception.Kind, token}); old != nil {
 				if !exception.isNewer(old) {
 					continue
 				}

@@ -17,7 +17,7 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	c := newChecker(t, newTestSource(), 0, Config{})
-	set, model := c.NoExceptions(), map[Key]Exception{}
+	set, model := c.EmptyExceptions(), map[Key]Exception{}
 	for now := int64(1); now < 400; now++ {
 		var changes []ExceptionChange
 		for range 1 + r.IntN(3) {
@@ -69,7 +69,9 @@ func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
 		c := newChecker(t, source, 0, Config{})
 		memberListing := authorityListing(keyNumber(7), 1)
 		memberListing.ByHub, memberListing.Listing.Item.Origin = false, risk.Origin{Kind: risk.OriginOwn}
-		c.Absorb(source.write(func(listings map[Key][]risk.Standing) { listings[keyNumber(7)] = []risk.Standing{memberListing} }, []Key{keyNumber(7)}, nil))
+		c.Absorb(source.write(func(listings map[Key][]risk.ListingDetail) {
+			listings[keyNumber(7)] = []risk.ListingDetail{memberListing}
+		}, []Key{keyNumber(7)}, nil))
 		q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 		if err := c.Check(q, v); err != nil {
 			t.Fatal(err)
@@ -78,7 +80,7 @@ func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
 		if before == risk.Allow {
 			t.Fatal("the listing does not change the advice")
 		}
-		set, _ := c.NoExceptions().With(0, []ExceptionChange{{Exception{Kind: keyNumber(7).Kind, Advice: risk.Allow, Expires: farFuture, Keep: farFuture,
+		set, _ := c.EmptyExceptions().With(0, []ExceptionChange{{Exception{Kind: keyNumber(7).Kind, Advice: risk.Allow, Expires: farFuture, Keep: farFuture,
 			Reporter: reporter}, []risk.Token{keyNumber(7).Token}}})
 		c.SetExceptions(set)
 		want := risk.Allow
@@ -114,8 +116,8 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		listing.Body.Action, listing.ByHub, listing.Listing.Item.Origin = risk.Observe, false, risk.Origin{Kind: risk.OriginOwn}
 		listing.Body.Phases = 1 << risk.PhasePost // the listing has no advice in this phase
 		c.edit(&listing.Listing)
-		checker.Absorb(source.write(func(listings map[Key][]risk.Standing) { listings[k] = []risk.Standing{listing} }, []Key{k}, nil))
-		set, _ := checker.NoExceptions().With(0, []ExceptionChange{{Exception{Kind: k.Kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture,
+		checker.Absorb(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil))
+		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{Exception{Kind: k.Kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture,
 			Reporter: risk.ID{1}, Leaf: c.leaf, Changed: hour}, []risk.Token{k.Token}}})
 		checker.SetExceptions(set)
 		if v := mustCheck(t, checker, queryFor(k)); v.Advice != c.want {
@@ -126,7 +128,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 
 func newMillionExceptions(tb testing.TB, c *Checker) *Exceptions {
 	tb.Helper()
-	set := c.NoExceptions()
+	set := c.EmptyExceptions()
 	for from := 0; from < 1_000_000; from += 1000 {
 		change := ExceptionChange{Exception: Exception{Kind: risk.KindDevice, Advice: risk.Deny, Expires: farFuture, Keep: farFuture, Changed: int64(from)}}
 		for i := range 1000 {

@@ -5,9 +5,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Foreign holds the extra data in an answer to another institution. That institution needs the data
+// ForeignDetails holds the extra data in an answer to another institution. That institution needs the data
 // to apply its local overrides (exceptions) to the answer. See Query.Foreign.
-type Foreign struct {
+type ForeignDetails struct {
 	// OnError is the active rule set's on_error advice.
 	OnError risk.Advice
 	// Unlisted holds the reasons that the rules would return if no subject were listed. It is
@@ -32,9 +32,9 @@ type ForeignListing struct {
 // isCurrent reports whether a listing has neither ended nor expired.
 func isCurrent(l *risk.Listing, now int64) bool { return l.EndedAt == 0 && now < l.Item.Expiry }
 
-func (f *Foreign) reset() { f.Unlisted, f.Standing = f.Unlisted[:0], f.Standing[:0] }
+func (f *ForeignDetails) reset() { f.Unlisted, f.Standing = f.Unlisted[:0], f.Standing[:0] }
 
-func (f *Foreign) addListings(token risk.Token, list []risk.Standing, now int64) {
+func (f *ForeignDetails) addListings(token risk.Token, list []risk.ListingDetail, now int64) {
 	for i := range list {
 		if l := &list[i].Listing; isCurrent(l, now) {
 			f.Standing = append(f.Standing, ForeignListing{token, l.Reporter, l.ReportedAt, l.ID.Leaf})
@@ -44,7 +44,7 @@ func (f *Foreign) addListings(token risk.Token, list []risk.Standing, now int64)
 
 // addRemaining sets OnError. If a subject is listed, it also runs the rules again as if no subject
 // were listed.
-func (f *Foreign) addRemaining(w *work) {
+func (f *ForeignDetails) addRemaining(w *work) {
 	f.OnError = w.errorAdvice()
 	switch {
 	case len(w.inForce) == 0:
@@ -68,7 +68,7 @@ func (f *Foreign) addRemaining(w *work) {
 	}
 }
 
-func (f *Foreign) addUnlisted(w *work, program *rules.Program, facts *rules.Facts) {
+func (f *ForeignDetails) addUnlisted(w *work, program *rules.Program, facts *rules.Facts) {
 	program.Decide(facts, &f.decision)
 	for i := range f.decision.Fired {
 		f.Unlisted = append(f.Unlisted, w.firedReason(&f.decision, i))
@@ -80,6 +80,6 @@ func (f *Foreign) addUnlisted(w *work, program *rules.Program, facts *rules.Fact
 }
 
 // withoutListings returns the facts that do not depend on listings.
-func withoutListings(a *rules.About) rules.About {
-	return rules.About{Present: a.Present, Moves: a.Moves}
+func withoutListings(a *rules.SubjectFacts) rules.SubjectFacts {
+	return rules.SubjectFacts{Present: a.Present, Moves: a.Moves}
 }

@@ -15,12 +15,12 @@ type PassedPayment struct {
 	Currency string
 }
 
-// ChangeFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each fraud
+// SetFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each fraud
 // that passes would make the next one look more normal. If isFraud is false, it reverts an earlier
 // call and adds the amount back. Call it once per change.
 //
 // It does nothing if subject is not a payer, or if concurrent checks keep the payer's slot locked.
-func (d *Dynamics) ChangeFraud(subject *Subject, p PassedPayment, isFraud bool) {
+func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 || p.Amount <= 0 {
 		return
 	}
@@ -29,7 +29,7 @@ func (d *Dynamics) ChangeFraud(subject *Subject, p PassedPayment, isFraud bool) 
 	if i == noSlot {
 		return
 	}
-	canonicalCurrency, _ := risk.Currencies.Named(p.Currency)
+	canonicalCurrency, _ := risk.Currencies.Canonical(p.Currency)
 	currency := encodeCurrency(cmp.Or(canonicalCurrency, p.Currency))
 	update := func(h habit) habit {
 		switch {

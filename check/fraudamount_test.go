@@ -5,7 +5,7 @@ import "testing"
 func TestFraudIsRemovedFromTheHabit(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
 		env := newSignTest(t)
-		d, key := env.checker.Dynamics(), newPhoneKey(1)
+		d, key := env.checker.VelocityCounters(), newPhoneKey(1)
 		for _, amount := range []int64{900, 1000, 1100, 5000} {
 			countUsual(d, key, env.now, amount)
 		}
@@ -26,7 +26,7 @@ func TestFraudIsRemovedFromTheHabit(t *testing.T) {
 			{"a fraud", 5000, "RMB", true, 3, 1000},
 			{"the correction of the fraud", 5000, "CNY", false, 4, 2000},
 		} {
-			d.ChangeFraud(&env.payer, PassedPayment{At: env.now, Amount: step.amount, Currency: step.currency}, step.isFraud)
+			d.SetFraud(&env.payer, PassedPayment{At: env.now, Amount: step.amount, Currency: step.currency}, step.isFraud)
 			if m := velocityAt(d, key, env.now+100, 1); m.Payments != step.wantCount || m.Mean != step.wantMean {
 				t.Errorf("after %s: got %d amounts with mean %d, want %d with mean %d", step.name, m.Payments, m.Mean, step.wantCount, step.wantMean)
 			}

@@ -39,7 +39,7 @@ func (h habit) remove(amount int64) habit {
 }
 
 // setFacts stores the statistics in facts, along with how far amount exceeds the mean.
-func (h habit) setFacts(amount int64, facts *rules.Moves) {
+func (h habit) setFacts(amount int64, facts *rules.Velocity) {
 	facts.Payments, facts.Mean = int64(h.count), int64(h.mean)
 	if h.count > 1 {
 		facts.Spread = int64(math.Sqrt(h.squares / float64(h.count-1)))

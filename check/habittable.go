@@ -13,11 +13,11 @@ import (
 )
 
 // habitTable stores the amount statistics ([habit]) of subjects that were evicted from the slots of
-// [Dynamics]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can remember
+// [VelocityCounters]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can remember
 // every customer for a month, even if the slots fill up within minutes.
 //
 // A subject is either in a slot or in this table. Its next payment moves it back to a slot. The
-// table starts small and grows up to a limit; see [Dynamics.GrowHabits].
+// table starts small and grows up to a limit; see [VelocityCounters.GrowHabits].
 type habitTable struct {
 	current atomic.Pointer[habitSets]
 	former  atomic.Pointer[habitSets] // the old sets while grow copies them; otherwise nil
@@ -144,16 +144,16 @@ func (e habitEntry) rank() uint64 {
 	return e.minutes() + min(e.count(), minUsualAmounts)*rankPerPayment
 }
 
-// RememberHabits enables the habit table and lets it grow to the given number of subjects. Call it
-// before Track and before the first check. Without it, a subject's habit is lost with its slot.
-func (d *Dynamics) RememberHabits(subjects int) {
+// SetMaxHabits enables the habit table and lets it grow to the given number of subjects. Call it
+// before TrackChanges and before the first check. Without it, a subject's habit is lost with its slot.
+func (d *VelocityCounters) SetMaxHabits(subjects int) {
 	d.habits.limit = (subjects + habitsPerSet - 1) / habitsPerSet
 	d.habits.current.Store(d.habits.newSets(min(d.habits.limit, max(minHabitSets, len(d.slots)/slotsPerSet))))
 }
 
-// HabitsIn returns the largest argument for RememberHabits that keeps d within the given number of
+// HabitCapacity returns the largest argument for SetMaxHabits that keeps d within the given number of
 // bytes. The result is at least the number of slots.
-func (d *Dynamics) HabitsIn(bytes uint64) int {
+func (d *VelocityCounters) HabitCapacity(bytes uint64) int {
 	usedBytes := uint64(len(d.slots))*BytesPerSubject + uint64(len(d.payments.entries))*8
 	return max(len(d.slots), int((bytes-min(bytes, usedBytes))/BytesPerHabit))
 }
@@ -168,7 +168,7 @@ func (t *habitTable) newSets(count int) *habitSets {
 
 // GrowHabits enlarges the habit table by half if it is over 80% full and below its limit. Call it
 // every second. It does not block checks.
-func (d *Dynamics) GrowHabits() {
+func (d *VelocityCounters) GrowHabits() {
 	t := &d.habits
 	if sets := t.current.Load(); sets != nil && len(sets.sets) < t.limit && t.subjects.Load() > int64(len(sets.sets)*habitsPerSet*4/5) {
 		t.grow()
@@ -411,7 +411,7 @@ func (t *habitTable) change(hash uint64, currency uint32, now int64, update func
 // moveHabitOut saves a slot's habit in the table before the slot is reused. The caller must hold
 // the slot's lock. IP addresses are skipped, because most appear only once and they would crowd out
 // the customers.
-func (d *Dynamics) moveHabitOut(sl *slot) {
+func (d *VelocityCounters) moveHabitOut(sl *slot) {
 	if sl.hash == 0 || sl.usualCount == 0 || sl.kind == uint32(risk.KindIP) {
 		return
 	}
@@ -422,7 +422,7 @@ func (d *Dynamics) moveHabitOut(sl *slot) {
 
 // moveHabitIn moves a subject's habit from the table to its new slot. The caller must have locked
 // and cleared the slot.
-func (d *Dynamics) moveHabitIn(sl *slot, hash uint64, now int64) {
+func (d *VelocityCounters) moveHabitIn(sl *slot, hash uint64, now int64) {
 	if e, ok := d.habits.take(hash, now); ok {
 		atomic.StoreInt64(&sl.last, e.last())
 		atomic.StoreUint32(&sl.currency, e.currency())

@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newDynamicsWithHabits returns a Dynamics with two capacities. slots is the number of subjects
+// newDynamicsWithHabits returns a VelocityCounters with two capacities. slots is the number of subjects
 // with full payment counters. habits is the number of evicted subjects whose usual amounts are
 // still remembered.
-func newDynamicsWithHabits(slots, habits int) *Dynamics {
-	d := NewDynamics(slots)
-	d.RememberHabits(habits)
-	d.Track()
+func newDynamicsWithHabits(slots, habits int) *VelocityCounters {
+	d := NewVelocityCounters(slots)
+	d.SetMaxHabits(habits)
+	d.TrackChanges()
 	return d
 }
 
@@ -126,9 +126,9 @@ func TestShortMemoryIsReported(t *testing.T) {
 		{"a rule about usual amounts, without that memory", "payer.excess > 400", 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, d := startTime, NewDynamics(400)
+			now, d := startTime, NewVelocityCounters(400)
 			if c.habits > 0 {
-				d.RememberHabits(c.habits)
+				d.SetMaxHabits(c.habits)
 			}
 			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: time.Hour})
 			checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte("name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: one, phase: in, when: " + c.rule + ", advice: step_up, reason: {en: One., zh: 一。}}\n")}}})
@@ -137,8 +137,8 @@ func TestShortMemoryIsReported(t *testing.T) {
 				countUsual(d, newPhoneKey(i), now, 100)
 				d.GrowHabits()
 			}
-			if short := checker.FindShortMemory(); (short != nil) != c.want {
-				t.Errorf("FindShortMemory() = %v, which is unexpected", short)
+			if short := checker.FindMemoryShortage(); (short != nil) != c.want {
+				t.Errorf("FindMemoryShortage() = %v, which is unexpected", short)
 			}
 		})
 	}

@@ -109,14 +109,14 @@ func canPair(payer *Subject, payerIndex int, device *Subject, deviceIndex int) b
 
 // key derives the storage key for a payer and a device. The key is not the token of any identifier,
 // so it cannot be listed or queried.
-func (scope identityScope) key(payer, device *risk.Asked) Key {
+func (scope identityScope) key(payer, device *risk.TokenLookup) Key {
 	var buffer [256]byte
 	input := append(buffer[:0], "risknet identity check\n"...)
 	input = binary.AppendUvarint(input, uint64(len(scope.institution)))
 	input = append(append(input, scope.institution...), byte(payer.Kind))
 	input = append(append(input, payer.Token[:]...), device.Token[:]...)
 	if p := scope.payment; p != nil {
-		currency, _ := risk.Currencies.Named(p.Currency) // RMB and CNY are the same currency
+		currency, _ := risk.Currencies.Canonical(p.Currency) // RMB and CNY are the same currency
 		currency = cmp.Or(currency, p.Currency)
 		input = binary.AppendUvarint(binary.BigEndian.AppendUint64(input, uint64(p.Amount)), uint64(len(currency)))
 		input = append(append(input, currency...), p.TransactionID...)

@@ -19,7 +19,7 @@ func newPayerQuery(phone, card, device, payee int) *Query {
 		}
 		subject := Subject{Kind: kind, Role: role}
 		for epoch := range risk.Epoch(2) {
-			subject.Asked = append(subject.Asked, risk.Asked{Kind: kind, Epoch: epoch + 1, Token: keyNumber(number<<8 | int(epoch)).Token})
+			subject.Asked = append(subject.Asked, risk.TokenLookup{Kind: kind, Epoch: epoch + 1, Token: keyNumber(number<<8 | int(epoch)).Token})
 		}
 		q.Subjects = append(q.Subjects, subject)
 	}
@@ -69,7 +69,7 @@ rules:
 
 // newCheckerWithListedPayee returns a checker with a listing of the query's payee. The listing has the advice
 // step_up.
-func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(*risk.Standing)) *Checker {
+func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(*risk.ListingDetail)) *Checker {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{Now: func() time.Time { return now }, MaxAge: time.Minute, StaleAdvice: risk.StepUp})
 	key := Key{risk.KindMerchant, q.Subjects[3].Asked[0].Token}
@@ -77,7 +77,7 @@ func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(
 	if listing.Body.Action = risk.StepUp; edit != nil {
 		edit(&listing)
 	}
-	batch := source.write(func(listings map[Key][]risk.Standing) { listings[key] = []risk.Standing{listing} }, []Key{key}, nil)
+	batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[key] = []risk.ListingDetail{listing} }, []Key{key}, nil)
 	batch.Rules = []RuleSet{{1, []byte(verifyRules)}}
 	c.Absorb(batch)
 	c.SetFresh(now)
@@ -95,20 +95,20 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 	addException := func(advice risk.Advice) func(*Checker, *Query) {
 		return func(c *Checker, q *Query) {
 			q.Payment.Amount = 600
-			set, _ := c.NoExceptions().With(0, []ExceptionChange{{Exception{Kind: risk.KindDevice, Advice: advice, Expires: farFuture, Keep: farFuture},
+			set, _ := c.EmptyExceptions().With(0, []ExceptionChange{{Exception{Kind: risk.KindDevice, Advice: advice, Expires: farFuture, Keep: farFuture},
 				[]risk.Token{q.Subjects[2].Asked[0].Token}}})
 			c.SetExceptions(set)
 		}
 	}
 	for name, c := range map[string]struct {
-		editListing func(*risk.Standing)   // changes the listing of the payee
-		editQuery   func(*Checker, *Query) // changes the second query
+		editListing func(*risk.ListingDetail) // changes the listing of the payee
+		editQuery   func(*Checker, *Query)    // changes the second query
 		want        risk.Advice
 	}{
 		"a listing":                 {want: risk.Allow},
 		"a listing and a rule":      {editQuery: amount(600), want: risk.Allow},
 		"a rule with milder advice": {editQuery: amount(5), want: risk.Observe},
-		"a listing from just before the identity check": {editListing: func(s *risk.Standing) { s.Listing.ID.Leaf = 7 }, want: risk.Allow},
+		"a listing from just before the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.ID.Leaf = 7 }, want: risk.Allow},
 		"a query without the card":                      {editQuery: replaceSubjects(newPayerQuery(1, 0, 3, 4)), want: risk.Allow},
 		"a query with tokens of one epoch":              {editQuery: func(_ *Checker, q *Query) { q.Subjects[0].Asked = q.Subjects[0].Asked[1:] }, want: risk.Allow},
 		"an exception with milder advice":               {editQuery: addException(risk.Observe), want: risk.Observe},
@@ -116,13 +116,13 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"an earlier check failed":               {editQuery: func(c *Checker, _ *Query) { failIdentityCheck(c, 6) }, want: risk.Allow},
 		"a later check of the same card failed": {editQuery: func(c *Checker, q *Query) { failIdentityCheck(c, 8); q.Subjects = newPayerQuery(1, 0, 3, 4).Subjects }, want: risk.StepUp},
 
-		"a stricter listing":                                  {editListing: func(s *risk.Standing) { s.Body.Action = risk.Limit }, want: risk.Limit},
+		"a stricter listing":                                  {editListing: func(s *risk.ListingDetail) { s.Body.Action = risk.Limit }, want: risk.Limit},
 		"a rule with stricter advice":                         {editQuery: amount(6000), want: risk.Limit},
 		"a rule that fails":                                   {editQuery: amount(7), want: risk.StepUp},
 		"an unreadable identifier":                            {editQuery: func(_ *Checker, q *Query) { q.Notes = []Note{{Text: "unread", Fails: true}} }, want: risk.StepUp},
-		"a listing from after the identity check":             {editListing: func(s *risk.Standing) { s.Listing.ID.Leaf = 8 }, want: risk.StepUp},
-		"a listing that was revised after the identity check": {editListing: func(s *risk.Standing) { s.Listing.Rev.Leaf = 8 }, want: risk.StepUp},
-		"a listing that was resumed after the identity check": {editListing: func(s *risk.Standing) { s.Listing.Cause.Leaf = 8 }, want: risk.StepUp},
+		"a listing from after the identity check":             {editListing: func(s *risk.ListingDetail) { s.Listing.ID.Leaf = 8 }, want: risk.StepUp},
+		"a listing that was revised after the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.Rev.Leaf = 8 }, want: risk.StepUp},
+		"a listing that was resumed after the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.Cause.Leaf = 8 }, want: risk.StepUp},
 		"another device":                                      {editQuery: replaceSubjects(newPayerQuery(1, 2, 9, 4)), want: risk.StepUp},
 		"a second device":                                     {editQuery: func(_ *Checker, q *Query) { q.Subjects = append(q.Subjects, newPayerQuery(0, 0, 9, 0).Subjects...) }, want: risk.StepUp},
 		"no device":                                           {editQuery: replaceSubjects(newPayerQuery(1, 2, 0, 4)), want: risk.StepUp},
@@ -131,7 +131,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"no payer":                                            {editQuery: replaceSubjects(newPayerQuery(0, 0, 3, 4)), want: risk.StepUp},
 		"the identity check has expired":                      {editQuery: func(c *Checker, q *Query) { saveIdentityCheck(c, newPayerQuery(1, 2, 3, 0), 8, now.UnixMilli()) }, want: risk.StepUp},
 		"a query of another institution":                      {editQuery: func(_ *Checker, q *Query) { q.Institution = "bank" }, want: risk.StepUp},
-		"another institution's node":                          {editQuery: func(_ *Checker, q *Query) { q.Foreign = &Foreign{} }, want: risk.StepUp},
+		"another institution's node":                          {editQuery: func(_ *Checker, q *Query) { q.Foreign = &ForeignDetails{} }, want: risk.StepUp},
 		"stale data":                                          {editQuery: func(c *Checker, _ *Query) { c.SetFresh(now.Add(-time.Hour)) }, want: risk.StepUp},
 		"an exception with the advice step_up":                {editQuery: addException(risk.StepUp), want: risk.StepUp},
 	} {
@@ -157,7 +157,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	q, source := newPayerQuery(1, 2, 3, 4), newTestSource()
 	placeholder := q.Subjects[1].Asked[0].Token
-	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, asked *risk.Asked) (Note, bool) { return Note{}, asked.Token == placeholder }})
+	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, asked *risk.TokenLookup) (Note, bool) { return Note{}, asked.Token == placeholder }})
 	batch := source.list()
 	batch.Rules = []RuleSet{{1, []byte(verifyRules)}}
 	c.Absorb(batch)

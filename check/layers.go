@@ -25,7 +25,7 @@ func (l *layer) isRemoved(k Key) bool {
 
 // with returns the layer with more changes: listed keys with their sums, and removed keys. No key
 // may be in both lists.
-func (l *layer) with(h hasher, listed []Touched, gone []Key) *layer {
+func (l *layer) with(h hasher, listed []KeySum, gone []Key) *layer {
 	if len(listed) == 0 && len(gone) == 0 {
 		return l
 	}
@@ -58,7 +58,7 @@ func (l *layer) mergeOver(h hasher, old *layer) *layer {
 	return &layer{added: old.added.with(l.added.entries()), removed: slices.Compact(removed)}
 }
 
-func entriesOf(h hasher, listed []Touched) []entry {
+func entriesOf(h hasher, listed []KeySum) []entry {
 	list := make([]entry, len(listed))
 	for i, t := range listed {
 		list[i] = entry{h.fingerprint(t.Key), t.Sum}

@@ -121,7 +121,7 @@ func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 	}
 	step = m.steps.Add(1)
 	if len(m.pairs) > 0 {
-		for _, list := range [][]Touched{b.Linked, b.Unlinked} {
+		for _, list := range [][]KeySum{b.Linked, b.Unlinked} {
 			for _, t := range list {
 				for _, p := range m.at(h.fingerprint(t.Key)) {
 					p.touched.Store(step)
@@ -176,22 +176,22 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 	return c.findMember(q, v)
 }
 
-// Known is the answer of [Checker.Recall] about a token.
-type Known uint8
+// TokenStatus is the answer of [Checker.LookupTokens] about a token.
+type TokenStatus uint8
 
 const (
-	Unlisted Known = iota // no listing in force
-	Unread                // there may be one: call Member
-	Listed                // a listing in force
+	Unlisted TokenStatus = iota // no listing in force
+	Unread                      // there may be one: call Member
+	Listed                      // a listing in force
 )
 
 // recalledAtOnce is the number of tokens whose memory is loaded at the same time. A cache miss
 // costs as much as the rest of a lookup.
 const recalledAtOnce = 32
 
-// Recall looks up many tokens in one view, without reading listings. known gets the answer for each
+// LookupTokens looks up many tokens in one view, without reading listings. known gets the answer for each
 // token. If the view is stale, Unlisted does not count.
-func (c *Checker) Recall(asked []risk.Asked, known []Known) (stale bool, err error) {
+func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (stale bool, err error) {
 	view, now := c.Load(), c.config.Now()
 	if view.source == nil {
 		return false, ErrEmpty
@@ -288,10 +288,10 @@ func (c *Checker) warm(ctx context.Context) error {
 	if view.source == nil {
 		return ErrEmpty
 	}
-	q, v := &Query{Subjects: []Subject{{Kind: risk.KindDevice, Role: risk.RoleOther, Asked: make([]risk.Asked, 1)}}}, &risk.Verdict{}
+	q, v := &Query{Subjects: []Subject{{Kind: risk.KindDevice, Role: risk.RoleOther, Asked: make([]risk.TokenLookup, 1)}}}, &risk.Verdict{}
 	pause := time.NewTicker(warmPause)
 	defer pause.Stop()
-	return view.source.Tokens(view.Version, stopIfDone(ctx, func(t Touched) error {
+	return view.source.Tokens(view.Version, stopIfDone(ctx, func(t KeySum) error {
 		if c.members.has(c.hasher.fingerprint(t.Key), c.config.Now().UnixMilli()) || int(c.members.count.Load()) > len(c.members.pairs)*3/2 {
 			return nil
 		}
@@ -302,7 +302,7 @@ func (c *Checker) warm(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = t.Kind, risk.Asked{Kind: t.Kind, Token: t.Token}
+		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = t.Kind, risk.TokenLookup{Kind: t.Kind, Token: t.Token}
 		_, _, err := c.findMember(q, v)
 		return err
 	}))

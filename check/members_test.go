@@ -59,7 +59,7 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 
 	soon := authorityListing(k, 9)
 	soon.Listing.Item.Expiry = now + 3*unitMillis
-	c.Absorb(source.write(func(page map[Key][]risk.Standing) { page[k] = []risk.Standing{soon} }, []Key{k}, nil))
+	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
 	expect("for an hour", true, 1)
 	now += unitMillis
 	expect("for the rest of it", true, 0)
@@ -111,7 +111,7 @@ func TestMembersFollowEachBatchWhileOthersAsk(t *testing.T) {
 				default:
 				}
 				k := keys[i%len(keys)]
-				q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.Asked{Kind: k.Kind, Token: k.Token}
+				q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.TokenLookup{Kind: k.Kind, Token: k.Token}
 				if _, _, err := c.Member(q, v); err != nil {
 					t.Error(err)
 					return
@@ -168,7 +168,7 @@ func BenchmarkMember(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		k := keys[i%len(keys)]
-		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.Asked{Kind: k.Kind, Token: k.Token}
+		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.TokenLookup{Kind: k.Kind, Token: k.Token}
 		if listed, _, err := c.Member(q, v); !listed || err != nil {
 			b.Fatal(listed, err)
 		}
@@ -183,11 +183,11 @@ func TestRecallAgreesWithMember(t *testing.T) {
 	keys := keysFrom(0, 400)
 	c.Absorb(book.list(keys[:200]...))
 	look := func() (listed, unread int) {
-		asked, known := make([]risk.Asked, len(keys)), make([]Known, len(keys))
+		asked, known := make([]risk.TokenLookup, len(keys)), make([]TokenStatus, len(keys))
 		for i, k := range keys {
-			asked[i] = risk.Asked{Kind: k.Kind, Token: k.Token}
+			asked[i] = risk.TokenLookup{Kind: k.Kind, Token: k.Token}
 		}
-		stale, err := c.Recall(asked, known)
+		stale, err := c.LookupTokens(asked, known)
 		if err != nil || stale {
 			t.Fatalf("stale %t, %v", stale, err)
 		}
@@ -214,7 +214,7 @@ func TestRecallAgreesWithMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := empty.Recall(nil, nil); !errors.Is(err, ErrEmpty) {
+	if _, err := empty.LookupTokens(nil, nil); !errors.Is(err, ErrEmpty) {
 		t.Errorf("a checker without a state: %v", err)
 	}
 }
@@ -223,7 +223,7 @@ func TestRecallAgreesWithMember(t *testing.T) {
 // before this batch must not leave its answer in the cache.
 func TestFirstQuestionDoesNotCacheAnOlderView(t *testing.T) {
 	m, h, k := newMembers(16), newHasher(maphash.MakeSeed()), keyNumber(1)
-	batch, fingerprint, until := &Batch{Linked: []Touched{{Key: k}}}, h.fingerprint(k), int64(10*unitMillis)
+	batch, fingerprint, until := &Batch{Linked: []KeySum{{Key: k}}}, h.fingerprint(k), int64(10*unitMillis)
 	before := m.invalidate(h, batch)
 	now := m.invalidate(h, batch)
 	m.allocate()

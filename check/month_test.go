@@ -23,8 +23,8 @@ const simulationDivisor = 1024
 func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
-	dynamics := NewDynamics(32_768 / simulationDivisor)
-	dynamics.RememberHabits(dynamics.HabitsIn(2_500_000_000 / 8 / simulationDivisor))
+	dynamics := NewVelocityCounters(32_768 / simulationDivisor)
+	dynamics.SetMaxHabits(dynamics.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: dynamics, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
 
@@ -48,7 +48,7 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 			if kind == risk.KindIP {
 				binary.BigEndian.PutUint64(token[:], mixHashes(uint64(kind), n))
 			}
-			q.Subjects[i] = Subject{Kind: kind, Role: risk.RolePayer, Asked: append(q.Subjects[i].Asked[:0], risk.Asked{Kind: kind, Token: token})}
+			q.Subjects[i] = Subject{Kind: kind, Role: risk.RolePayer, Asked: append(q.Subjects[i].Asked[:0], risk.TokenLookup{Kind: kind, Token: token})}
 		}
 		q.Payment = risk.Payment{TransactionID: fmt.Sprint(n), Amount: 9_000 + rng.Int64N(2_000), Currency: "CNY", Phase: risk.PhaseIn}
 		isUnusual := paymentCounts[customer] >= minUsualAmounts && rng.IntN(100) == 0

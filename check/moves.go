@@ -25,7 +25,7 @@ func (w *work) setVelocity(q *Query) {
 	if wants == nil {
 		return
 	}
-	currency, _ := risk.Currencies.Named(q.Payment.Currency) // RMB and CNY are the same currency
+	currency, _ := risk.Currencies.Canonical(q.Payment.Currency) // RMB and CNY are the same currency
 	w.payment = subjectPayment{now: w.now, amount: q.Payment.Amount, currency: encodeCurrency(cmp.Or(currency, q.Payment.Currency)), unreadWindows: ^wants.Windows}
 	w.partyHashes[risk.RolePayer], w.partyHashes[risk.RolePayee] = partyHash(q, risk.RolePayer), partyHash(q, risk.RolePayee)
 	w.findCounted(q, wants)
@@ -39,7 +39,7 @@ func (w *work) setVelocity(q *Query) {
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
 		w.payment.counterparty, w.payment.hash = w.counterpartyHash(s), s.paymentHash
-		var m rules.Moves
+		var m rules.Velocity
 		if d := w.checker.config.Dynamics; !d.read(s.hash, &w.payment, &m) && len(q.Subjects[s.subject].Asked) > 1 {
 			if former := formerHash(&q.Subjects[s.subject]); former != 0 && d.copyToNewHash(former, s.hash, w.now) {
 				d.read(s.hash, &w.payment, &m)
@@ -61,7 +61,7 @@ var restoringNote = Note{Subject: noSubject, Text: "this node has just started a
 
 // findCounted lists the subjects whose payments are counted. It also starts to load the memory for
 // all their payments, so that the lookups do not wait one after the other.
-func (w *work) findCounted(q *Query, wants *rules.Wants) {
+func (w *work) findCounted(q *Query, wants *rules.NeededFacts) {
 	payment := uint64(0)
 	if w.isPayment(&q.Payment) {
 		payment = w.hashPayment(&q.Payment)
@@ -122,7 +122,7 @@ const minUsualAmounts = 10
 // frequent payer. The usual amounts are those of one subject. It is the one whose usual amounts
 // this payment exceeds most, among subjects with at least habitual payments. If there is none, it
 // is the one with the most payments.
-func mergeVelocity(all, one *rules.Moves) {
+func mergeVelocity(all, one *rules.Velocity) {
 	for i := range one.Count {
 		all.Count[i] = max(all.Count[i], one.Count[i])
 		all.Amount[i] = max(all.Amount[i], one.Amount[i])
@@ -190,7 +190,7 @@ func (q *Query) partyIndex(role risk.Role) int {
 
 // wants returns the facts that rules read. It returns nil if no payments have to be read or
 // counted.
-func (w *work) wants() *rules.Wants {
+func (w *work) wants() *rules.NeededFacts {
 	if w.checker.config.Dynamics == nil || !w.period.wants.Any {
 		return nil
 	}

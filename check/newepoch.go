@@ -21,7 +21,7 @@ func formerHash(s *Subject) uint64 {
 // copyToNewHash copies a subject's counters from its former hash to its new hash. It returns false
 // if there is nothing to copy, or if concurrent checks keep the slots locked. Counterparties are
 // not copied, because their hashes changed too, so each would be counted twice.
-func (d *Dynamics) copyToNewHash(former, hash uint64, now int64) bool {
+func (d *VelocityCounters) copyToNewHash(former, hash uint64, now int64) bool {
 	set, src := d.slotsOf(former), (*slot)(nil)
 	for i := range set {
 		if atomic.LoadUint64(&set[i].hash) == former {

@@ -15,21 +15,21 @@ func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
 	for name, slots := range map[string]int{"with free slots": 1000, "in the slot of the former token": 4} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)
-			c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewDynamics(slots), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
+			c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(slots), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 			c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(countingRules)}}})
-			oldToken := risk.Asked{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{1, 2, 3}}
-			newToken := risk.Asked{Kind: risk.KindPhone, Epoch: 2, Token: risk.Token{9, 8, 7}}
+			oldToken := risk.TokenLookup{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{1, 2, 3}}
+			newToken := risk.TokenLookup{Kind: risk.KindPhone, Epoch: 2, Token: risk.Token{9, 8, 7}}
 			queryCount := 0
-			checkPayment := func(phone []risk.Asked) rules.Moves {
+			checkPayment := func(phone []risk.TokenLookup) rules.Velocity {
 				queryCount++
 				q := &Query{Payment: risk.Payment{TransactionID: fmt.Sprint(queryCount), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}, Subjects: []Subject{
 					{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: phone},
-					{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: risk.KindMerchant, Token: risk.Token{5, byte(phone[0].Epoch)}}}}}}
+					{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Token: risk.Token{5, byte(phone[0].Epoch)}}}}}}
 				mustCheck(t, c, q)
 				return q.Facts().ByRole[risk.RolePayer].Moves
 			}
 			payments := int64(0)
-			for _, phoneTokens := range [][]risk.Asked{{oldToken}, {newToken, oldToken}, {newToken}} {
+			for _, phoneTokens := range [][]risk.TokenLookup{{oldToken}, {newToken, oldToken}, {newToken}} {
 				for range 5 {
 					m := checkPayment(phoneTokens)
 					if m.Count[2] != payments || m.Amount[2] != 100*payments || m.Payments != payments || m.Parties[2] > 1 {
@@ -39,7 +39,7 @@ func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
 				}
 				for otherSubject := range byte(3) { // fill the remaining slots with other subjects
 					now = now.Add(time.Second)
-					checkPayment([]risk.Asked{{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{100 + otherSubject}}})
+					checkPayment([]risk.TokenLookup{{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{100 + otherSubject}}})
 				}
 			}
 		})

@@ -34,14 +34,14 @@ func (c *Checker) SetOverrides(list []Override) error {
 		changes[i] = ExceptionChange{Tokens: []risk.Token{o.Token},
 			Exception: Exception{Kind: o.Kind, Advice: o.Advice, Expires: o.Expires, Comment: o.Comment, Keep: o.Expires}}
 	}
-	set, _ := c.NoExceptions().With(0, changes)
+	set, _ := c.EmptyExceptions().With(0, changes)
 	c.SetExceptions(set)
 	return nil
 }
 
-// NoExceptions returns an empty set. Only this checker can use it, and the sets that are made from
+// EmptyExceptions returns an empty set. Only this checker can use it, and the sets that are made from
 // it.
-func (c *Checker) NoExceptions() *Exceptions { return &Exceptions{hasher: c.hasher} }
+func (c *Checker) EmptyExceptions() *Exceptions { return &Exceptions{hasher: c.hasher} }
 
 // noExceptions is the set for checks by other institutions.
 var noExceptions Exceptions

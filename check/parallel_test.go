@@ -31,7 +31,7 @@ func newUnlistedCheck(t testing.TB, source Source) (*Checker, func() *Query) {
 // numberedSource is a Source of n numbered keys, without their listings.
 type numberedSource int
 
-func (n numberedSource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, Sum, error) {
+func (n numberedSource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, Sum, error) {
 	return nil, 0, nil
 }
 
@@ -129,8 +129,8 @@ func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
 		if n <= 100 {
 			c.Absorb(source.list(keyNumber(n)))
 		} else {
-			c.Absorb(source.write(func(page map[Key][]risk.Standing) {
-				page[keyNumber(n)] = []risk.Standing{authorityListing(keyNumber(n), uint64(n))}
+			c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) {
+				page[keyNumber(n)] = []risk.ListingDetail{authorityListing(keyNumber(n), uint64(n))}
 				delete(page, keyNumber(n-100))
 			}, []Key{keyNumber(n)}, []Key{keyNumber(n - 100)}))
 		}
@@ -154,7 +154,7 @@ func checkUntil(t *testing.T, c *Checker, last uint64) {
 	for i := 0; now < last; i++ {
 		n := max(1, int(now)+10-i%130)
 		k := keyNumber(n)
-		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.Asked{Kind: k.Kind, Token: k.Token}
+		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.TokenLookup{Kind: k.Kind, Token: k.Token}
 		if err := c.Check(q, v); err != nil {
 			t.Error(err)
 			return

@@ -20,7 +20,7 @@ type PastListings struct {
 	view        View
 	query       *Query
 	paymentTime int64
-	lists       [][]risk.Standing // one for each token, in the order of the query
+	lists       [][]risk.ListingDetail // one for each token, in the order of the query
 	work        work
 	verdict     risk.Verdict
 }
@@ -50,7 +50,7 @@ func (p *PastListings) readLists(ledgerSize uint64) error {
 	p.lists = p.lists[:0]
 	for i := range p.query.Subjects {
 		for _, queried := range p.query.Subjects[i].Asked {
-			var list []risk.Standing
+			var list []risk.ListingDetail
 			key := Key{queried.Kind, queried.Token}
 			if result, wantDigest := p.view.filter.lookup(p.checker.hasher.fingerprint(key), key); result == hit {
 				allListings, gotDigest, err := readListings(p.view.source, p.view.Version, key, p.paymentTime)
@@ -70,8 +70,8 @@ func (p *PastListings) readLists(ledgerSize uint64) error {
 
 // listingsAt rewinds the listings to paymentTime and ledgerSize. A listing that ended in the same
 // millisecond counts as in force.
-func listingsAt(list []risk.Standing, paymentTime int64, ledgerSize uint64) []risk.Standing {
-	list = slices.DeleteFunc(slices.Clone(list), func(s risk.Standing) bool { return s.Listing.ID.Leaf >= ledgerSize })
+func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64) []risk.ListingDetail {
+	list = slices.DeleteFunc(slices.Clone(list), func(s risk.ListingDetail) bool { return s.Listing.ID.Leaf >= ledgerSize })
 	for i := range list {
 		s := &list[i]
 		if s.Listing.State.Terminal() && s.Listing.EndedAt >= paymentTime {
@@ -111,11 +111,11 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 }
 
 // addPastListings adds the listings of one token. It reports whether an exception overrides them.
-func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.Standing, firstInForce int) (isOverridden bool) {
+func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.ListingDetail, firstInForce int) (isOverridden bool) {
 	queried := &q.Subjects[subject].Asked[tokenIndex]
 	key := Key{queried.Kind, queried.Token}
 	if exception, hasException := w.exceptions.find(w.checker.hasher.fingerprintOf(queried.Kind, &queried.Token), key, w.now); hasException {
-		isOverridden = !exception.WithListing()
+		isOverridden = !exception.HasListing()
 		if isOverridden || exception.hasCurrentListing(list, w.now) {
 			w.addReason(overrideReason(exception, subject))
 		}

@@ -22,25 +22,25 @@ type payerTest struct {
 
 func newPayerTest(t *testing.T, rules string) *payerTest {
 	test := &payerTest{t: t, now: time.UnixMilli(startTime)}
-	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewDynamics(1000), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
+	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
 	test.c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(rules)}}})
 	return test
 }
 
 // check checks a payment to a payee. It returns the payer's counters as the rules saw them, and the
 // advice.
-func (test *payerTest) check(p risk.Payment, payee int) (rules.Moves, risk.Advice) {
+func (test *payerTest) check(p risk.Payment, payee int) (rules.Velocity, risk.Advice) {
 	test.t.Helper()
 	test.q = queryFor(Key{risk.KindMerchant, risk.Token{9, byte(payee), byte(payee >> 8)}})
 	test.q.Subjects[0].Role = risk.RolePayee
-	test.q.Subjects = append(test.q.Subjects, Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: risk.KindAccount, Token: risk.Token{1}}}})
+	test.q.Subjects = append(test.q.Subjects, Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: risk.KindAccount, Token: risk.Token{1}}}})
 	test.q.Payment = p
 	v := mustCheck(test.t, test.c, test.q)
 	return test.q.work.facts.ByRole[risk.RolePayer].Moves, v.Advice
 }
 
 // payeeVelocity checks a payment, and returns the payee's counters as the rules saw them.
-func (test *payerTest) payeeVelocity(q *Query) rules.Moves {
+func (test *payerTest) payeeVelocity(q *Query) rules.Velocity {
 	test.t.Helper()
 	mustCheck(test.t, test.c, q)
 	return q.work.facts.ByRole[risk.RolePayee].Moves
@@ -194,7 +194,7 @@ func TestPaymentDoesNotCountInItsOwnAnswer(t *testing.T) {
 func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 
 // countOnce counts a payment in the same way as a check.
-func countOnce(d *Dynamics, k Key, s subjectPayment) {
+func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
 	s.place = d.payments.find(s.hash, s.now, true)
 	d.countPayment(hashKey(k), &s)
 }
@@ -202,7 +202,7 @@ func countOnce(d *Dynamics, k Key, s subjectPayment) {
 // A payment's amount is part of the payer's usual amounts unless the latest check stopped the
 // payment.
 func TestLastAnswerDecidesWhetherAnAmountIsUsual(t *testing.T) {
-	d, k := NewDynamics(4), keyNumber(1)
+	d, k := NewVelocityCounters(4), keyNumber(1)
 	countAnswered := func(id string, amount int64, isUsual bool) {
 		countOnce(d, k, subjectPayment{now: startTime, amount: amount, currency: encodeCurrency("CNY"), hash: hashID(id), isUsual: isUsual})
 	}
@@ -222,7 +222,7 @@ func TestLastAnswerDecidesWhetherAnAmountIsUsual(t *testing.T) {
 
 func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 	for round := range 2000 {
-		d, k := NewDynamics(4), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
+		d, k := NewVelocityCounters(4), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
 		d.payments = newPaymentTable(placesPerSet)
 		start := make(chan struct{})
 		var wg sync.WaitGroup

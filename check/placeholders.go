@@ -6,7 +6,7 @@ import "github.com/risknet/risknet/risk"
 // share, such as the device id 0; see [Config.Nobody]. Only the hub's listings are kept, because
 // those are deliberate. Otherwise one careless report could stop every customer without a device
 // id, or every company under com.cn.
-func (w *work) dropPlaceholderListings(q *Query, subject int, asked *risk.Asked, list []risk.Standing) []risk.Standing {
+func (w *work) dropPlaceholderListings(q *Query, subject int, asked *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
 	if w.checker.config.Nobody == nil {
 		return list
 	}
@@ -14,7 +14,7 @@ func (w *work) dropPlaceholderListings(q *Query, subject int, asked *risk.Asked,
 	if !isPlaceholder {
 		return list
 	}
-	var hubListings []risk.Standing
+	var hubListings []risk.ListingDetail
 	for i := range list {
 		if list[i].ByHub {
 			hubListings = append(hubListings, list[i])

@@ -18,7 +18,7 @@ type Query struct {
 	Origin   any           // the caller's own data, for Config.Nobody and others
 	// Foreign is set if another institution asks, and gets the data that this institution needs.
 	// The exceptions of this node do not count then.
-	Foreign *Foreign
+	Foreign *ForeignDetails
 	// Institution is the caller's institution. Only its own identity checks count.
 	Institution string
 
@@ -31,7 +31,7 @@ type Subject struct {
 	Role risk.Role
 	// Asked has all tokens under which the subject could be listed: for each open epoch, and for
 	// each prefix or parent domain in use. They include the domain of an e-mail address or a URL.
-	Asked []risk.Asked
+	Asked []risk.TokenLookup
 }
 
 func (q *Query) validate() error {
@@ -54,8 +54,8 @@ func (q *Query) validate() error {
 			}
 		}
 	}
-	if asked > risk.MaxAsked {
-		return badQuery("subjects", "they ask for %d tokens; at most %d are allowed in one check: name fewer subjects", asked, risk.MaxAsked)
+	if asked > risk.MaxTokenLookups {
+		return badQuery("subjects", "they ask for %d tokens; at most %d are allowed in one check: name fewer subjects", asked, risk.MaxTokenLookups)
 	}
 	if q.MaxAge < 0 {
 		return badQuery("max_age", "is %v; give a positive duration", q.MaxAge)
@@ -81,10 +81,10 @@ type work struct {
 	prefetched   uint64   // so that the compiler does not remove [filter.prefetch]
 
 	facts           rules.Facts
-	setFacts        rules.Named // the parts of facts that are set
+	setFacts        rules.FilledSubjects // the parts of facts that are set
 	decision        rules.Decision
 	inForce         []subjectListing
-	matching        []*risk.Standing // all listings of the current subject
+	matching        []*risk.ListingDetail // all listings of the current subject
 	payee           payeeListings
 	anyTally        tally
 	roleTallies     [risk.Roles]tally
@@ -109,7 +109,7 @@ type work struct {
 
 // subjectListing is a listing in force of one subject.
 type subjectListing struct {
-	*risk.Standing
+	*risk.ListingDetail
 	subject int
 }
 
@@ -130,7 +130,7 @@ type tally struct {
 	victim    bool // a victim is listed under a risk type that is not a victim's
 }
 
-func (t *tally) addSuspect(about *rules.About, s *risk.Standing) {
+func (t *tally) addSuspect(about *rules.SubjectFacts, s *risk.ListingDetail) {
 	it := &s.Listing.Item
 	about.Suspect = true
 	about.Black = about.Black || it.List == risk.ListBlack

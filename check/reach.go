@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// reachSets is the number of evenly spaced sets that [Dynamics.Reach] samples.
+// reachSets is the number of evenly spaced sets that [VelocityCounters.Retention] samples.
 const reachSets = 1024
 
-// Remembers returns [Dynamics.Reach] for the current time, or zero if the checker has no Dynamics.
-func (c *Checker) Remembers() time.Duration {
+// VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.
+func (c *Checker) VelocityRetention() time.Duration {
 	if c.config.Dynamics == nil {
 		return 0
 	}
-	return c.config.Dynamics.Reach(c.config.Now())
+	return c.config.Dynamics.Retention(c.config.Now())
 }
 
-// Reach estimates how long an idle subject's counters survive before they are evicted. Each set of
-// slots evicts the subject that has been idle longest, so Reach returns the median of that idle
+// Retention estimates how long an idle subject's counters survive before they are evicted. Each set of
+// slots evicts the subject that has been idle longest, so Retention returns the median of that idle
 // time across sets. While slots are still free, this is roughly the time since counting began.
-func (d *Dynamics) Reach(now time.Time) time.Duration {
+func (d *VelocityCounters) Retention(now time.Time) time.Duration {
 	var ages []int64
 	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
 		oldest := int64(0)

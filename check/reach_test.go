@@ -9,8 +9,8 @@ import (
 )
 
 func TestReachGrowsWithTheNumberOfSlots(t *testing.T) {
-	d, now := NewDynamics(64), startTime
-	reach := func() time.Duration { return d.Reach(time.UnixMilli(now)) }
+	d, now := NewVelocityCounters(64), startTime
+	reach := func() time.Duration { return d.Retention(time.UnixMilli(now)) }
 	if got := reach(); got != 0 {
 		t.Errorf("without payments: got %v, want 0", got)
 	}

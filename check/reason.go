@@ -56,7 +56,7 @@ func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reaso
 	return r
 }
 
-func protectedReason(p *risk.Protected, subject int) risk.Reason {
+func protectedReason(p *risk.ProtectionDetail, subject int) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonProtected, Advice: risk.Allow, Subject: subject, Expires: p.Expiry,
 		Text:   fmt.Sprintf("%s is protected (%s), so reports alone lead to step_up at most; %s", p.Kind, p.Body.Covers, p.Body.Comment),
 		TextZH: "该主体在保护名单内，仅凭报送最严只建议远程核身"}

@@ -22,7 +22,7 @@ rules:
 // nor report its unknown channel again.
 func TestCheckAgainUsesTheCountsOfTheEarlierPayment(t *testing.T) {
 	source, key := newTestSource(), keyNumber(1)
-	dynamics, unknownWordCount := NewDynamics(100), 0
+	dynamics, unknownWordCount := NewVelocityCounters(100), 0
 	c := newChecker(t, source, 0, Config{Dynamics: dynamics, Noted: func(string) { unknownWordCount++ }})
 	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})
 	q, v, earlierFacts := queryFor(key), &risk.Verdict{}, &rules.Facts{}

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Restoring loads the chunks ("portions") that an earlier process saved with
-// [Dynamics.AppendChanges]. Checks can run meanwhile, but a Restoring itself is not safe for
+// Restorer loads the chunks ("portions") that an earlier process saved with
+// [VelocityCounters.AppendChanges]. Checks can run meanwhile, but a Restorer itself is not safe for
 // concurrent use.
-type Restoring struct {
-	d   *Dynamics
+type Restorer struct {
+	d   *VelocityCounters
 	now int64
 	// restored holds the restoredMark of each slot's restored subject. Later records for the same
 	// subject are older, and are ignored.
@@ -22,7 +22,7 @@ type Restoring struct {
 	Newest   int64 // time of the newest payment in Unix ms; 0 if none
 	// Ahead is the number of records that were ignored because their time is in the future.
 	Ahead int
-	// Resized is true if payments were ignored because the size passed to [NewDynamicsFor] changed.
+	// Resized is true if payments were ignored because the size passed to [NewVelocityCountersWithPayments] changed.
 	// Such a payment is counted twice if it is checked again.
 	Resized bool
 }
@@ -31,15 +31,15 @@ type Restoring struct {
 // carry the network's time, which may be up to 5 minutes ahead.
 const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
 
-// Restore starts loading saved portions. now is in Unix milliseconds. Until [Restoring.Done] is
+// Restore starts loading saved portions. now is in Unix milliseconds. Until [Restorer.Done] is
 // called, answers that depend on counters include a warning that payments may be missing.
-func (d *Dynamics) Restore(now int64) *Restoring {
+func (d *VelocityCounters) Restore(now int64) *Restorer {
 	d.isRestoring.Store(true)
-	return &Restoring{d: d, now: now, restored: make([]uint32, len(d.slots))}
+	return &Restorer{d: d, now: now, restored: make([]uint32, len(d.slots))}
 }
 
 // Done ends the restore.
-func (r *Restoring) Done() { r.d.isRestoring.Store(false) }
+func (r *Restorer) Done() { r.d.isRestoring.Store(false) }
 
 // Add loads a portion that was saved at savedAt, in Unix milliseconds. If the portion is damaged,
 // Add loads the records before the damage and returns an error.
@@ -47,7 +47,7 @@ func (r *Restoring) Done() { r.d.isRestoring.Store(false) }
 // Portions must be added newest first, because only the first record of each subject is used.
 // Portions of payments should precede portions of subjects, or a payment that is checked again
 // meanwhile may be counted twice.
-func (r *Restoring) Add(portion []byte, savedAt int64) error {
+func (r *Restorer) Add(portion []byte, savedAt int64) error {
 	reader := &portionReader{data: portion}
 	switch reader.byte() {
 	case subjectsPortion:
@@ -73,11 +73,11 @@ func (r *Restoring) Add(portion []byte, savedAt int64) error {
 	return nil
 }
 
-// IsOfPayments reports whether a portion contains payments.
-func IsOfPayments(portion []byte) bool { return len(portion) > 0 && portion[0] == paymentsPortion }
+// IsPaymentsPortion reports whether a portion contains payments.
+func IsPaymentsPortion(portion []byte) bool { return len(portion) > 0 && portion[0] == paymentsPortion }
 
 // restoreSubject merges a saved record into the counters collected since startup.
-func (r *Restoring) restoreSubject(subject *savedSubject) {
+func (r *Restorer) restoreSubject(subject *savedSubject) {
 	if subject.last > r.now+maxClockLead {
 		r.Ahead++
 		return
@@ -119,7 +119,7 @@ func (r *Restoring) restoreSubject(subject *savedSubject) {
 
 // lockSlot locks the subject's slot, or a slot for a new subject. It retries until it succeeds,
 // because giving up would lose a month of data.
-func (r *Restoring) lockSlot(hash uint64) (index uint64, sequence uint32) {
+func (r *Restorer) lockSlot(hash uint64) (index uint64, sequence uint32) {
 	r.d.GrowHabits()
 	for {
 		if index, sequence = r.d.lockSlot(hash); index != noSlot {
@@ -130,7 +130,7 @@ func (r *Restoring) lockSlot(hash uint64) (index uint64, sequence uint32) {
 }
 
 // restoreHabit merges a subject's saved usual amounts into those collected since startup.
-func (r *Restoring) restoreHabit(e habitEntry) {
+func (r *Restorer) restoreHabit(e habitEntry) {
 	if e.last() > r.now+maxClockLead {
 		r.Ahead++
 		return
@@ -182,7 +182,7 @@ func (sl *slot) merge(subject *savedSubject) {
 	}
 }
 
-func (r *Restoring) restorePayments(reader *portionReader, savedAt int64) {
+func (r *Restorer) restorePayments(reader *portionReader, savedAt int64) {
 	p := &r.d.payments
 	if sets := reader.uvarint(); sets != p.sets {
 		r.Resized = true

@@ -18,10 +18,10 @@ type savedPortions struct {
 }
 
 // save saves the changes since the last call, or everything if isFull is true.
-func (s *savedPortions) save(d *Dynamics, now int64, isFull bool) {
+func (s *savedPortions) save(d *VelocityCounters, now int64, isFull bool) {
 	for next, end := 0, d.Groups(); next < end; {
 		for group := next; isFull && group < end; group++ {
-			d.Renew(group)
+			d.MarkGroupChanged(group)
 		}
 		var portion []byte
 		if portion, next = d.AppendChanges(nil, next, end, now); len(portion) > 0 {
@@ -30,14 +30,14 @@ func (s *savedPortions) save(d *Dynamics, now int64, isFull bool) {
 	}
 }
 
-// restart loads the saved portions into a new Dynamics.
-func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*Dynamics, *Restoring) {
+// restart loads the saved portions into a new VelocityCounters.
+func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*VelocityCounters, *Restorer) {
 	t.Helper()
-	d := NewDynamics(subjects)
+	d := NewVelocityCounters(subjects)
 	r := d.Restore(now)
 	for _, wantPayments := range []bool{true, false} {
 		for i := len(s.portions) - 1; i >= 0; i-- {
-			if IsOfPayments(s.portions[i]) != wantPayments {
+			if IsPaymentsPortion(s.portions[i]) != wantPayments {
 				continue
 			}
 			if err := r.Add(s.portions[i], s.savedAt[i]); err != nil {
@@ -60,9 +60,9 @@ func newPhoneKey(i int) Key {
 func TestRestartKeepsTheCounts(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 7))
-		now, d, saved := startTime, NewDynamics(2000), &savedPortions{}
-		d.Track()
-		countPayment := func(d *Dynamics, id int) {
+		now, d, saved := startTime, NewVelocityCounters(2000), &savedPortions{}
+		d.TrackChanges()
+		countPayment := func(d *VelocityCounters, id int) {
 			payer := id % 40
 			currency := encodeCurrency([]string{"CNY", "EUR"}[payer%2])
 			countOnce(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: currency, counterparty: mixHashes(uint64(id%13), 1),
@@ -86,7 +86,7 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 		for range 2 {
 			for payer := range 40 {
 				s := subjectPayment{now: now, amount: 500, currency: encodeCurrency([]string{"CNY", "EUR"}[payer%2])}
-				var want, got rules.Moves
+				var want, got rules.Velocity
 				d.read(hashKey(newPhoneKey(payer)), &s, &want)
 				restarted.read(hashKey(newPhoneKey(payer)), &s, &got)
 				if got != want {
@@ -103,13 +103,13 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 
 // Payments that arrive during a restore are added to the restored counts.
 func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
-	d, saved := NewDynamics(100), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d.TrackChanges()
 	for i := range int64(12) {
 		countUsual(d, keyNumber(1), startTime+i*1000, 100+i)
 	}
 	saved.save(d, startTime+12_000, false)
-	restarted := NewDynamics(100)
+	restarted := NewVelocityCounters(100)
 	r := restarted.Restore(startTime + 15_000)
 	for i := int64(12); i < 20; i++ {
 		countUsual(d, keyNumber(1), startTime+20_000+i, 100+i)
@@ -129,8 +129,8 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 }
 
 func TestRestoredCountsKeepTheirTime(t *testing.T) {
-	d, saved := NewDynamics(100), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d.TrackChanges()
 	countUsual(d, keyNumber(1), startTime, 100)
 	countOnce(d, keyNumber(2), subjectPayment{now: startTime, amount: 1, hash: 77})
 	saved.save(d, startTime, false)
@@ -161,8 +161,8 @@ func TestRestoredCountsKeepTheirTime(t *testing.T) {
 // Counts and usual amounts of a person are deleted half a year after the last payment, in memory
 // and on disk.
 func TestIdleSubjectsAreDeleted(t *testing.T) {
-	d, saved := NewDynamics(100), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d.TrackChanges()
 	for i := range int64(3) {
 		countUsual(d, keyNumber(1), startTime+i, 100)
 		countUsual(d, keyNumber(2), startTime+i, 100)
@@ -193,8 +193,8 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 // A payment without a transaction id is recognised by its parties, amount and time, even after a
 // restart.
 func TestRetryAfterARestartIsNotCounted(t *testing.T) {
-	d, saved := NewDynamics(100), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d.TrackChanges()
 	hash := mixHashes(9, 7)
 	countOnce(d, keyNumber(1), subjectPayment{now: startTime, amount: 1, hash: withTime(hash, startTime)})
 	saved.save(d, startTime, false)
@@ -210,8 +210,8 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 // With less memory than before, the longest idle subjects are dropped. No payments are restored,
 // because the payment table has a different size.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
-	d, saved := NewDynamics(4000), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(4000), &savedPortions{}
+	d.TrackChanges()
 	for i := range 400 {
 		countOnce(d, newPhoneKey(i), subjectPayment{now: startTime + int64(i), amount: 1, hash: mixHashes(uint64(i), 1)})
 	}
@@ -248,8 +248,8 @@ func TestAnswersNoteMissingCountsDuringRestore(t *testing.T) {
 
 // Damaged data must neither cause a panic nor break a later check.
 func FuzzRestore(f *testing.F) {
-	d, saved := NewDynamics(100), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(100), &savedPortions{}
+	d.TrackChanges()
 	for i := range 30 {
 		countOnce(d, keyNumber(i%7), subjectPayment{now: startTime + int64(i)*100_000, amount: int64(i), counterparty: mixHashes(uint64(i), 1), hash: mixHashes(uint64(i), 2), isUsual: true})
 	}
@@ -258,14 +258,14 @@ func FuzzRestore(f *testing.F) {
 		f.Add(portion, startTime+4_000_000)
 	}
 	f.Fuzz(func(t *testing.T, portion []byte, savedAt int64) {
-		d := NewDynamics(16)
-		d.Track()
+		d := NewVelocityCounters(16)
+		d.TrackChanges()
 		r := d.Restore(startTime)
 		_ = r.Add(portion, savedAt)
 		r.Done()
 		for i := range d.slots {
 			if sl := &d.slots[i]; sl.hash != 0 {
-				var m rules.Moves
+				var m rules.Velocity
 				d.read(sl.hash, &subjectPayment{now: startTime, amount: 1, currency: sl.currency}, &m)
 				for w := range m.Count {
 					if m.Count[w] < 0 || m.Parties[w] < 0 {
@@ -279,14 +279,14 @@ func FuzzRestore(f *testing.F) {
 }
 
 func TestChecksSavingAndRestoringRunInParallel(t *testing.T) {
-	d, saved := NewDynamics(64), &savedPortions{}
-	d.Track()
+	d, saved := NewVelocityCounters(64), &savedPortions{}
+	d.TrackChanges()
 	for i := range 200 {
 		countOnce(d, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(i), 1)})
 	}
 	saved.save(d, startTime, true)
-	restarted := NewDynamics(64)
-	restarted.Track()
+	restarted := NewVelocityCounters(64)
+	restarted.TrackChanges()
 	r := restarted.Restore(startTime)
 	var wg sync.WaitGroup
 	for writer := range 3 {

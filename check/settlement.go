@@ -12,10 +12,10 @@ import (
 
 // payeeListings has the data about the payee's listings that is needed after all subjects were looked up.
 type payeeListings struct {
-	listed      rules.Party      // the payee's subjects whose listings the rules see
-	started     []*risk.Standing // listings with the start of a delay, in any state
+	listed      rules.Party           // the payee's subjects whose listings the rules see
+	started     []*risk.ListingDetail // listings with the start of a delay, in any state
 	unconfirmed []firstReport
-	endangering []*risk.Standing // memory for weighPrepayments
+	endangering []*risk.ListingDetail // memory for weighPrepayments
 }
 
 // firstReport is a credible report about prepaid money that no second origin has confirmed.
@@ -39,7 +39,7 @@ func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.R
 
 // addDelayStarts records the listings of a token that have started a delay. Their state and their
 // purposes do not matter, because the reporter can change both.
-func (w *work) addDelayStarts(s *Subject, list []risk.Standing) {
+func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	for i := range list {
 		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
 			w.payee.started = append(w.payee.started, &list[i])
@@ -81,7 +81,7 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 // isSoftenedByComplaint reports whether a listing must not touch money, because the hub has decided so
 // or because an answer to a complaint is late.
 func isSoftenedByComplaint(l *risk.Listing, now int64) bool {
-	return l.VerifiesAt(now) || l.Dispute.AtMost != 0 && l.Dispute.AtMost < risk.DelaySettlement
+	return l.IsLimitedToStepUpAt(now) || l.Dispute.AtMost != 0 && l.Dispute.AtMost < risk.DelaySettlement
 }
 
 // setSettlement sets the advice for the payee's money and the warning for the payer. It returns the
@@ -145,15 +145,15 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 }
 
 // Settlement returns the advice for a merchant's money and its end, if the listings of one token delay the settlement
-// in any phase because prepaid money is in danger. Otherwise it returns zeros. Like [View.Advises], it considers
+// in any phase because prepaid money is in danger. Otherwise it returns zeros. Like [View.StrictestAdvice], it considers
 // neither rules nor exceptions. The slice all must contain every listing of the token.
-func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.Standing, now int64) (advice risk.Advice, until int64) {
-	at := slices.IndexFunc(all, func(s risk.Standing) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
+func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.ListingDetail, now int64) (advice risk.Advice, until int64) {
+	at := slices.IndexFunc(all, func(s risk.ListingDetail) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
 	if at < 0 {
 		return 0, 0
 	}
-	asked := risk.Asked{Kind: kind, Scope: all[at].Listing.Item.Scope, Token: token}
-	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.Asked{asked}}}}
+	asked := risk.TokenLookup{Kind: kind, Scope: all[at].Listing.Item.Scope, Token: token}
+	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{asked}}}}
 	w.addDelayStarts(&w.subjects[0], all)
 	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
 		first := len(w.inForce)

@@ -26,8 +26,8 @@ var (
 )
 
 // ownReport returns a proven report that an institution has made at reportTime.
-func ownReport(k Key, reporter byte, code uint16, wanted risk.Advice, changes ...func(*risk.Standing)) risk.Standing {
-	s := risk.Standing{
+func ownReport(k Key, reporter byte, code uint16, wanted risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
+	s := risk.ListingDetail{
 		Listing: risk.Listing{ID: risk.ListingID{Item: uint16(k.Kind)<<8 | uint16(reporter)}, Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: reportTime, ChangedAt: reportTime,
 			Item: risk.Item{Kind: k.Kind, Code: code, Level: 2, List: risk.ListBlack, Expiry: farFuture, Origin: risk.Origin{Kind: risk.OriginOwn}}},
 		Body: risk.ListingBody{Token: k.Token, Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: wanted, Tier: 2},
@@ -43,7 +43,7 @@ func ownReport(k Key, reporter byte, code uint16, wanted risk.Advice, changes ..
 
 type settlementCase struct {
 	name                      string
-	listings                  []risk.Standing
+	listings                  []risk.ListingDetail
 	amount, hours             int64
 	protocol                  uint32      // zero for 8
 	exception                 risk.Advice // about the merchant
@@ -53,14 +53,14 @@ type settlementCase struct {
 }
 
 func settlementCases() []settlementCase {
-	list := func(all ...risk.Standing) []risk.Standing { return all }
-	closed := func(changes ...func(*risk.Standing)) []risk.Standing {
+	list := func(all ...risk.ListingDetail) []risk.ListingDetail { return all }
+	closed := func(changes ...func(*risk.ListingDetail)) []risk.ListingDetail {
 		return list(ownReport(merchantKey, 1, 9, risk.Deny, changes...))
 	}
-	asCopy := func(s *risk.Standing) {
+	asCopy := func(s *risk.ListingDetail) {
 		s.Body.Tier, s.Listing.Item.Origin = 3, risk.OriginNamed(risk.OriginCopy, "a list")
 	}
-	byCourt := func(s *risk.Standing) {
+	byCourt := func(s *risk.ListingDetail) {
 		s.ByHub, s.Listing.Item.Origin = true, risk.OriginNamed(risk.OriginAuthority, "a court")
 	}
 	held, payer := ownReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), ownReport(accountKey, 2, 3, risk.StepUp)
@@ -75,12 +75,12 @@ func settlementCases() []settlementCase {
 		{name: "protected", listings: closed(), isProtected: true, want: "step_up"},
 		{name: "own exception", listings: closed(), exception: risk.Allow, want: "allow"},
 		{name: "own exception that holds", exception: risk.HoldFunds, want: "hold_funds hold_funds"},
-		{name: "suspended", listings: closed(func(s *risk.Standing) { s.Listing.State = risk.Suspended }), want: "allow"},
-		{name: "victim", listings: closed(func(s *risk.Standing) { s.Body.Part = risk.PartVictim }), want: "step_up"},
-		{name: "other purpose", listings: closed(func(s *risk.Standing) { s.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
-		{name: "other phase", listings: closed(func(s *risk.Standing) { s.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
-		{name: "reporter wants observe", listings: closed(func(s *risk.Standing) { s.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
-		{name: "late answer to a complaint", listings: closed(func(s *risk.Standing) { s.Listing.Dispute.Late = 1 }), want: "step_up warned"},
+		{name: "suspended", listings: closed(func(s *risk.ListingDetail) { s.Listing.State = risk.Suspended }), want: "allow"},
+		{name: "victim", listings: closed(func(s *risk.ListingDetail) { s.Body.Part = risk.PartVictim }), want: "step_up"},
+		{name: "other purpose", listings: closed(func(s *risk.ListingDetail) { s.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
+		{name: "other phase", listings: closed(func(s *risk.ListingDetail) { s.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
+		{name: "reporter wants observe", listings: closed(func(s *risk.ListingDetail) { s.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
+		{name: "late answer to a complaint", listings: closed(func(s *risk.ListingDetail) { s.Listing.Dispute.Late = 1 }), want: "step_up warned"},
 		{name: "two copies of a list", listings: append(closed(asCopy), ownReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
 		{name: "second origin", listings: list(mild, ownReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
 		{name: "second origin with another code", listings: list(mild, ownReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
@@ -102,7 +102,7 @@ func settlementCases() []settlementCase {
 
 func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 	source, now := newTestSource(), time.UnixMilli(reportTime).Add(time.Duration(c.hours)*time.Hour)
-	source.write(func(page map[Key][]risk.Standing) {
+	source.write(func(page map[Key][]risk.ListingDetail) {
 		for _, s := range c.listings {
 			k := Key{s.Listing.Item.Kind, s.Body.Token}
 			page[k] = append(page[k], s)
@@ -114,7 +114,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 		batch.Protocol = c.protocol
 	}
 	if c.isProtected {
-		batch.Protected = []*risk.Protected{{Protection: risk.Protection{Kind: merchantKey.Kind, Expiry: farFuture}, Body: risk.ProtectionBody{Token: merchantKey.Token}}}
+		batch.Protected = []*risk.ProtectionDetail{{Protection: risk.Protection{Kind: merchantKey.Kind, Expiry: farFuture}, Body: risk.ProtectionBody{Token: merchantKey.Token}}}
 	}
 	checker.Absorb(batch)
 	if c.exception != 0 {
@@ -128,7 +128,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 		q.Subjects[0].Role = c.role
 	}
 	if c.isIdentified {
-		set, _ := checker.NoExceptions().With(0, []ExceptionChange{{Tokens: []risk.Token{IdentityKeys("", q.Subjects)[0].Token},
+		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{Tokens: []risk.Token{IdentityKeys("", q.Subjects)[0].Token},
 			Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: farFuture, Keep: farFuture}}})
 		checker.SetIdentityChecks(set)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// ShortMemory reports that the node evicts payment data sooner than an active rule needs it. That
+// MemoryShortage reports that the node evicts payment data sooner than an active rule needs it. That
 // rule then sees too few payments.
-type ShortMemory struct {
+type MemoryShortage struct {
 	Needed     time.Duration // how far the rule looks back
 	Remembered time.Duration // roughly how long an idle subject is remembered
 	OfHabits   bool          // the rule reads usual amounts; otherwise it reads counts
@@ -24,18 +24,18 @@ const maxRetention = time.Duration(IdleMillis) * time.Millisecond
 // set-associative, so evictions begin before all sets are full.
 const minFullPercent = 20
 
-// FindShortMemory compares how long payments are remembered with how far the active rules look
+// FindMemoryShortage compares how long payments are remembered with how far the active rules look
 // back. It returns nil if the memory is sufficient. Otherwise answers include a warning until the
 // next call.
-func (c *Checker) FindShortMemory() *ShortMemory {
+func (c *Checker) FindMemoryShortage() *MemoryShortage {
 	d := c.config.Dynamics
 	if d == nil {
 		return nil
 	}
 	now := c.config.Now()
 	wants := c.view.Load().rules.periodAt(now.UnixMilli()).wants
-	var worst *ShortMemory
-	for _, memory := range []ShortMemory{
+	var worst *MemoryShortage
+	for _, memory := range []MemoryShortage{
 		{Needed: longestWindow(wants.Windows), Remembered: d.rememberedCounts(now)},
 		{Needed: habitWindow(wants.Habits), Remembered: d.rememberedHabits(now), OfHabits: true},
 	} {
@@ -67,7 +67,7 @@ func habitWindow(readsHabits bool) time.Duration {
 	return 0
 }
 
-func (m *ShortMemory) note() *Note {
+func (m *MemoryShortage) note() *Note {
 	if m == nil {
 		return nil
 	}
@@ -91,12 +91,12 @@ func formatDuration(d time.Duration) string {
 }
 
 // String formats the remembered and the needed duration.
-func (m *ShortMemory) String() string {
+func (m *MemoryShortage) String() string {
 	return fmt.Sprintf("%s instead of %s", formatDuration(m.Remembered), formatDuration(m.Needed))
 }
 
 // rememberedCounts returns how long an idle subject's counters are remembered.
-func (d *Dynamics) rememberedCounts(now time.Time) time.Duration {
+func (d *VelocityCounters) rememberedCounts(now time.Time) time.Duration {
 	fullSets, sampledSets := 0, 0
 	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
 		usedSlots := 0
@@ -112,12 +112,12 @@ func (d *Dynamics) rememberedCounts(now time.Time) time.Duration {
 	if fullSets*100 < sampledSets*minFullPercent {
 		return maxRetention
 	}
-	return d.Reach(now)
+	return d.Retention(now)
 }
 
 // rememberedHabits returns how long an idle subject's usual amounts are remembered. It takes the
 // median age of the entries that are next in line for eviction.
-func (d *Dynamics) rememberedHabits(now time.Time) time.Duration {
+func (d *VelocityCounters) rememberedHabits(now time.Time) time.Duration {
 	table := d.habits.current.Load()
 	if table == nil {
 		return d.rememberedCounts(now)
@@ -152,5 +152,5 @@ func (s *habitSet) lowest(now int64) (e habitEntry, full bool) {
 	return e, true
 }
 
-// Dynamics returns the checker's payment counters, or nil if it has none.
-func (c *Checker) Dynamics() *Dynamics { return c.config.Dynamics }
+// VelocityCounters returns the checker's payment counters, or nil if it has none.
+func (c *Checker) VelocityCounters() *VelocityCounters { return c.config.Dynamics }

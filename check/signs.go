@@ -11,7 +11,7 @@ import (
 )
 
 // signs records a payer's recent warning signs. A sign is a payment that suggests that the card was
-// stolen; see [blame.IsSign].
+// stolen; see [blame.SuggestsStolenCard].
 //
 // The value consists of two bitmaps of signDays bits. The lower bitmap records the first sign of
 // each day, and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last
@@ -52,7 +52,7 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 }
 
 // setFacts stores the number of signs as of now in facts.
-func (s signs) setFacts(last, now int64, facts *rules.Moves) {
+func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
 	facts.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
 
@@ -61,10 +61,10 @@ func (sl *slot) setSign(paidAt int64, isSign bool) {
 	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).set(sl.last, paidAt, isSign)))
 }
 
-// ChangeSign adds or removes a sign after the outcome of a payment becomes known; see
-// [blame.IsSign]. Call it once per change. It does nothing if subject is not a payer, or if
+// SetStolenCardSign adds or removes a sign after the outcome of a payment becomes known; see
+// [blame.SuggestsStolenCard]. Call it once per change. It does nothing if subject is not a payer, or if
 // concurrent checks keep the payer's slot locked.
-func (d *Dynamics) ChangeSign(subject *Subject, paidAt int64, isSign bool) {
+func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isSign bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 {
 		return
 	}
@@ -80,7 +80,7 @@ func (d *Dynamics) ChangeSign(subject *Subject, paidAt int64, isSign bool) {
 
 // setSign adds or removes a payer's sign. The caller must have locked sl. If sl holds another
 // subject, the payer is looked up in the habit table instead.
-func (d *Dynamics) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
+func (d *VelocityCounters) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
 	if atomic.LoadUint64(&sl.hash) == hash {
 		sl.setSign(paidAt, isSign)
 	} else if e, ok := d.habits.find(hash, paidAt); ok {

@@ -36,7 +36,7 @@ func newSignTest(t *testing.T) *signTest {
 	w.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(w.now) }, MaxAge: 1000 * time.Hour})
 	w.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
 	k := newPhoneKey(1)
-	w.payer = Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: k.Kind, Token: k.Token}}}
+	w.payer = Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}}
 	return w
 }
 
@@ -78,7 +78,7 @@ func TestPaymentStoppedForItsAmountIsASignForAWeek(t *testing.T) {
 func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
 		w := newSignTest(t)
-		d := w.checker.Dynamics()
+		d := w.checker.VelocityCounters()
 		w.pay("usual", 100, "")
 		w.pay("large", 20_000, "")
 		paidAt := w.now
@@ -89,14 +89,14 @@ func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
 			}
 		}
-		d.ChangeSign(&w.payer, paidAt, false)
+		d.SetStolenCardSign(&w.payer, paidAt, false)
 		w.expect(0, "after the customer was identified")
-		d.ChangeSign(&w.payer, paidAt, true)
+		d.SetStolenCardSign(&w.payer, paidAt, true)
 		w.expect(1, "after a fraud")
-		d.ChangeSign(&w.payer, w.now-8*dayMillis, true)
+		d.SetStolenCardSign(&w.payer, w.now-8*dayMillis, true)
 		w.expect(1, "after an old fraud")
 		payee := Subject{Kind: w.payer.Kind, Role: risk.RolePayee, Asked: w.payer.Asked}
-		d.ChangeSign(&payee, w.now, true)
+		d.SetStolenCardSign(&payee, w.now, true)
 		w.expect(1, "after a fraud in which the customer was the payee")
 	}
 }
@@ -106,7 +106,7 @@ func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
 		w := newSignTest(t)
-		d := w.checker.Dynamics()
+		d := w.checker.VelocityCounters()
 		w.pay("usual", 100, "")
 		w.pay("thief", 20_000, "")
 		w.pay("holder", 30_000, "")
@@ -116,7 +116,7 @@ func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
 				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
 			}
 		}
-		d.ChangeSign(&w.payer, w.now, false)
+		d.SetStolenCardSign(&w.payer, w.now, false)
 		w.now += 6 * dayMillis
 		w.expect(1, "after one of them was cleared")
 		w.now += dayMillis
@@ -169,7 +169,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 	}
 	for i := range payers {
 		want := int64(3 - i%2*3)
-		for name, dynamics := range map[string]*Dynamics{"before": d, "after": restarted} {
+		for name, dynamics := range map[string]*VelocityCounters{"before": d, "after": restarted} {
 			if m := velocityAt(dynamics, newPhoneKey(i), now, 1000); m.Signs != want || m.Payments != 3 || m.Mean != 1000 {
 				t.Errorf("payer %d %s the restart: %d signs instead of %d, %d payments with the mean %d", i, name, m.Signs, want, m.Payments, m.Mean)
 			}

@@ -18,7 +18,7 @@ type Key struct {
 type Source interface {
 	// Standing returns all listings of a token, in every state, and the sum over the listings that
 	// it has read. The caller keeps the list, so the Source must not change it.
-	Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, Sum, error)
+	Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error)
 	// Tokens yields each token with listings once, in any order, with its sum. It stops at the
 	// first error of yield. If it cannot yield all tokens, it returns an error.
 	Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error
@@ -27,11 +27,11 @@ type Source interface {
 // timedSource is a Source that leaves some listings out if a token has many. It gets the time of
 // the check, and returns the listings in force first.
 type timedSource interface {
-	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.Standing, Sum, error)
+	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, Sum, error)
 }
 
 // readListings reads the listings of a token for a check at a time in Unix milliseconds.
-func readListings(s Source, version uint64, k Key, now int64) ([]risk.Standing, Sum, error) {
+func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, Sum, error) {
 	if timed, ok := s.(timedSource); ok {
 		return timed.StandingAt(version, k.Kind, k.Token, now)
 	}

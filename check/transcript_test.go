@@ -117,7 +117,7 @@ func (s *scene) do(words []string) {
 	case "protect":
 		b := s.book.list()
 		k := s.key(words[1])
-		b.Protected = []*risk.Protected{{Protection: risk.Protection{Kind: k.Kind, Since: 0, Expiry: s.number(options["expires"])},
+		b.Protected = []*risk.ProtectionDetail{{Protection: risk.Protection{Kind: k.Kind, Since: 0, Expiry: s.number(options["expires"])},
 			Body: risk.ProtectionBody{Token: k.Token, Covers: "clinics", Comment: "approved"}}}
 		s.absorb(b)
 	case "override":
@@ -181,14 +181,14 @@ func (s *scene) list(id string, k Key, options map[string]string) {
 			s.t.Fatalf("list: no such option: %s", name)
 		}
 	}
-	s.absorb(s.book.write(func(page map[Key][]risk.Standing) {
+	s.absorb(s.book.write(func(page map[Key][]risk.ListingDetail) {
 		page[k] = append(slices.Clone(page[k]), st)
 	}, []Key{k}, nil))
 }
 
 func (s *scene) state(id, name string) {
 	want := map[string]risk.ListingState{"pending": risk.PendingSecond, "suspended": risk.Suspended, "withdrawn": risk.Withdrawn, "disputed": risk.Disputed}[name]
-	s.absorb(s.book.write(func(page map[Key][]risk.Standing) {
+	s.absorb(s.book.write(func(page map[Key][]risk.ListingDetail) {
 		for k, list := range page {
 			list = slices.Clone(list)
 			for i := range list {
@@ -243,7 +243,7 @@ func (s *scene) check(words []string, options map[string]string) {
 			if one.Kind == 0 {
 				one.Kind = k.Kind
 			}
-			one.Asked = append(one.Asked, risk.Asked{Kind: k.Kind, Token: k.Token, Scope: s.scope(scope)})
+			one.Asked = append(one.Asked, risk.TokenLookup{Kind: k.Kind, Token: k.Token, Scope: s.scope(scope)})
 		}
 		q.Subjects = append(q.Subjects, one)
 	}
@@ -317,7 +317,7 @@ func TestReasonHasATextIfTheListingHasNone(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
 	k := keyNumber(0)
-	c.Absorb(source.write(func(page map[Key][]risk.Standing) { page[k] = []risk.Standing{st} }, []Key{k}, nil))
+	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{st} }, []Key{k}, nil))
 	r := mustCheck(t, c, queryFor(k)).Reasons[0]
 	if want := "merchant is on the black list, level 1, code 02"; r.Text != want {
 		t.Errorf("the text is %q, want %q", r.Text, want)

@@ -17,8 +17,8 @@ rules:
 
 // listWithReporters returns an edit that lists k once per template, each time with a different
 // reporter. The templates supply the code, the role and the advice.
-func listWithReporters(k Key, templates ...risk.Standing) func(map[Key][]risk.Standing) {
-	return func(byKey map[Key][]risk.Standing) {
+func listWithReporters(k Key, templates ...risk.ListingDetail) func(map[Key][]risk.ListingDetail) {
+	return func(byKey map[Key][]risk.ListingDetail) {
 		for i, s := range templates {
 			listing := authorityListing(k, uint64(i+1))
 			listing.Listing.Reporter, listing.Listing.Item.Code, listing.Body.Part = risk.ID{byte(i + 1)}, s.Listing.Item.Code, s.Body.Part
@@ -30,26 +30,26 @@ func listWithReporters(k Key, templates ...risk.Standing) func(map[Key][]risk.St
 	}
 }
 
-func newListing(code uint16, part risk.Part, advice risk.Advice) risk.Standing {
-	return risk.Standing{Listing: risk.Listing{Item: risk.Item{Code: code}}, Body: risk.ListingBody{Part: part, Action: advice}}
+func newListing(code uint16, part risk.Part, advice risk.Advice) risk.ListingDetail {
+	return risk.ListingDetail{Listing: risk.Listing{Item: risk.Item{Code: code}}, Body: risk.ListingBody{Part: part, Action: advice}}
 }
 
 func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 	victimListing := newListing(1004, risk.PartVictim, risk.Deny)
 	for name, c := range map[string]struct {
-		listings   []risk.Standing
+		listings   []risk.ListingDetail
 		wantAdvice risk.Advice
 		wantVictim bool
 		wantMember bool
 	}{
-		"a victim on one list":                         {[]risk.Standing{victimListing}, risk.StepUp, true, false},
-		"a victim on three lists":                      {[]risk.Standing{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim by the role of the listing":          {[]risk.Standing{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim, and a suspect on another list":      {[]risk.Standing{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim on another list":      {[]risk.Standing{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
-		"a suspect with a risk type of persons":        {[]risk.Standing{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim of another risk type": {[]risk.Standing{newListing(4, risk.PartSuspect, risk.Observe), newListing(99, risk.PartVictim, risk.Deny)}, risk.Deny, true, true},
-		"a suspect on one list, and a victim on two":   {[]risk.Standing{victimListing, newListing(99, risk.PartVictim, risk.Deny), newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, true, true},
+		"a victim on one list":                         {[]risk.ListingDetail{victimListing}, risk.StepUp, true, false},
+		"a victim on three lists":                      {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim by the role of the listing":          {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim, and a suspect on another list":      {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect, and a victim on another list":      {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
+		"a suspect with a risk type of persons":        {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), newListing(99, risk.PartVictim, risk.Deny)}, risk.Deny, true, true},
+		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.PartVictim, risk.Deny), newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, true, true},
 	} {
 		source, k := newTestSource(), Key{risk.KindCard, risk.Token{7}}
 		checker := newChecker(t, source, 0, Config{Members: 1000, MaxAge: time.Hour})

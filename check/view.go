@@ -18,13 +18,13 @@ type View struct {
 	Program        *rules.Program // of the newest rule set that compiles; nil for none
 	ProgramVersion uint32         // of Program; not RulesVersion if that does not compile
 
-	rules       *activeRules  // the rule sets that run
-	protocol    uint32        // the protocol in force
-	policy      *risk.Policy  // how reports are weighed
-	protections *risk.Shelter // the subjects under protection
-	source      Source        // nil until there is a state
-	generation  uint64        // number of replaced states; see Reset
-	step        uint64        // of the last batch or reset; see members
+	rules       *activeRules          // the rule sets that run
+	protocol    uint32                // the protocol in force
+	policy      *risk.Policy          // how reports are weighed
+	protections *risk.ProtectionIndex // the subjects under protection
+	source      Source                // nil until there is a state
+	generation  uint64                // number of replaced states; see Reset
+	step        uint64                // of the last batch or reset; see members
 	filter      filter
 	exceptions  *Exceptions   // the institution's own
 	identities  *Exceptions   // identity checks of payers; see identity.go

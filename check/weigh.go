@@ -11,14 +11,14 @@ import (
 // may be used for the purpose of the check. The listings in force are added to w.inForce. All
 // listings are added to w.matching, because ended ones still show when a case (the listings of one
 // report) began. Listings that were already found by another token of the subject are left out.
-func (w *work) addMatching(asked *risk.Asked, list []risk.Standing, purpose risk.Purpose, subject, first int) {
+func (w *work) addMatching(asked *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
 	for i := range list {
 		s := &list[i]
 		it := &s.Listing.Item
 		if it.Kind != asked.Kind || it.Scope != asked.Scope || s.Body.Purposes&purpose == 0 {
 			continue
 		}
-		known := func(o *risk.Standing) bool { return o.Listing.ID == s.Listing.ID }
+		known := func(o *risk.ListingDetail) bool { return o.Listing.ID == s.Listing.ID }
 		if slices.ContainsFunc(w.matching, known) {
 			continue
 		}
@@ -53,20 +53,20 @@ func (w *work) weighListings(s *Subject, first int, isReplaced bool) {
 		for _, f := range found {
 			advice := risk.Allow
 			if !isReplaced || hard {
-				advice = adviceOf(f.Standing, w.now, w.phase, weight.AtMost)
-				w.addListing(s, f.Standing, advice, &weight)
+				advice = adviceOf(f.ListingDetail, w.now, w.phase, weight.AtMost)
+				w.addListing(s, f.ListingDetail, advice, &weight)
 			}
-			w.addReason(listingReason(f, s.Role, advice, weight.StateOf(f.Standing, w.now)))
+			w.addReason(listingReason(f, s.Role, advice, weight.StateOf(f.ListingDetail, w.now)))
 		}
 	}
 	clear(w.matching)
 	w.matching = w.matching[:0]
 }
 
-// Advises returns the strictest advice that a check can have in any phase because of the listings
+// StrictestAdvice returns the strictest advice that a check can have in any phase because of the listings
 // of one token, before rules and exceptions. all must have all listings of the token, in every
 // state.
-func (v *View) Advises(kind risk.Kind, token risk.Token, all []*risk.Standing, now int64) risk.Advice {
+func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, all []*risk.ListingDetail, now int64) risk.Advice {
 	weight := v.policy.Weigh(now, all)
 	hardest := risk.Allow
 	for _, s := range all {
@@ -74,8 +74,8 @@ func (v *View) Advises(kind risk.Kind, token risk.Token, all []*risk.Standing, n
 			continue
 		}
 		most := weight.AtMost
-		asked := risk.Asked{Kind: kind, Scope: s.Listing.Item.Scope, Token: token}
-		if hard := weight.Authority && most == risk.Deny; !hard && v.protections.Of(&asked, now) != nil {
+		asked := risk.TokenLookup{Kind: kind, Scope: s.Listing.Item.Scope, Token: token}
+		if hard := weight.Authority && most == risk.Deny; !hard && v.protections.Lookup(&asked, now) != nil {
 			most = min(most, risk.StepUp)
 		}
 		for phase := range risk.Phases {
@@ -86,9 +86,9 @@ func (v *View) Advises(kind risk.Kind, token risk.Token, all []*risk.Standing, n
 }
 
 // findProtection returns the subject's protection that is in force, or nil.
-func (w *work) findProtection(s *Subject) *risk.Protected {
+func (w *work) findProtection(s *Subject) *risk.ProtectionDetail {
 	for i := range s.Asked {
-		if p := w.view.protections.Of(&s.Asked[i], w.now); p != nil {
+		if p := w.view.protections.Lookup(&s.Asked[i], w.now); p != nil {
 			return p
 		}
 	}
@@ -98,7 +98,7 @@ func (w *work) findProtection(s *Subject) *risk.Protected {
 // addListing adds a listing to the facts about any subject, about the subject's role and about the kind
 // of the listing. If the subject has another kind, it also adds the listing to the facts about that
 // kind. An example is an e-mail address whose domain is listed.
-func (w *work) addListing(s *Subject, st *risk.Standing, advice risk.Advice, weight *risk.Weight) {
+func (w *work) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	w.hasTallies = true
 	f, kind := &w.facts, st.Listing.Item.Kind
 	if s.isOnPayeesSide() {
@@ -116,7 +116,7 @@ func (w *work) addListing(s *Subject, st *risk.Standing, advice risk.Advice, wei
 // addListingTo adds a listing to the facts about some subjects. If the listing is about a victim, it sets
 // only a few facts, so that rules about suspects do not match. If the subject is a suspect too, the
 // risk type of a victim does not protect it, because the starter rules ignore victims.
-func (w *work) addListingTo(t *tally, about *rules.About, st *risk.Standing, advice risk.Advice, weight *risk.Weight) {
+func (w *work) addListingTo(t *tally, about *rules.SubjectFacts, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	about.Listed = true
 	about.Advice = max(about.Advice, advice)
 	if st.Body.Part == risk.PartVictim {
@@ -137,14 +137,14 @@ func (w *work) addListingTo(t *tally, about *rules.About, st *risk.Standing, adv
 // adviceOf returns the advice of a listing in a phase. It is the advice that the reporter wants,
 // but not stricter than most. For a victim it is at most step_up, because a victim must be warned
 // and not refused.
-func adviceOf(s *risk.Standing, now int64, phase risk.Phase, most risk.Advice) risk.Advice {
+func adviceOf(s *risk.ListingDetail, now int64, phase risk.Phase, most risk.Advice) risk.Advice {
 	if s.Body.Phases != 0 && s.Body.Phases&(1<<phase) == 0 {
 		return risk.Allow
 	}
 	if s.Body.Part == risk.PartVictim {
 		most = risk.StepUp
 	}
-	if s.Listing.VerifiesAt(now) {
+	if s.Listing.IsLimitedToStepUpAt(now) {
 		most = min(most, risk.StepUp)
 	}
 	return min(max(risk.Allow, s.Body.Action), most)

@@ -22,11 +22,11 @@ var noRules = &rules.Program{}
 func (w *work) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropKnownWords(decision)
-	matchingRule, advice := program.Missed(&w.facts, decision), w.errorAdvice()
+	matchingRule, advice := program.RuleMissedBySpelling(&w.facts, decision), w.errorAdvice()
 	w.missedRule = matchingRule
 	if replacements := w.period.replacements; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
-		if r, onError := replacements.Missed(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
+		if r, onError := replacements.RuleMissedBySpelling(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
 			matchingRule, advice = r, onError
 		}
 		clear(w.brakedDecision.Unknown)
@@ -51,12 +51,12 @@ func (w *work) addUnknownWords(program *rules.Program) {
 // be accepted.
 func (w *work) dropKnownWords(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
-	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.Unknown) bool {
-		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.period.replacements != nil && former.Knows(unknown)
+	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {
+		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.period.replacements != nil && former.MentionsWord(unknown)
 	})
 }
 
-func unknownWordReason(unknown rules.Unknown) risk.Reason {
+func unknownWordReason(unknown rules.UnknownWord) risk.Reason {
 	words := risk.Channels
 	if unknown.Field == "payment.scene" {
 		words = risk.Scenes

@@ -33,7 +33,7 @@ func Draft(author *Author, a Admission) (*Application, error) {
 	app.Reporter = reporter.String()
 	now := wallclock.Now()
 	c := &risk.Command{Network: author.Network, Author: author.Reporter, Time: now.UnixMilli(), NotAfter: now.UnixMilli() + risk.MaxNotAfterMillis,
-		Params: &risk.Apply{Reporter: reporter, Role: a.Role, Keys: a.Keys, Commitment: risk.CommitInstitution(app.Salt, reporter, a.Name)}}
+		Params: &risk.RecordApplication{Reporter: reporter, Role: a.Role, Keys: a.Keys, Commitment: risk.CommitInstitution(app.Salt, reporter, a.Name)}}
 	for _, key := range author.Keys {
 		c.Signers = append(c.Signers, risk.Signer{Reporter: author.Reporter, Key: publicKey(key.Public().(ed25519.PublicKey)).ID(), Algorithm: risk.Ed25519})
 	}
@@ -44,7 +44,7 @@ func Draft(author *Author, a Admission) (*Application, error) {
 }
 
 // ParseApplication reads the file.
-func ParseApplication(text []byte) (*Application, *risk.Apply, error) {
+func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error) {
 	app := &Application{}
 	if err := json.Unmarshal(text, app); err != nil {
 		return nil, nil, fmt.Errorf("application: %w; give the file that `institution apply --draft` has written", err)
@@ -53,7 +53,7 @@ func ParseApplication(text []byte) (*Application, *risk.Apply, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("application: %w", err)
 	}
-	params, ok := command.Params.(*risk.Apply)
+	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok || params.Reporter.String() != app.Reporter {
 		return nil, nil, errors.New("application: is none; give the file that `institution apply --draft` has written")
 	}
@@ -66,18 +66,18 @@ func (a *Application) Text() ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// Fits reports whether the application commits to a name. The sender has to know the name.
-func (a *Application) Fits(name string) bool {
+// CommitsToName reports whether the application commits to a name. The sender has to know the name.
+func (a *Application) CommitsToName(name string) bool {
 	_, params, err := a.read()
 	return err == nil && params.Commitment == risk.CommitInstitution(a.Salt, params.Reporter, name)
 }
 
-func (a *Application) read() (*risk.Command, *risk.Apply, error) {
+func (a *Application) read() (*risk.Command, *risk.RecordApplication, error) {
 	command, err := risk.DecodeCommand(a.Header)
 	if err != nil {
 		return nil, nil, err
 	}
-	params, ok := command.Params.(*risk.Apply)
+	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok {
 		return nil, nil, errors.New("application: is none")
 	}
@@ -189,7 +189,7 @@ func (c *Client) ItsNode(ctx context.Context, institution Opening, name string) 
 		return nil, err
 	}
 	named := NamedOpening{institution, node.Institution}
-	if !slices.ContainsFunc(list, named.Opens) {
+	if !slices.ContainsFunc(list, named.Matches) {
 		return nil, fmt.Errorf("node: %s is a node of %s, and %s has applied under another name: name its own node, and its own salt", node.Name, node.Institution, institution.Reporter)
 	}
 	return node, nil

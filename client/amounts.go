@@ -128,7 +128,7 @@ func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 	if !checker.Template.lacksUnit(rows) {
 		return &checker, nil
 	}
-	for _, row := range rows.Ahead() {
+	for _, row := range rows.Peek() {
 		if err := findAmbiguousAmount(rows.Columns, &row); err != nil {
 			return nil, err
 		}
@@ -136,13 +136,13 @@ func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 	return &checker, nil
 }
 
-// AmountsAreClear reads the whole file and returns an error if the unit is unknown and any amount
+// ValidateAmountUnit reads the whole file and returns an error if the unit is unknown and any amount
 // is ambiguous. A single amount with decimals is enough, because it suggests that the integer
 // amounts are in yuan too.
 //
-// If the file can be read twice, call AmountsAreClear before [Checker.Run]. Run only notices an
+// If the file can be read twice, call ValidateAmountUnit before [Checker.Run]. Run only notices an
 // ambiguous amount after it has treated the earlier amounts as minor units.
-func (c *Checker) AmountsAreClear(rows *RowReader) error {
+func (c *Checker) ValidateAmountUnit(rows *RowReader) error {
 	rows.SetDefaultUnit(string(c.Template.Amounts))
 	if rows.InYuan() || !c.Template.lacksUnit(rows) {
 		return nil

@@ -71,7 +71,7 @@ func TestYuanNeedCurrencyWithTwoDecimals(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := q.Valid(); (err == nil) != isAccepted || !isAccepted && !strings.Contains(err.Error(), "give it as amount_decimal") {
+		if err := q.Validate(); (err == nil) != isAccepted || !isAccepted && !strings.Contains(err.Error(), "give it as amount_decimal") {
 			t.Errorf("%s: got %v", currency, err)
 		}
 	}
@@ -114,8 +114,8 @@ func TestAmountWithoutUnitStopsRun(t *testing.T) {
 				}
 				return rows
 			}
-			if err := (&client.Checker{}).AmountsAreClear(open()); (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
-				t.Errorf("AmountsAreClear: %v", err)
+			if err := (&client.Checker{}).ValidateAmountUnit(open()); (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
+				t.Errorf("ValidateAmountUnit: %v", err)
 			}
 			offline := &client.Checker{Answer: func(client.Answer) error { return nil }}
 			count, err := offline.RunOffline(t.Context(), open(), keys, func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {

@@ -263,7 +263,7 @@ func (a *Asker) spawn(work func()) bool {
 // Check asks one question. It may be called by many goroutines at a time, and does not change the question. An error
 // has the gRPC code of its cause, such as RESOURCE_EXHAUSTED if too many checks wait or a node sheds load.
 func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, error) {
-	if err := q.Valid(); err != nil {
+	if err := q.Validate(); err != nil {
 		return nil, err
 	}
 	question := *q

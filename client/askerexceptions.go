@@ -44,7 +44,7 @@ type exceptionApplier struct {
 	errorAdvice risk.Advice    // AskerConfig.NoAnswer; zero if not set
 	question    *Question
 	keys        *Keyring // the keys that the question was hashed with
-	buffer      []risk.Asked
+	buffer      []risk.TokenLookup
 }
 
 // apply adjusts another institution's answer to match what our own node would have returned.
@@ -124,7 +124,7 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 // hasCurrentListing reports whether the listing that the exception is tied to still exists.
 // First-release nodes leave OnError empty and report no standing listings, so the answer's reasons
 // are searched instead.
-func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.Asked, subject int32) bool {
+func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
 			id, err := risk.ParseItemID(r.Listing)

@@ -38,7 +38,7 @@ type call struct {
 	outcomes chan outcome // has room for all possible outcomes
 	timer    *time.Timer
 	request  []byte
-	buffer   []risk.Asked
+	buffer   []risk.TokenLookup
 }
 
 func newCall() *call {

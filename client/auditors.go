@@ -44,7 +44,7 @@ func inOrderOfAdmission(institutions []*apiv1.Institution) []*apiv1.Institution 
 func (s *Sealer) withAuditors(readers []string) []string {
 	hasKey := map[string]bool{}
 	for _, reader := range readers {
-		if s.Has(reader) {
+		if s.HasKey(reader) {
 			hasKey[reader] = true
 		}
 	}

@@ -32,12 +32,12 @@ func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 		{[]string{"reporter", "first"}, []string{"cosigner"}},
 		{[]string{"reporter", "cosigner"}, []string{"second"}}, // no slot for a sixth reader
 	} {
-		body, keyless, err := s.Seal(Words{Text: "two victims"}, c.readers...)
+		body, keyless, err := s.Seal(ComplaintContent{Text: "two victims"}, c.readers...)
 		if err != nil || len(keyless) > 0 {
 			t.Fatalf("%q: without %q, %v", c.readers, keyless, err)
 		}
 		for name, profile := range profiles {
-			if _, err := profile.OpenWords(body.Data); (err != nil) != slices.Contains(c.excluded, name) {
+			if _, err := profile.DecryptContent(body.Data); (err != nil) != slices.Contains(c.excluded, name) {
 				t.Errorf("for %q, decrypting as %s returned %v", c.readers, name, err)
 			}
 		}
@@ -47,7 +47,7 @@ func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 func TestWordsAreNotSealedForAnAuditorAlone(t *testing.T) {
 	_, key := newReader(t)
 	s := &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"auditor"}, keys: map[string][]byte{"auditor": key}}
-	if _, _, err := s.Seal(Words{Text: "it is another shop"}, "reporter"); err == nil {
+	if _, _, err := s.Seal(ComplaintContent{Text: "it is another shop"}, "reporter"); err == nil {
 		t.Error("words were sealed that neither the hub nor the reporter can read")
 	}
 }

@@ -99,7 +99,7 @@ func FirstSigners(known []*apiv1.AuthorKey, own []risk.ID, threshold int, now ti
 	found := 0
 	for _, key := range first[:min(threshold, len(first))] {
 		id, err := risk.ParseID(key.Id)
-		if err != nil || !InUse(key, now) {
+		if err != nil || !IsKeyInUse(key, now) {
 			return nil
 		}
 		if slices.Contains(own, id) {

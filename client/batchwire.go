@@ -26,7 +26,7 @@ type rawAnswers struct {
 
 // appendCheck appends a question to a CheckBatchRequest. It writes the bytes that the generated code would write,
 // without its forty messages and slices. The field numbers are from check.proto and common.proto.
-func (q *Question) appendCheck(data []byte, k *Keyring, room []risk.Asked) ([]byte, []risk.Asked) {
+func (q *Question) appendCheck(data []byte, k *Keyring, room []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
 	data, check := openField(data, 1)
 	if q.Payment != nil {
 		size := q.Payment.SizeVT()
@@ -49,7 +49,7 @@ func (q *Question) appendCheck(data []byte, k *Keyring, room []risk.Asked) ([]by
 	return closeField(data, check), room
 }
 
-func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.Asked) ([]byte, []risk.Asked) {
+func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
 	data, subject := openField(data, 2)
 	data = appendText(data, 1, s.subject.Kind.String())
 	data = appendText(data, 2, s.role)

@@ -35,7 +35,7 @@ func TestAQuestionIsEncodedAsTheGeneratedCodeDoes(t *testing.T) {
 	}
 	damaged := &client.Question{NoSubjects: true}
 	for _, value := range []string{"", "d-1", "two\nlines"} {
-		if err := damaged.Take("payee.device", value); err != nil {
+		if err := damaged.SetLenient("payee.device", value); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -61,7 +61,7 @@ func (r *Report) subjects() ([]token.Subject, error) {
 // casePart is the data for one identifier of a case.
 type casePart struct {
 	subject token.Subject
-	token   risk.Asked
+	token   risk.TokenLookup
 	key     listingKey
 	item    risk.Item
 	body    risk.Body
@@ -107,7 +107,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		return run.reject(row, err)
 	}
 	switch {
-	case isRepeated && (rows.Once() || run.To == nil):
+	case isRepeated && (rows.IgnoresDuplicates() || run.To == nil):
 		run.count(&run.result.Unchanged)
 	case run.To == nil:
 		return run.countDryRun(report, subjects...)
@@ -129,7 +129,7 @@ func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 			return err
 		}
 		if i > 0 {
-			p.item.Op = risk.ItemAlso
+			p.item.Op = risk.ItemAddIdentifier
 		}
 	}
 	if !report.isStale() {
@@ -206,7 +206,7 @@ func (s *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Ro
 	return lines, records
 }
 
-func continuesCase(item risk.Item) bool { return item.Op == risk.ItemAlso }
+func continuesCase(item risk.Item) bool { return item.Op == risk.ItemAddIdentifier }
 
 // reportEnd returns the end index of the report that starts at items[start].
 func reportEnd(items []risk.Item, start int) int {
@@ -219,7 +219,7 @@ func reportEnd(items []risk.Item, start int) int {
 
 // safeBatchSize is the number of items that fit into one command even if each item affects a
 // full-size case.
-const safeBatchSize = risk.MaxFollowers / (risk.MaxCase - 1)
+const safeBatchSize = risk.MaxIndirectChanges / (risk.MaxCaseIdentifiers - 1)
 
 // sendItems sends listing items in one command. An item can affect every listing of its case, so
 // the network may refuse part of a large command as too big. sendItems retries those items in

@@ -50,7 +50,7 @@ type Answer struct {
 }
 
 const (
-	// batchRows is large enough for throughput and, with risk.MaxAsked tokens a
+	// batchRows is large enough for throughput and, with risk.MaxTokenLookups tokens a
 	// question, small enough for a node's limit on messages.
 	batchRows = 128
 	// batchWindow is the largest number of batches that wait for an answer. If the node refuses the last ones because
@@ -216,11 +216,11 @@ func (run *checkRun) question(row *Row) (Question, error) {
 		if strings.HasPrefix(c.Field, "amount") && token.IsMissing(row.Cells[i]) {
 			return q, bilingual.Errorf("金额：填写为 %s，无法得知支付金额，请填写", "amount: is %s, so nobody knows how much was paid; fill it in", row.Cells[i])
 		}
-		if err := q.Take(c.Field, row.Cells[i]); err != nil {
+		if err := q.SetLenient(c.Field, row.Cells[i]); err != nil {
 			return q, err
 		}
 	}
-	return q, q.Valid()
+	return q, q.Validate()
 }
 
 // doubledColumns returns the pairs of columns that the caller has mapped to the same field of the payment. Each row may
@@ -238,7 +238,7 @@ func doubledColumns(columns []Column) (pairs [][2]int) {
 func (b *batch) tokenise(keys *Keyring) {
 	b.keys = keys
 	b.request = &apiv1.CheckBatchRequest{Checks: make([]*apiv1.CheckRequest, len(b.questions))}
-	var room []risk.Asked
+	var room []risk.TokenLookup
 	for i := range b.questions {
 		b.request.Checks[i], room = b.questions[i].request(keys, room)
 	}

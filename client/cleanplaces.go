@@ -73,7 +73,7 @@ func (c *Client) disputeTime(ctx context.Context, now time.Time) (time.Duration,
 	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
 	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			delays = append(delays, time.Duration(max(0, d.Found().GetAtMs()-paidAt(d)))*time.Millisecond)
+			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-paidAt(d)))*time.Millisecond)
 		}
 		return nil
 	})
@@ -98,8 +98,8 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 				places = append(places, placesByKey[key])
 			}
 			p := stoppedPayment(d, now, undisputedAfter)
-			if p.End == blame.EndUnknown && p.Usual {
-				if p.End, err = c.endByIdentityCheck(ctx, d); err != nil {
+			if p.Outcome == blame.OutcomeUnknown && p.Usual {
+				if p.Outcome, err = c.endByIdentityCheck(ctx, d); err != nil {
 					return err
 				}
 			}
@@ -110,17 +110,17 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 	return places, err
 }
 
-// endByIdentityCheck returns EndedWell if the payer of a stopped payment passed an identity check
+// endByIdentityCheck returns OutcomeGood if the payer of a stopped payment passed an identity check
 // within a day.
-func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.End, err error) {
+func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.Outcome, err error) {
 	request := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
 		FromMs: stopped.AtMs, ToMs: stopped.AtMs + (24 * time.Hour).Milliseconds()}
 	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
-		return blame.EndUnknown, nil
+		return blame.OutcomeUnknown, nil
 	}
 	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(stopped), d) }) {
-			end = blame.EndedWell
+			end = blame.OutcomeGood
 		}
 		return nil
 	})
@@ -150,13 +150,13 @@ func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Durat
 			p.Usual = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
 		}
 	}
-	switch finding := d.Found().GetResult(); {
+	switch finding := d.LastFinding().GetResult(); {
 	case finding == "confirmed_good":
-		p.End = blame.EndedWell
+		p.Outcome = blame.OutcomeGood
 	case finding != "":
-		p.End = blame.EndedAsFraud
-	case undisputedAfter > 0 && d.Authorized().GetResult() == "approved" && !now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
-		p.End = blame.EndedWell
+		p.Outcome = blame.OutcomeFraud
+	case undisputedAfter > 0 && d.Authorization().GetResult() == "approved" && !now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
+		p.Outcome = blame.OutcomeGood
 	}
 	return p
 }

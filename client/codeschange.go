@@ -56,8 +56,8 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 	return institution, validateNameCount(institution)
 }
 
-// Succeed moves all names of an institution to its successor, after a merger or a change of code.
-func (c *CodesChange) Succeed(oldName, successor string) error {
+// MoveToSuccessor moves all names of an institution to its successor, after a merger or a change of code.
+func (c *CodesChange) MoveToSuccessor(oldName, successor string) error {
 	index, err := c.mustFind(oldName)
 	if err != nil {
 		return err
@@ -91,9 +91,9 @@ func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCod
 	return institution, nil
 }
 
-// Forget removes a name that was assigned by mistake. Checks for the institution then no longer
+// Remove removes a name that was assigned by mistake. Checks for the institution then no longer
 // find listings under that name. Forgetting an institution's code removes the whole institution.
-func (c *CodesChange) Forget(name string) (*risk.InstitutionCode, error) {
+func (c *CodesChange) Remove(name string) (*risk.InstitutionCode, error) {
 	index, err := c.mustFind(name)
 	if err != nil {
 		return nil, err

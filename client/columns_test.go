@@ -131,8 +131,8 @@ func TestRowsWithEndedStateAreNotListed(t *testing.T) {
 			if got := strings.Join(rows, " "); got != merchants {
 				t.Errorf("%s: got %q", text, got)
 			}
-			if leftOut := slices.Collect(maps.Values(reader.LeftOut())); !slices.Equal(leftOut, []int{1}) {
-				t.Errorf("%s: left out %v", text, reader.LeftOut())
+			if leftOut := slices.Collect(maps.Values(reader.SkippedByReason())); !slices.Equal(leftOut, []int{1}) {
+				t.Errorf("%s: left out %v", text, reader.SkippedByReason())
 			}
 			if isReported := len(reader.UnknownStates) > 0; isReported != strings.Contains(words[2], "复核") && isReported != strings.Contains(words[2], "review") {
 				t.Errorf("%s: unknown states %q", text, reader.UnknownStates)

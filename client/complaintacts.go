@@ -20,7 +20,7 @@ func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 // are the listing's reporter, the complaint's filer, the hub, the acting institution, any
 // cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out because they have
 // no encryption key.
-func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words Words) (act Answering, keyless []string, err error) {
+func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words ComplaintContent) (act PreparedAct, keyless []string, err error) {
 	act.ComplaintAnswer = answer
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, nil, err
@@ -37,7 +37,7 @@ func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.Comp
 
 // PrepareShare prepares an action that lets more institutions decrypt a complaint. It re-encrypts
 // the content keys for our newest key, for the hub, and for each of others that has a key.
-func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) (act Answering, err error) {
+func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) (act PreparedAct, err error) {
 	act.Act = risk.Share
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, err
@@ -46,24 +46,24 @@ func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) 
 	slices.Sort(readers)
 	var keys [][]byte
 	for _, reader := range slices.Compact(readers) {
-		if s.Has(reader) { // the hub may have no key yet
+		if s.HasKey(reader) { // the hub may have no key yet
 			keys = append(keys, s.keys[reader])
 		}
 	}
-	act.Words, err = p.ShareWords(c, keys...)
+	act.Words, err = p.ShareContent(c, keys...)
 	return act, err
 }
 
 // ActResult is the result of an action on a complaint.
 type ActResult struct {
-	Answering
+	PreparedAct
 	Listing string // ID of the disputed listing
 	Refusal string // empty if the action was accepted
 }
 
 // SendActs sends actions on complaints in as few commands as possible. size is the ledger size
 // after the last command.
-func SendActs(ctx context.Context, sender Sender, list ...Answering) (results []ActResult, size uint64, err error) {
+func SendActs(ctx context.Context, sender Sender, list ...PreparedAct) (results []ActResult, size uint64, err error) {
 	for batch := range slices.Chunk(list, risk.MaxItems) {
 		receipt, err := AnswerComplaints(ctx, sender, batch)
 		if err != nil {
@@ -92,7 +92,7 @@ func ExplainActRefusal(name string) error {
 }
 
 // AcceptableComplaints returns the complaints that have no known refusal.
-func AcceptableComplaints(list []Objection) (complaints []Complaining) {
+func AcceptableComplaints(list []Objection) (complaints []PreparedComplaint) {
 	for _, objection := range list {
 		if objection.Refusal == "" {
 			complaints = append(complaints, objection.Complaining)
@@ -122,7 +122,7 @@ func FileComplaints(ctx context.Context, hub HubNode, author *Author, list []Obj
 	case direct || hub.Profile().Role() == identity.RoleHub:
 		size, err = openComplaints(ctx, author, list)
 	default:
-		node, err = hub.PassToHub(ctx, RequestOf(author.Network, hub.Profile().Reporter, complaints))
+		node, err = hub.PassToHub(ctx, NewComplaintRequest(author.Network, hub.Profile().Reporter, complaints))
 	}
 	return node, size, err
 }
@@ -161,7 +161,7 @@ func HandleRequest(ctx context.Context, author *Author, text []byte) (result Han
 	if err != nil {
 		return result, err
 	}
-	acts, err := request.Answerings()
+	acts, err := request.PreparedActs()
 	if err != nil {
 		return result, err
 	}

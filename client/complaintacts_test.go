@@ -74,7 +74,7 @@ func TestHubHandlesComplaintsAndAnswersOfRequest(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
-	request := RequestOf(author.Network, "2", AcceptableComplaints(makeObjections(1, 2)))
+	request := NewComplaintRequest(author.Network, "2", AcceptableComplaints(makeObjections(1, 2)))
 	receipt, id := NewReceipt()
 	body := risk.NewBody(nil)
 	request.Answers = []AnswerToSend{{Receipt: receipt, Act: "send_papers", Salt: body.Salt[:]}}
@@ -109,7 +109,7 @@ func TestWordsAreSealedForAllSigners(t *testing.T) {
 	s := &Sealer{Hub: ids["hub"], Own: ids["hub"], keys: map[string][]byte{ids["hub"]: hubKey, ids["filer"]: filerKey, ids["signing"]: signingKey, ids["other"]: otherKey}}
 	author := (&Author{Reporter: risk.ID{1}}).DraftingWith(risk.Signer{Reporter: risk.ID{3}}, risk.Signer{Reporter: risk.ID{5}})
 	c := &apiv1.Complaint{Id: risk.ID{9}.String(), Reporter: ids["hub"], Filer: ids["filer"]}
-	answering, keyless, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, Words{Text: "two victims"})
+	answering, keyless, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, ComplaintContent{Text: "two victims"})
 	if err != nil || answering.Complaint != (risk.ID{9}) || answering.Act != risk.Uphold || !slices.Equal(keyless, []string{ids["keyless"]}) {
 		t.Fatalf("%+v, without %q, %v", answering, keyless, err)
 	}
@@ -118,7 +118,7 @@ func TestWordsAreSealedForAllSigners(t *testing.T) {
 		profile *Profile
 		canRead bool
 	}{{"the hub", hub, true}, {"the filer", filer, true}, {"the auditor who signs", signingAuditor, true}, {"another auditor", otherAuditor, false}} {
-		if _, err := reader.profile.OpenWords(answering.Words.Data); (err == nil) != reader.canRead {
+		if _, err := reader.profile.DecryptContent(answering.Words.Data); (err == nil) != reader.canRead {
 			t.Errorf("%s: got %v", reader.name, err)
 		}
 	}
@@ -170,7 +170,7 @@ func (n *miscountingNetwork) Submit(ctx context.Context, in *apiv1.SubmitRequest
 
 func TestReceiptNeedsOutcomeForEachAct(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
-	act := Answering{Words: risk.NewBody(nil)}
+	act := PreparedAct{Words: risk.NewBody(nil)}
 	for _, outcomes := range []int{0, 1, 3} {
 		author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: &miscountingNetwork{outcomes: outcomes}, Keys: []ed25519.PrivateKey{key}}
 		if results, _, err := SendActs(t.Context(), author, act, act); err == nil || len(results) > 0 {

@@ -34,10 +34,10 @@ type AnswerToSend struct {
 	Salt    []byte `json:"salt"`
 }
 
-// Answerings converts the request's actions to the form that the hub sends.
-func (r *ComplaintRequest) Answerings() (list []Answering, err error) {
+// PreparedActs converts the request's actions to the form that the hub sends.
+func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
 	for i, answer := range r.Answers {
-		var a Answering
+		var a PreparedAct
 		if a.Complaint, err = ParseReceipt(answer.Receipt); err == nil {
 			a.Act, err = risk.ParseComplaintAct(answer.Act)
 		}
@@ -82,7 +82,7 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 
 // PassAct asks the hub to act on a complaint that it opened for us. The receipt authorizes the
 // action. PassAct returns the name of the hub node that received the request.
-func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, words Words) (node string, err error) {
+func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, words ComplaintContent) (node string, err error) {
 	if err := errors.Join(VerifyReceipt(c, receipt), ValidatePassedAct(c, act)); err != nil {
 		return "", err
 	}
@@ -90,7 +90,7 @@ func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c 
 	if err != nil {
 		return "", err
 	}
-	request := RequestOf(network, hub.Profile().Reporter, nil)
+	request := NewComplaintRequest(network, hub.Profile().Reporter, nil)
 	request.Answers = []AnswerToSend{{Receipt: receipt, Act: act.String(), Words: body.Data, Salt: body.Salt[:]}}
 	return hub.PassToHub(ctx, request)
 }
@@ -183,8 +183,8 @@ func (c *Client) passedToHub(ctx context.Context, topic string, handled []string
 // MaxComplaintRequestBytes is the maximum size of a request.
 const MaxComplaintRequestBytes = 1 << 20
 
-// RequestOf returns a request to open complaints.
-func RequestOf(network risk.Hash, from string, list []Complaining) *ComplaintRequest {
+// NewComplaintRequest returns a request to open complaints.
+func NewComplaintRequest(network risk.Hash, from string, list []PreparedComplaint) *ComplaintRequest {
 	r := &ComplaintRequest{Version: 1, Network: network.String(), From: from}
 	for i := range list {
 		complaint := &list[i]
@@ -195,7 +195,7 @@ func RequestOf(network risk.Hash, from string, list []Complaining) *ComplaintReq
 }
 
 // ParseComplaintRequest reads and validates a request. The request must be for the given network.
-func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, []Complaining, error) {
+func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, []PreparedComplaint, error) {
 	r := &ComplaintRequest{}
 	if err := json.Unmarshal(text, r); err != nil || r.Version != 1 {
 		return nil, nil, errors.New("request: is not a complaint request that this program can read; make one with risknet complaint open --request FILE")
@@ -206,7 +206,7 @@ func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, [
 	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
 		return nil, nil, fmt.Errorf("request: has %d complaints and answers; 1 to %d are allowed", n, risk.MaxItems)
 	}
-	var list []Complaining
+	var list []PreparedComplaint
 	for i := range r.Complaints {
 		complaint, err := r.Complaints[i].parse()
 		if err != nil {
@@ -217,7 +217,7 @@ func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, [
 	return r, list, nil
 }
 
-func (c *ComplaintToOpen) parse() (complaint Complaining, err error) {
+func (c *ComplaintToOpen) parse() (complaint PreparedComplaint, err error) {
 	if complaint.Complaint, err = risk.ParseID(c.ID); err != nil {
 		return complaint, err
 	}
@@ -232,7 +232,7 @@ func (c *ComplaintToOpen) parse() (complaint Complaining, err error) {
 }
 
 func parseBody(words, salt []byte) (body risk.Body, err error) {
-	if len(salt) != len(body.Salt) || len(words) > risk.MaxWordsBytes {
+	if len(salt) != len(body.Salt) || len(words) > risk.MaxSealedTextBytes {
 		return body, errors.New("words: are damaged; ask for the file again")
 	}
 	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, words...)}, nil

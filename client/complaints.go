@@ -20,9 +20,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words is the content of a complaint or a reply: a text and a list of documents. It is always sent
+// ComplaintContent is the content of a complaint or a reply: a text and a list of documents. It is always sent
 // encrypted.
-type Words struct {
+type ComplaintContent struct {
 	Text   string  `json:"text,omitempty"`
 	Papers []Paper `json:"papers,omitempty"`
 }
@@ -122,7 +122,7 @@ func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (
 
 // Seal masks the personal numbers in w and encrypts it for the readers. keyless lists the readers
 // that were left out because they have no key.
-func Seal(w Words, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
+func Seal(w ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
 	w.Text = mask.Text(w.Text)
 	w.Papers = slices.Clone(w.Papers)
 	for i := range w.Papers {
@@ -151,8 +151,8 @@ func Seal(w Words, keys map[string][]byte, readers ...string) (body risk.Body, k
 	return risk.NewBody(data), keyless, err
 }
 
-// OpenWords decrypts body with the profile's keys. It returns nil if body is empty.
-func (p *Profile) OpenWords(body []byte) (*Words, error) {
+// DecryptContent decrypts body with the profile's keys. It returns nil if body is empty.
+func (p *Profile) DecryptContent(body []byte) (*ComplaintContent, error) {
 	if len(body) == 0 {
 		return nil, nil
 	}
@@ -175,14 +175,14 @@ func NewReceipt() (receipt string, id risk.ID) {
 	return random.String(), risk.ComplaintID(random)
 }
 
-// Complaining is an encrypted complaint that is ready to send.
-type Complaining struct {
+// PreparedComplaint is an encrypted complaint that is ready to send.
+type PreparedComplaint struct {
 	risk.Filing
 	Words risk.Body
 }
 
 // Complain opens complaints in one command. The returned outcomes are in the order of list.
-func Complain(ctx context.Context, sender Sender, list []Complaining) (*apiv1.Receipt, error) {
+func Complain(ctx context.Context, sender Sender, list []PreparedComplaint) (*apiv1.Receipt, error) {
 	params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
 		params.Filings = append(params.Filings, list[i].Filing)
@@ -191,14 +191,14 @@ func Complain(ctx context.Context, sender Sender, list []Complaining) (*apiv1.Re
 	return sender.Do(ctx, params, items, bodies)
 }
 
-// Answering is an encrypted action on a complaint that is ready to send.
-type Answering struct {
+// PreparedAct is an encrypted action on a complaint that is ready to send.
+type PreparedAct struct {
 	risk.ComplaintAnswer
 	Words risk.Body
 }
 
 // AnswerComplaints sends actions on complaints. The returned outcomes are in the order of list.
-func AnswerComplaints(ctx context.Context, sender Sender, list []Answering) (*apiv1.Receipt, error) {
+func AnswerComplaints(ctx context.Context, sender Sender, list []PreparedAct) (*apiv1.Receipt, error) {
 	params, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
 		params.Answers = append(params.Answers, list[i].ComplaintAnswer)
@@ -208,7 +208,7 @@ func AnswerComplaints(ctx context.Context, sender Sender, list []Answering) (*ap
 }
 
 func appendWords(items []risk.Item, bodies []risk.Body, words risk.Body) ([]risk.Item, []risk.Body) {
-	return append(items, risk.Item{Op: risk.ItemWords, Commitment: words.Commit()}), append(bodies, words)
+	return append(items, risk.Item{Op: risk.ItemSealedText, Commitment: words.Commit()}), append(bodies, words)
 }
 
 // sealingBlock is the PEM block type of a private encryption key.

@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Said holds the decrypted content of one step of a complaint, or the decryption error.
-type Said struct {
-	Words *Words // nil if the step has no words
+// DecryptedStep holds the decrypted content of one step of a complaint, or the decryption error.
+type DecryptedStep struct {
+	Words *ComplaintContent // nil if the step has no words
 	Err   error
 }
 
@@ -23,15 +23,15 @@ type sharedKeys struct {
 	Keys [][]byte `json:"keys"`
 }
 
-// OpenSteps decrypts the steps of a complaint. It can read steps that were encrypted for one of the
+// DecryptSteps decrypts the steps of a complaint. It can read steps that were encrypted for one of the
 // profile's keys, or later shared with one.
-func (p *Profile) OpenSteps(c *apiv1.Complaint) []Said {
+func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 	privateKeys, err := p.sealingKeys()
 	return openSteps(c, privateKeys, err)
 }
 
-func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Said {
-	steps, contentKeys := make([]Said, len(c.Steps)), []([]byte){}
+func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
+	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
 	for i, step := range slices.Backward(c.Steps) { // backwards: a share follows the steps it unlocks
 		if len(step.Words) == 0 {
 			continue
@@ -60,8 +60,8 @@ func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Said {
 	return steps
 }
 
-func parseWords(text []byte) (*Words, error) {
-	w := &Words{}
+func parseWords(text []byte) (*ComplaintContent, error) {
+	w := &ComplaintContent{}
 	if err := json.Unmarshal(text, w); err != nil {
 		return nil, errors.New("words: have a format that this program does not know; use a newer version")
 	}
@@ -71,9 +71,9 @@ func parseWords(text []byte) (*Words, error) {
 // ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
 var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: has no text that the sealing_keys in your profile can decrypt")
 
-// ShareWords returns the body of a "share" step that lets readers decrypt the complaint. It
+// ShareContent returns the body of a "share" step that lets readers decrypt the complaint. It
 // re-encrypts only the content keys, so the new readers see the original, unaltered texts.
-func (p *Profile) ShareWords(c *apiv1.Complaint, readers ...[]byte) (risk.Body, error) {
+func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body, error) {
 	privateKeys, err := p.sealingKeys()
 	if err != nil {
 		return risk.Body{}, err
@@ -104,10 +104,10 @@ func (p *Profile) ShareWords(c *apiv1.Complaint, readers ...[]byte) (risk.Body, 
 	return risk.NewBody(body), err
 }
 
-// KeyLacks tests how much of a complaint the profile's key with the given public key can decrypt.
+// KeyCoverage tests how much of a complaint the profile's key with the given public key can decrypt.
 // needsOtherKey is true if some step requires a different key of the profile. hasUnreadable is true
 // if some step cannot be decrypted with any of them.
-func (p *Profile) KeyLacks(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
+func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
 	privateKeys, err := p.sealingKeys()
 	if err != nil {
 		return false, false, err

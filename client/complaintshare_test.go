@@ -35,12 +35,12 @@ func TestOnlyRecipientCanDecryptSharedWords(t *testing.T) {
 	}
 	c := &apiv1.Complaint{}
 	for _, text := range []string{"the shop was sold", "two victims"} {
-		body, _, err := Seal(Words{Text: text}, map[string][]byte{"hub": hubKey}, "hub")
+		body, _, err := Seal(ComplaintContent{Text: text}, map[string][]byte{"hub": hubKey}, "hub")
 		c.Steps = append(c.Steps, newStep("confirm", body, err))
 	}
-	shared, err := hub.ShareWords(c, auditorKey)
+	shared, err := hub.ShareContent(c, auditorKey)
 	c.Steps = append(c.Steps, newStep("share", shared, err))
-	sharedAgain, err := auditor.ShareWords(c, secondKey) // passes on keys that the hub shared
+	sharedAgain, err := auditor.ShareContent(c, secondKey) // passes on keys that the hub shared
 	c.Steps = append(c.Steps, newStep("share", sharedAgain, err))
 	forged, err := sealed.Seal([]byte(`{"keys":["AAAA","AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="]}`), auditorKey)
 	c.Steps = append(c.Steps, newStep("share", risk.NewBody(forged), err))
@@ -49,17 +49,17 @@ func TestOnlyRecipientCanDecryptSharedWords(t *testing.T) {
 		profile *Profile
 		canRead bool
 	}{"the hub": {hub, true}, "the auditor": {auditor, true}, "a reader to whom the auditor has passed the keys": {second, true}, "somebody else": {other, false}} {
-		steps := reader.profile.OpenSteps(c)
+		steps := reader.profile.DecryptSteps(c)
 		for i, want := range []string{"the shop was sold", "two victims"} {
 			if reader.canRead && (steps[i].Err != nil || steps[i].Words.Text != want) {
 				t.Errorf("%s reads %+v, want %q", name, steps[i], want)
 			}
-			if !reader.canRead && !errors.Is(steps[i].Err, sealed.ErrNotForYou) {
+			if !reader.canRead && !errors.Is(steps[i].Err, sealed.ErrNoMatchingKey) {
 				t.Errorf("%s reads %+v", name, steps[i])
 			}
 		}
 	}
-	if _, err := other.ShareWords(c, secondKey); !errors.Is(err, ErrNothingToShare) {
+	if _, err := other.ShareContent(c, secondKey); !errors.Is(err, ErrNothingToShare) {
 		t.Errorf("somebody else shares the words: %v", err)
 	}
 }

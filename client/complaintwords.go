@@ -76,31 +76,31 @@ func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID
 	return s, nil
 }
 
-// Has reports whether an institution has a sealing key.
-func (s *Sealer) Has(reporter string) bool { return s.keys[reporter] != nil }
+// HasKey reports whether an institution has a sealing key.
+func (s *Sealer) HasKey(reporter string) bool { return s.keys[reporter] != nil }
 
 // Key returns the sealing key of an institution, or nil.
 func (s *Sealer) Key(reporter string) []byte { return s.keys[reporter] }
 
 // Seal encrypts w for the hub, our own institution, the given readers and the auditors. keyless
 // lists the readers that were left out because they have no key.
-func (s *Sealer) Seal(w Words, readers ...string) (body risk.Body, keyless []string, err error) {
+func (s *Sealer) Seal(w ComplaintContent, readers ...string) (body risk.Body, keyless []string, err error) {
 	return Seal(w, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
 }
 
 // Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
 // would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining
+	Complaining      // a PreparedComplaint under its released name
 	Receipt, Refusal string
 }
 
-// Object prepares a complaint for each of ids, which must be the listings passed to [NewSealer]. It
+// PrepareComplaints prepares a complaint for each of ids, which must be the listings passed to [NewSealer]. It
 // calls addMissing for each reader without a key.
-func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMissing func(reporter string)) (list []Objection, err error) {
+func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, w ComplaintContent, addMissing func(reporter string)) (list []Objection, err error) {
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
-			list = append(list, Objection{Complaining: Complaining{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
+			list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
 			continue
 		}
 		receipt, complaint := NewReceipt()
@@ -111,7 +111,7 @@ func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMi
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Objection{Complaining: Complaining{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body}, Receipt: receipt})
+		list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body}, Receipt: receipt})
 	}
 	return list, nil
 }
@@ -120,8 +120,8 @@ func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMi
 // about.
 var ErrNoListing = errors.New("decision: no listing is among its reasons; your own rules or exceptions have stopped the payment, see risknet decision show")
 
-// ListingsBehind returns the listings that contributed to a decision.
-func ListingsBehind(d *apiv1.Decision) (ids []risk.ListingID, err error) {
+// ContributingListings returns the listings that contributed to a decision.
+func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	var names []string
 	for _, r := range d.Answer.GetReasons() {
 		if r.Listing != "" {
@@ -142,9 +142,9 @@ func ListingsBehind(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	return ids, nil
 }
 
-// PaperOf describes a document by its name and content hash. holder is the institution or office
+// NewPaper describes a document by its name and content hash. holder is the institution or office
 // that keeps the document.
-func PaperOf(name string, content io.Reader, holder string) (Paper, error) {
+func NewPaper(name string, content io.Reader, holder string) (Paper, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
 		return Paper{}, fmt.Errorf("paper: %w", err)
@@ -171,10 +171,10 @@ func ParseReceipt(text string) (risk.ID, error) {
 	return risk.ComplaintID(receipt), nil
 }
 
-// ActsOn returns the actions that institution can take on a complaint in its current state.
+// AllowedActs returns the actions that institution can take on a complaint in its current state.
 // canAnswer says whether the listing's reporter is still live. If not, the hub can decide without
 // waiting for its answer.
-func ActsOn(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts []risk.ComplaintAct) {
+func AllowedActs(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts []risk.ComplaintAct) {
 	state, err := risk.ParseComplaintState(c.State)
 	if err != nil || state.Closed() || institution == "" {
 		return nil
@@ -206,12 +206,12 @@ type PassedNode interface {
 	PassedToHub(ctx context.Context, handled ...string) ([]PassedRequest, error)
 }
 
-// OpenPassed calls handle for each request waiting at the hub, and returns how many there were.
+// HandlePassedRequests calls handle for each request waiting at the hub, and returns how many there were.
 //
-// If handle returns a [CallError], OpenPassed stops and leaves the request for the next call.
+// If handle returns a [CallError], HandlePassedRequests stops and leaves the request for the next call.
 // Otherwise it removes the request, even if it was unreadable or refused. A failed removal is
 // harmless: the request is handled again, and the network refuses the duplicate complaints.
-func OpenPassed(ctx context.Context, node PassedNode, handle func(*PassedRequest) error) (waiting int, err error) {
+func HandlePassedRequests(ctx context.Context, node PassedNode, handle func(*PassedRequest) error) (waiting int, err error) {
 	list, err := node.PassedToHub(ctx)
 	if err != nil {
 		return 0, err

@@ -40,7 +40,7 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 				in.Steps = append(in.Steps, &apiv1.ComplaintStep{Act: "ask_papers"})
 			}
 			var got []string
-			for _, act := range ActsOn(in, c.actor, "h", !c.cannotAnswer) {
+			for _, act := range AllowedActs(in, c.actor, "h", !c.cannotAnswer) {
 				got = append(got, act.String())
 			}
 			if strings.Join(got, " ") != c.want {
@@ -52,15 +52,15 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 
 func TestMoneyLaunderingListingsAreNotNamed(t *testing.T) {
 	d := &apiv1.Decision{Answer: &apiv1.CheckResponse{Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 29}, {Rule: "large"}}}}
-	if _, err := OpenListings(d); !errors.Is(err, ErrNoNotice) {
+	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoNotice) {
 		t.Errorf("got %v", err)
 	}
 	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "9.1", Code: 12}, &apiv1.Reason{Listing: "9.1", Code: 12})
-	if ids, err := OpenListings(d); err != nil || len(ids) != 1 || ids[0].String() != "9.1" {
+	if ids, err := DisclosableListings(d); err != nil || len(ids) != 1 || ids[0].String() != "9.1" {
 		t.Errorf("got %v, %v", ids, err)
 	}
 	d.Answer.Reasons = d.Answer.Reasons[1:2]
-	if _, err := OpenListings(d); !errors.Is(err, ErrNoListing) {
+	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoListing) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -92,8 +92,8 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 		bodies     []risk.Body
 		isAccepted bool
 	}{
-		{"an auditor", auditorSigner, decision, []risk.Item{{Op: risk.ItemWords, Commitment: words.Commit()}}, []risk.Body{words}, true},
-		{"a member", memberSigner, decision, []risk.Item{{Op: risk.ItemWords, Commitment: words.Commit()}}, []risk.Body{words}, false},
+		{"an auditor", auditorSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: words.Commit()}}, []risk.Body{words}, true},
+		{"a member", memberSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: words.Commit()}}, []risk.Body{words}, false},
 		{"an auditor for another command", auditorSigner, &risk.CloseEpoch{Epoch: 1}, nil, nil, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -118,7 +118,7 @@ type tokenVector struct {
 
 // holds verifies the vector with the normal form of the first release, for which the first vectors were
 // written.
-func (v *tokenVector) holds() error { return v.holdsUnder(token.NormaliseFirst) }
+func (v *tokenVector) holds() error { return v.holdsUnder(token.NormaliseLegacy) }
 
 func (v *tokenVector) holdsUnder(normalise func(risk.Kind, string) (token.Subject, error)) error {
 	kind, err := risk.ParseKind(v.Kind)

@@ -46,14 +46,14 @@ func (list *CreditCodes) add(keys *Keyring, row Row, numberAt, companyAt int) {
 		}
 		return
 	}
-	companies, value := keys.ring.Listed(company), strings.Clone(number.Value)
-	for i, asked := range keys.ring.Listed(number) {
+	companies, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
+	for i, asked := range keys.ring.ListingTokens(number) {
 		list.merchants = append(list.merchants, merchantWithCode{asked.Epoch, asked.Token, companies[i].Token, value})
 	}
 }
 
 // ReadWatched is like [Client.ReadTokens]. For a table of merchants, it also returns their credit codes.
-func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, *CreditCodes, error) {
+func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *CreditCodes, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -62,8 +62,8 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 	if kind == risk.KindMerchant {
 		companyAt = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
 	}
-	var tokens []risk.Asked
-	err = keys.eachSubjectRow(kind, rows, exact, reject, func(asked risk.Asked, row Row) {
+	var tokens []risk.TokenLookup
+	err = keys.eachSubjectRow(kind, rows, exact, reject, func(asked risk.TokenLookup, row Row) {
 		tokens = append(tokens, asked)
 		list.add(keys, row, numberAt, companyAt)
 	})
@@ -75,12 +75,12 @@ const maxWatchedMerchants = 20_000
 
 // WatchCreditCodes replaces the list of watched merchants that have credit codes. It returns the open questions and
 // their merchant numbers. Each question asks whether a merchant belongs to a reported case. list may be nil.
-func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers Named, err error) {
+func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
 	var merchants []merchantWithCode
 	if list != nil {
 		merchants = list.merchants
 	}
-	numbers = Named{}
+	numbers = IdentifiersByToken{}
 	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
 		part := merchants[:min(len(merchants), maxWatchedMerchants)]
 		merchants = merchants[len(part):]

@@ -14,11 +14,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Named maps tokens (keyed hashes) back to their identifiers. It never leaves this process.
-type Named map[string]string
+// IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. It never leaves this process.
+type IdentifiersByToken map[string]string
 
-// Of returns the identifier that an inbox entry refers to, or "" if it is unknown.
-func (n Named) Of(e *apiv1.InboxEntry) string { return n[hex.EncodeToString(e.GetToken().GetToken())] }
+// Lookup returns the identifier that an inbox entry refers to, or "" if it is unknown.
+func (n IdentifiersByToken) Lookup(e *apiv1.InboxEntry) string {
+	return n[hex.EncodeToString(e.GetToken().GetToken())]
+}
 
 // SubjectRows opens a list or table of identifiers of one kind. It accepts the same layouts as an
 // import.
@@ -57,18 +59,18 @@ func subjectColumn(rows *RowReader, kind risk.Kind) int {
 
 // NameSubjects reads identifiers of one kind from a list or a table, and returns them with their tokens. It calls
 // reject for each line that cannot be read.
-func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (Named, []*apiv1.AskedToken, error) {
+func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	rows, err := SubjectRows(in, kind, RowOptions{Format: FormatValues, Guess: true})
 	if err != nil {
 		return nil, nil, err
 	}
-	return c.NameRows(ctx, kind, rows, false, reject)
+	return c.ReadSubjectRows(ctx, kind, rows, false, reject)
 }
 
-// NameRows is like [Client.NameSubjects], but takes a reader from [SubjectRows]. It skips rows
+// ReadSubjectRows is like [Client.NameSubjects], but takes a reader from [SubjectRows]. It skips rows
 // without an identifier of this kind, and fails if there are no identifiers at all. Unless exact is
 // set, it also fails if a spreadsheet appears to have rounded the numbers.
-func (c *Client) NameRows(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (Named, []*apiv1.AskedToken, error) {
+func (c *Client) ReadSubjectRows(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -76,9 +78,9 @@ func (c *Client) NameRows(ctx context.Context, kind risk.Kind, rows *RowReader, 
 	return keys.nameRows(kind, rows, exact, reject)
 }
 
-func (k *Keyring) nameRows(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (Named, []*apiv1.AskedToken, error) {
-	identifiers, tokens := Named{}, []*apiv1.AskedToken{}
-	err := k.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, value string) {
+func (k *Keyring) nameRows(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
+	identifiers, tokens := IdentifiersByToken{}, []*apiv1.AskedToken{}
+	err := k.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, value string) {
 		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
 			identifiers[id] = value
 			tokens = append(tokens, askedToken(lookup))
@@ -90,18 +92,18 @@ func (k *Keyring) nameRows(kind risk.Kind, rows *RowReader, exact bool, reject f
 	return identifiers, tokens, nil
 }
 
-func askedToken(lookup risk.Asked) *apiv1.AskedToken {
+func askedToken(lookup risk.TokenLookup) *apiv1.AskedToken {
 	return &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
 }
 
-// ReadNamed is like [Client.NameRows], but returns no tokens.
-func (c *Client) ReadNamed(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (Named, error) {
+// ReadIdentifiers is like [Client.ReadSubjectRows], but returns no tokens.
+func (c *Client) ReadIdentifiers(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	identifiers := Named{}
-	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, value string) {
+	identifiers := IdentifiersByToken{}
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, value string) {
 		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
 			identifiers[id] = value
 		}
@@ -109,20 +111,20 @@ func (c *Client) ReadNamed(ctx context.Context, kind risk.Kind, rows *RowReader,
 	return identifiers, err
 }
 
-// ReadTokens is like [Client.NameRows], but returns only the tokens, to save memory on large files.
-func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, error) {
+// ReadTokens is like [Client.ReadSubjectRows], but returns only the tokens, to save memory on large files.
+func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var tokens []risk.Asked
-	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, _ string) { tokens = append(tokens, lookup) })
+	var tokens []risk.TokenLookup
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, _ string) { tokens = append(tokens, lookup) })
 	return sortedTokens(tokens), err
 }
 
 // sortedTokens sorts tokens, and removes duplicates.
-func sortedTokens(tokens []risk.Asked) []risk.Asked {
-	slices.SortFunc(tokens, func(a, b risk.Asked) int { return bytes.Compare(a.Token[:], b.Token[:]) })
+func sortedTokens(tokens []risk.TokenLookup) []risk.TokenLookup {
+	slices.SortFunc(tokens, func(a, b risk.TokenLookup) int { return bytes.Compare(a.Token[:], b.Token[:]) })
 	return slices.Compact(tokens)
 }
 
@@ -131,15 +133,15 @@ const maxSubjects = 2_000_000
 
 // eachSubject calls visit with the token and the text of each identifier. It returns an error if
 // the file has no identifiers, or more than a node can watch.
-func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, value string)) error {
+func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, value string)) error {
 	col := subjectColumn(rows, kind)
-	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.Asked, row Row) {
+	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
 		visit(lookup, strings.Clone(row.Cells[col])) // a copy, because the cell shares the memory of the line
 	})
 }
 
 // eachSubjectRow is like eachSubject, but calls visit with the whole record.
-func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, row Row)) error {
+func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, row Row)) error {
 	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
@@ -175,9 +177,9 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 }
 
 // customerToken validates the identifier in column col as an import would, and returns its token.
-func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.Asked, error) {
+func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.TokenLookup, error) {
 	if row.Fault != "" {
-		return risk.Asked{}, row.Err()
+		return risk.TokenLookup{}, row.Err()
 	}
 	report := run.Template
 	report.Value = row.Cells[col]
@@ -189,7 +191,7 @@ func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.Ask
 		err = run.refuseRounded(s)
 	}
 	if err != nil {
-		return risk.Asked{}, withoutKind(err)
+		return risk.TokenLookup{}, withoutKind(err)
 	}
 	return run.tokenOf(s), nil
 }

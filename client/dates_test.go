@@ -28,7 +28,7 @@ func TestUnambiguousDateDecidesDateOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, row := range rows.Ahead() {
+		for i, row := range rows.Peek() {
 			if want := c.want[i]; row.Cells[1] != want && (want != "" || row.Cells[1] != c.dates[i]) {
 				t.Errorf("%s: %s is read as %s", name, c.dates[i], row.Cells[1])
 			}
@@ -42,7 +42,7 @@ func TestContradictingDateIsRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows.Ahead()
+	rows.Peek()
 	var last client.Row
 	for {
 		row, err := rows.Next()

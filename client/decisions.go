@@ -68,7 +68,7 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 		return nil, err
 	}
 	out := &apiv1.Subject{Kind: f.kind.String(), Role: f.role}
-	for _, a := range keys.ring.Itself(s) {
+	for _, a := range keys.ring.ExactTokens(s) {
 		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 	}
 	return out, nil
@@ -81,7 +81,7 @@ func explainDecisions(err error) error {
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
 		return fmt.Errorf("endpoint: the node at %s runs an older release and keeps no decisions; update it, or ask another with --endpoint", call.Address)
-	case ok && call.Misused() && strings.Contains(call.Status.Message(), "fields that this node does not know"):
+	case ok && call.IsInvalidRequest() && strings.Contains(call.Status.Message(), "fields that this node does not know"):
 		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", call.Address)
 	}
 	return err
@@ -89,7 +89,7 @@ func explainDecisions(err error) error {
 
 // AmountText formats an amount given in minor units, for example as "12.50 CNY".
 func AmountText(minor int64, code string) string {
-	if isoCode, ok := risk.Currencies.Named(code); ok {
+	if isoCode, ok := risk.Currencies.Canonical(code); ok {
 		code = isoCode // RMB becomes CNY
 	}
 	unit, err := currency.ParseISO(code)

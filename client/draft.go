@@ -256,14 +256,14 @@ func signerKey(command *risk.Command, signer risk.Signer, keys []*apiv1.AuthorKe
 		return p.Keys[index].Bytes[:], true
 	}
 	index := slices.IndexFunc(keys, func(k *apiv1.AuthorKey) bool { return k.Id == signer.Key.String() })
-	if index < 0 || len(keys[index].Public) != ed25519.PublicKeySize || !InUse(keys[index], now) {
+	if index < 0 || len(keys[index].Public) != ed25519.PublicKeySize || !IsKeyInUse(keys[index], now) {
 		return nil, false
 	}
 	return keys[index].Public, true
 }
 
-// InUse reports whether key is still valid for signing at time now.
-func InUse(key *apiv1.AuthorKey, now time.Time) bool {
+// IsKeyInUse reports whether key is still valid for signing at time now.
+func IsKeyInUse(key *apiv1.AuthorKey, now time.Time) bool {
 	return key.RetiredAtMs == 0 || key.RetiredAtMs > now.UnixMilli()
 }
 
@@ -274,7 +274,7 @@ func KeysInUse(keys []*apiv1.AuthorKey, now time.Time) (ids []risk.ID, err error
 		if err != nil {
 			return nil, err
 		}
-		if InUse(key, now) {
+		if IsKeyInUse(key, now) {
 			ids = append(ids, id)
 		}
 	}

@@ -290,7 +290,7 @@ func TestDraftHasTrialOfRuleSet(t *testing.T) {
 	for name, text := range map[string]string{"a short text": "would stop 60 (5.0%) of 1,200 payments", "a text above the limit": strings.Repeat("拦", 5_000)} {
 		t.Run(name, func(t *testing.T) {
 			author := network.author().Drafting(keyID(network.secondKey))
-			author.NoteTrial(&client.DraftTrial{Set: strings.Repeat("a", 64), Text: text})
+			author.AttachTrial(&client.DraftTrial{Set: strings.Repeat("a", 64), Text: text})
 			items, bodies := makeProtection(t)
 			_, err := author.Do(t.Context(), &risk.Protect{}, items, bodies)
 			drafted, ok := errors.AsType[*client.DraftedError](err)

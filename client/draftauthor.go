@@ -50,9 +50,9 @@ func (a *Author) DraftingWith(cosigners ...risk.Signer) *Author {
 	return &clone
 }
 
-// NoteTrial attaches a rule set's trial results to the draft. It does nothing if the author is not
+// AttachTrial attaches a rule set's trial results to the draft. It does nothing if the author is not
 // drafting.
-func (a *Author) NoteTrial(trial *DraftTrial) {
+func (a *Author) AttachTrial(trial *DraftTrial) {
 	if a.draftWriter == nil || trial == nil {
 		return
 	}

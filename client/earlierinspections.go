@@ -95,7 +95,7 @@ func (m *inspectedMerchants) findEarlierResults(ctx context.Context) error {
 	}
 	if len(merchants) > maxSingleLookups {
 		listed := map[risk.Token]bool{}
-		if err := m.client.ExportOf(ctx, m.importer.Reporter, true, func(l *apiv1.Listing) error {
+		if err := m.client.ExportByReporter(ctx, m.importer.Reporter, true, func(l *apiv1.Listing) error {
 			if l.Code == InspectionCode {
 				listed[risk.Token(l.Token)] = true
 			}
@@ -104,7 +104,7 @@ func (m *inspectedMerchants) findEarlierResults(ctx context.Context) error {
 			return err
 		}
 		merchants = slices.DeleteFunc(merchants, func(s token.Subject) bool {
-			return !slices.ContainsFunc(m.importer.Keys.ring.Itself(s), func(a risk.Asked) bool { return listed[a.Token] })
+			return !slices.ContainsFunc(m.importer.Keys.ring.ExactTokens(s), func(a risk.TokenLookup) bool { return listed[a.Token] })
 		})
 	}
 	results.earlier = map[string]*earlierResults{}

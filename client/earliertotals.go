@@ -32,7 +32,7 @@ type EarlierTotalsNode interface {
 // and [EarlierTotalsChange.Send] applies it.
 type EarlierTotalsChange struct {
 	// State is "entered", "corrected", "unchanged", "sealed again" or "differs", as for a
-	// [Closing].
+	// [CloseDayResult].
 	State string
 	// Totals are the new totals. Before is the previous version, or nil if it is missing or
 	// unreadable.
@@ -72,7 +72,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 	}
 	isEqual := c.Before != nil && c.Before.Equal(&totals)
 	switch {
-	case isEqual && committed[risk.CommitDay(c.Before.Commits())]:
+	case isEqual && committed[risk.CommitDay(c.Before.CommitmentText())]:
 		c.Totals, c.isCommitted, c.State = c.Before, true, "unchanged"
 		if correct {
 			c.State = "sealed again"
@@ -107,7 +107,7 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 	case len(totals.Figures) == 0:
 		return bilingual.Errorf("文件中没有交易笔数，请按清算渠道和支付方式逐行填写", "file: has no payments; write a row for each rail and channel")
 	}
-	if err := totals.Valid(); err != nil {
+	if err := totals.Validate(); err != nil {
 		return err
 	}
 	if totals.Until >= now.Format(time.DateOnly) {
@@ -135,7 +135,7 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted {
 		return err
 	}
-	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.Commits())}
+	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.CommitmentText())}
 	if _, err := sender.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
 		return fmt.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
 	}
@@ -146,7 +146,7 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.EarlierTotals {
 	text, err := sealed.Open(stored.Sealed, keys...)
 	totals := &figures.EarlierTotals{}
-	if err != nil || json.Unmarshal(text, totals) != nil || totals.Version != int(stored.Version) || totals.Valid() != nil {
+	if err != nil || json.Unmarshal(text, totals) != nil || totals.Version != int(stored.Version) || totals.Validate() != nil {
 		return nil
 	}
 	return totals
@@ -173,7 +173,7 @@ func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.Ear
 		return nil, false, err
 	}
 	for _, day := range stored {
-		if totals := decryptEarlierTotals(day, keys); totals != nil && committed[risk.CommitDay(totals.Commits())] {
+		if totals := decryptEarlierTotals(day, keys); totals != nil && committed[risk.CommitDay(totals.CommitmentText())] {
 			return totals, false, nil
 		}
 	}

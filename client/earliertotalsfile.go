@@ -32,7 +32,7 @@ var multipleOfPayments = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|m
 
 // ReadTotals reads a file of payment counts and amounts, and merges rows of the same category. It
 // uses the defaults and the Reject callback of s, but does not add to its book.
-func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
+func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
 		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {
 			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
@@ -85,7 +85,7 @@ func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, previous
 	return false
 }
 
-func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (figure figures.Figure, err error) {
+func (s *SettlementReader) readTotal(columns []Column, row *Row, amounts Amounts) (figure figures.Figure, err error) {
 	if row.Fault != "" {
 		return figure, row.Err()
 	}

@@ -39,7 +39,7 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 	if sharedErr := refuseShared(s); sharedErr != nil && !e.Anybody {
 		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
 	}
-	return &apiv1.Override{Kind: e.Kind.String(), Tokens: askedListings(keys.ring.Listed(s)), Advice: e.Advice.String(),
+	return &apiv1.Override{Kind: e.Kind.String(), Tokens: askedListings(keys.ring.ListingTokens(s)), Advice: e.Advice.String(),
 		ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}, nil
 }
 

@@ -42,8 +42,8 @@ func CountAnswers(data []byte) (checks, errs int, err error) {
 	return a.checks, a.errs, err
 }
 
-// NameRows is like [Client.NameRows] with a given keyring, so it needs no node.
-func NameRows(k *Keyring, kind risk.Kind, rows *RowReader, reject func(int, error)) (Named, []*apiv1.AskedToken, error) {
+// NameRows is like [Client.ReadSubjectRows] with a given keyring, so it needs no node.
+func NameRows(k *Keyring, kind risk.Kind, rows *RowReader, reject func(int, error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	return k.nameRows(kind, rows, false, reject)
 }
 

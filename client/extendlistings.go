@@ -175,7 +175,7 @@ func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFul
 		if n > 0 && l.id() == listings[n-1].id() {
 			continue
 		}
-		if changed += int(l.size); changed > risk.MaxItems || changed-len(ids)-1 > risk.MaxFollowers {
+		if changed += int(l.size); changed > risk.MaxItems || changed-len(ids)-1 > risk.MaxIndirectChanges {
 			return ids, n, true
 		}
 		ids = append(ids, l.id())

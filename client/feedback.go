@@ -13,9 +13,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Tell reports to the network which measure the author's institution took on some listings. The outcomes of the receipt
+// SendFeedback reports to the network which measure the author's institution took on some listings. The outcomes of the receipt
 // are in the order of the listings.
-func Tell(ctx context.Context, to Sender, action risk.Advice, on ...risk.ListingID) (*apiv1.Receipt, error) {
+func SendFeedback(ctx context.Context, to Sender, action risk.Advice, on ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Feedback{}
 	for _, id := range on {
 		p.Acts = append(p.Acts, risk.Act{Target: id, Action: action})
@@ -24,9 +24,9 @@ func Tell(ctx context.Context, to Sender, action risk.Advice, on ...risk.Listing
 	return receipt, errors.Join(err, refusedOf(receipt, on))
 }
 
-// Found reports to the network what the author's institution has found out about some listings. The outcomes of the
+// SendFinding reports to the network what the author's institution has found out about some listings. The outcomes of the
 // receipt are in the order of the listings.
-func Found(ctx context.Context, to Sender, result risk.FindingResult, on ...risk.ListingID) (*apiv1.Receipt, error) {
+func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, on ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Findings{}
 	for _, id := range on {
 		p.List = append(p.List, risk.Finding{Target: id, Result: result})
@@ -37,12 +37,12 @@ func Found(ctx context.Context, to Sender, result risk.FindingResult, on ...risk
 
 // Lives returns the longest time that a listing may last, by its risk code. Others is that time for all other codes, in
 // days.
-func (c *Client) Lives(ctx context.Context) (lives []risk.LongestLife, others uint32, err error) {
+func (c *Client) Lives(ctx context.Context) (lives []risk.MaxLifetime, others uint32, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LivesResponse, error) {
 		return apiv1.NewRegistryClient(conn).Lives(ctx, &apiv1.LivesRequest{})
 	})
 	for _, l := range out.GetLives() {
-		lives = append(lives, risk.LongestLife{Code: uint16(l.Code), Days: uint16(l.Days)})
+		lives = append(lives, risk.MaxLifetime{Code: uint16(l.Code), Days: uint16(l.Days)})
 	}
 	return lives, out.GetOtherDays(), err
 }
@@ -55,8 +55,8 @@ func (c *Client) Protections(ctx context.Context) ([]*apiv1.Protection, error) {
 	return out.GetProtections(), err
 }
 
-// Protectee is a subject that is to be protected.
-type Protectee struct {
+// ProtectionSubject is a subject that is to be protected.
+type ProtectionSubject struct {
 	Kind    risk.Kind
 	Value   string // as written; it is not sent
 	Until   time.Time
@@ -65,7 +65,7 @@ type Protectee struct {
 }
 
 // Protect sets a protection for a subject, and returns the id of the protection.
-func Protect(ctx context.Context, to Sender, keys *Keyring, p Protectee) (id string, receipt *apiv1.Receipt, err error) {
+func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
 	subject, err := keys.listedToken(p.Kind, p.Value)
 	if err != nil {
 		return "", nil, err

@@ -82,8 +82,8 @@ func FuzzFields(f *testing.F) {
 			t.Fatalf("the error repeats the %s: %v", kind, err)
 		}
 		q = client.Question{}
-		if taken := q.Take(field, text); err != nil && kindErr == nil && (taken != nil || q.Valid() == nil || q.Valid().Error() != err.Error()) {
-			t.Fatalf("taken with %v, it is valid: %v; not %v", taken, q.Valid(), err)
+		if taken := q.SetLenient(field, text); err != nil && kindErr == nil && (taken != nil || q.Validate() == nil || q.Validate().Error() != err.Error()) {
+			t.Fatalf("taken with %v, it is valid: %v; not %v", taken, q.Validate(), err)
 		}
 	})
 }

@@ -65,9 +65,9 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 	return err
 }
 
-// Days decrypts closed days. It returns a remark in unreadable for each day that is invalid or was
+// DecryptDays decrypts closed days. It returns a remark in unreadable for each day that is invalid or was
 // not encrypted for us, for example because we joined later as an auditor.
-func Days(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
+func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
 	}
@@ -101,13 +101,13 @@ func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until
 	if err != nil {
 		return 0, err
 	}
-	days, _, err := Days(node.Profile(), closedDays)
+	days, _, err := DecryptDays(node.Profile(), closedDays)
 	if err != nil {
 		return 0, err
 	}
 	p := &risk.CloseDays{}
 	for i := range days {
-		if hash := risk.CommitDay(days[i].Commits()); !committed[hash] && len(days[i].Salt) > 0 {
+		if hash := risk.CommitDay(days[i].CommitmentText()); !committed[hash] && len(days[i].Salt) > 0 {
 			p.Days = append(p.Days, risk.DayCommitment{Day: risk.DayNumber(days[i].Date), Version: uint16(days[i].Version), Hash: hash})
 		}
 	}
@@ -153,11 +153,11 @@ func decryptDay(closedDay *apiv1.ClosedDay, keys [][]byte) (*figures.Day, error)
 	}
 	// The decrypted content could claim any institution, so use the sender that the node recorded.
 	day.Institution, day.ClosedAt = closedDay.Institution, closedDay.ClosedAtMs
-	return day, day.Valid()
+	return day, day.Validate()
 }
 
-// Closing is the result of closing one day.
-type Closing struct {
+// CloseDayResult is the result of closing one day.
+type CloseDayResult struct {
 	Date     string `json:"date"`
 	Version  int    `json:"version"`
 	Payments int64  `json:"payments"`
@@ -178,7 +178,7 @@ type Closing struct {
 // version, and unchanged days are re-encrypted for the current readers.
 //
 // Wallet names must come from a [WalletNamer].
-func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]Closing, error) {
+func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
 	if err := validateDays(days, now); err != nil {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 		return nil, err
 	}
 	var (
-		results      []Closing
+		results      []CloseDayResult
 		closed       []*apiv1.ClosedDay
 		hasDifferent bool
 	)
@@ -204,7 +204,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 		if results = append(results, result); result.State == "unchanged" || hasDifferent {
 			continue
 		}
-		if err := days[i].Valid(); err != nil {
+		if err := days[i].Validate(); err != nil {
 			return nil, fmt.Errorf("%s: %w", result.Date, err)
 		}
 		text, err := json.Marshal(&days[i])
@@ -229,7 +229,7 @@ func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]fi
 	if err != nil {
 		return nil, err
 	}
-	previousVersions, unreadable, err := Days(node.Profile(), closedDays)
+	previousVersions, unreadable, err := DecryptDays(node.Profile(), closedDays)
 	if err == nil && len(unreadable) > 0 {
 		err = fmt.Errorf("profile: sealing_keys lacks the key for your closed day %s; add that key, and keep older keys there", unreadable[0].From)
 	}
@@ -240,15 +240,15 @@ func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]fi
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
-func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, correct bool, now time.Time) ([]Closing, error) {
+func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
 	if len(days) == 0 {
-		return []Closing{}, nil
+		return []CloseDayResult{}, nil
 	}
 	previousVersions, err := previousDays(ctx, node, days)
 	if err != nil {
 		return nil, err
 	}
-	var results []Closing
+	var results []CloseDayResult
 	for _, day := range days {
 		result := compareDay(&day, previousVersions, correct, now)
 		result.State = cmp.Or(dryRunStates[result.State], result.State)
@@ -294,8 +294,8 @@ const saltBytes = 16
 
 // compareDay compares day with its previous version, and sets its version number, timestamps and
 // salt.
-func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, now time.Time) Closing {
-	result := Closing{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
+func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, now time.Time) CloseDayResult {
+	result := CloseDayResult{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
 	day.FirstClosed = now.UnixMilli()
 	if index := slices.IndexFunc(previousVersions, func(d figures.Day) bool { return d.Date == day.Date }); index >= 0 {
 		previous := &previousVersions[index]
@@ -374,8 +374,8 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	return readers, nil
 }
 
-// MonthOf builds the report for a month from the node's closed days.
-func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
+// BuildMonthReport builds the report for a month from the node's closed days.
+func BuildMonthReport(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
 	_, to, err := figures.Span(month)
 	if err != nil {
 		return nil, err
@@ -387,7 +387,7 @@ func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	days, unreadable, err := Days(node.Profile(), closedDays)
+	days, unreadable, err := DecryptDays(node.Profile(), closedDays)
 	if err != nil {
 		return nil, err
 	}
@@ -406,12 +406,12 @@ func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (
 	return report, markUncommitted(ctx, node, report, to, days)
 }
 
-// NothingClosed returns an error that explains why a month has no figures, or nil if it has some.
-func NothingClosed(report *figures.Month) error {
+// ExplainEmptyMonth returns an error that explains why a month has no figures, or nil if it has some.
+func ExplainEmptyMonth(report *figures.Month) error {
 	switch {
 	case report.Closed > 0:
 		return nil
-	case report.Sealed():
+	case report.IsUnreadable():
 		return fmt.Errorf("month: days of %s are closed, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", report.Name)
 	}
 	return fmt.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
@@ -434,7 +434,7 @@ func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, report *fig
 			others = append(others, n.Institution)
 		}
 	}
-	report.Expect(others, now)
+	report.AddMissingInstitutions(others, now)
 	return nil
 }
 
@@ -453,8 +453,8 @@ func markUncommitted(ctx context.Context, node MonthNode, report *figures.Month,
 		return err
 	}
 	for i := range days {
-		if d := &days[i]; strings.HasPrefix(d.Date, report.Name) && !committed[risk.CommitDay(d.Commits())] {
-			report.Differs(d)
+		if d := &days[i]; strings.HasPrefix(d.Date, report.Name) && !committed[risk.CommitDay(d.CommitmentText())] {
+			report.AddLedgerMismatch(d)
 		}
 	}
 	return nil

@@ -48,7 +48,7 @@ func readCells(t *testing.T, text string, o client.RowOptions) (rows []map[strin
 	for {
 		row, err := reader.Next()
 		if errors.Is(err, io.EOF) {
-			return rows, reader.Form()
+			return rows, reader.DescribeLayout()
 		}
 		if err != nil || row.Fault != "" {
 			t.Errorf("line %d: %v %s", row.Line, err, row.Fault)

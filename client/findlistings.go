@@ -55,8 +55,8 @@ func explainFind(err error) error {
 	return err
 }
 
-// Misused reports whether the node rejected the request as invalid, so that retrying is pointless.
-func (e *CallError) Misused() bool { return e.Status.Code() == codes.InvalidArgument }
+// IsInvalidRequest reports whether the node rejected the request as invalid, so that retrying is pointless.
+func (e *CallError) IsInvalidRequest() bool { return e.Status.Code() == codes.InvalidArgument }
 
 // IsNotFound reports whether the node does not have the requested record.
 func (e *CallError) IsNotFound() bool { return e.Status.Code() == codes.NotFound }

@@ -152,10 +152,10 @@ func TestOpeningsNameInstitutionOfReportingID(t *testing.T) {
 	}
 	commitment := risk.CommitInstitution(salt, reporter, "Acme Pay")
 	otherCommitment := risk.CommitInstitution(salt, reporter, "Other Pay")
-	if !list[0].Opens(&apiv1.Institution{Reporter: reporter.String(), Commitment: commitment[:]}) {
+	if !list[0].Matches(&apiv1.Institution{Reporter: reporter.String(), Commitment: commitment[:]}) {
 		t.Error("an opening does not match its own commitment")
 	}
-	if list[0].Opens(&apiv1.Institution{Reporter: reporter.String(), Commitment: otherCommitment[:]}) {
+	if list[0].Matches(&apiv1.Institution{Reporter: reporter.String(), Commitment: otherCommitment[:]}) {
 		t.Error("an opening matches the commitment to another name")
 	}
 	for _, invalidLine := range []string{"acme", reporter.String() + " 12 Acme", reporter.String() + " " + risk.ID(salt).String()} {

@@ -52,7 +52,7 @@ func (run *importRun) claimPublished(rows *RowReader) {
 	}
 	watched := run.Template.Item
 	watched.List = risk.ListWatch
-	for _, kind := range rows.Watched() {
+	for _, kind := range rows.WeakAliasKinds() {
 		run.subjects.claimNumber(claimOf(kind, &watched))
 	}
 	run.isInOtherFile = func(l *apiv1.Listing) bool { return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) }

@@ -26,7 +26,7 @@ type blamer struct {
 	client   *Client
 	frauds   map[string][]*apiv1.Decision // by transaction id
 	reporter string
-	caseLife int64 // see [blame.CaseLife]
+	caseLife int64 // see [blame.CaseLifetime]
 
 	amountRules map[uint32][]string // IDs of amount rules, by rule set version
 	histories   map[string]*payerHistory
@@ -43,7 +43,7 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the policy: %w", err)
 	}
-	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLife: blame.CaseLife(policy),
+	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLife: blame.CaseLifetime(policy),
 		amountRules: map[uint32][]string{}, histories: map[string]*payerHistory{}}, nil
 }
 
@@ -79,7 +79,7 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 			return true, err
 		}
 	}
-	finding, err := f.blamer.findBlame(ctx, field, f.keys.ring.Itself(subject), listings)
+	finding, err := f.blamer.findBlame(ctx, field, f.keys.ring.ExactTokens(subject), listings)
 	if err != nil || finding == nil {
 		return false, err
 	}
@@ -153,7 +153,7 @@ func isPlace(field subjectField, payment *apiv1.Decision) bool {
 
 // findBlame decides how to report a place, given its tokens and existing listings. It returns nil
 // if no fraud happened there.
-func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.Asked, listings []*apiv1.Listing) (*blame.Finding, error) {
+func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.TokenLookup, listings []*apiv1.Listing) (*blame.Finding, error) {
 	var frauds []blame.Fraud
 	for _, decisions := range b.frauds {
 		for i, d := range decisions {
@@ -226,7 +226,7 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 			if err != nil {
 				return err
 			}
-			if unusual && d.Found().GetResult() != "confirmed_good" {
+			if unusual && d.LastFinding().GetResult() != "confirmed_good" {
 				history.unusual = append(history.unusual, d)
 			}
 		}
@@ -314,10 +314,10 @@ func shareToken(a, b *apiv1.Subject) bool {
 }
 
 // hasSubject reports whether the check of a payment had a subject with one of the tokens.
-func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.Asked) bool {
+func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.TokenLookup) bool {
 	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == field.kind.String() && (field.role == "" || s.Role == field.role) && slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
-			return slices.ContainsFunc(tokens, func(a risk.Asked) bool { return bytes.Equal(a.Token[:], t.Token) })
+			return slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) })
 		})
 	})
 }

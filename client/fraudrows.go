@@ -27,7 +27,7 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 			continue
 		}
 		result := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
-		for _, a := range f.keys.ring.Itself(subject) {
+		for _, a := range f.keys.ring.ExactTokens(subject) {
 			result.Tokens = append(result.Tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 		}
 		d.Subjects = append(d.Subjects, result)
@@ -51,21 +51,21 @@ type numberedFrauds struct {
 }
 
 func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrauds {
-	if !apiv1.OnePayment(frauds) {
+	if !apiv1.AreOnePayment(frauds) {
 		// Second-release nodes recorded a fraud against every payment with its number, and without
 		// the payment time. Such a record may belong to a different payment.
-		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.Found().GetPaidFromMs() != 0 })
+		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
 	}
 	n := &numberedFrauds{all: frauds}
 	for _, d := range frauds {
 		var matchingRows []*apiv1.Decision
 		for _, row := range rows {
-			if !d.OtherPayment(row.subjects) {
+			if !d.IsDifferentPayment(row.subjects) {
 				matchingRows = append(matchingRows, row.subjects)
 			}
 		}
 		n.hasRow = n.hasRow || len(matchingRows) > 0
-		if apiv1.OnePayment(matchingRows) {
+		if apiv1.AreOnePayment(matchingRows) {
 			n.unambiguous = append(n.unambiguous, d)
 		}
 	}
@@ -74,7 +74,7 @@ func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrau
 
 // matchRow returns the frauds that match a row, or the reason to skip it.
 func (n *numberedFrauds) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
-	matches := func(d *apiv1.Decision) bool { return !d.OtherPayment(row.subjects) }
+	matches := func(d *apiv1.Decision) bool { return !d.IsDifferentPayment(row.subjects) }
 	switch {
 	case len(n.all) == 0:
 		return nil, skippedSeveralPayments

@@ -126,7 +126,7 @@ func (f *FraudFinder) chooseFromRows(ctx context.Context, columns []Column, rows
 // chooseFromFraud selects the subjects of one fraud, unless skipReason is set. Each subject is
 // reported separately, because a joint report would claim that they all belong to one person.
 func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row *Row, decisions []*apiv1.Decision, skipReason string, visit func(Fraud)) error {
-	confirmation := decisions[0].Found()
+	confirmation := decisions[0].LastFinding()
 	for i, column := range columns {
 		if !slices.Contains(f.Subjects, column.Field) || row.Cells[i] == "" {
 			continue
@@ -194,7 +194,7 @@ func (f *FraudFinder) reasonInFile(field subjectField, s token.Subject, decision
 // contradicts reports whether the payment was checked with a different subject in this role. Tokens
 // under retired keys are ignored.
 func (f *FraudFinder) contradicts(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
-	subjectTokens, hasOther := f.keys.ring.Itself(s), false
+	subjectTokens, hasOther := f.keys.ring.ExactTokens(s), false
 	if s.Kind == risk.KindIP || s.Kind == risk.KindDomain {
 		return false // checks record only the ranges in use
 	}
@@ -207,7 +207,7 @@ func (f *FraudFinder) contradicts(field subjectField, s token.Subject, decisions
 				if t.Kind != "" || !slices.Contains(f.keys.ring.Epochs(), risk.Epoch(t.Epoch)) {
 					continue
 				}
-				if slices.ContainsFunc(subjectTokens, func(a risk.Asked) bool { return bytes.Equal(a.Token[:], t.Token) }) {
+				if slices.ContainsFunc(subjectTokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) }) {
 					return false
 				}
 				hasOther = true
@@ -240,7 +240,7 @@ func (f *FraudFinder) Missing() (ids []string) {
 
 // listingsOf is like [Client.Listings], but takes a normalised identifier.
 func (c *Client) listingsOf(ctx context.Context, keys *Keyring, s token.Subject) (all []*apiv1.Listing, err error) {
-	for batch := range slices.Chunk(askedListings(keys.ring.Itself(s)), risk.MaxLiveEpochs) {
+	for batch := range slices.Chunk(askedListings(keys.ring.ExactTokens(s)), risk.MaxLiveEpochs) {
 		list, err := c.listings(ctx, &apiv1.ListingsRequest{Kind: s.Kind.String(), Tokens: batch})
 		if err != nil {
 			return nil, err

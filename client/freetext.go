@@ -15,8 +15,8 @@ import (
 
 // mayHavePersonalNumbers is a fast test of whether a listing needs masking.
 func mayHavePersonalNumbers(body *risk.ListingBody) bool {
-	return mask.Possible(body.Note) || mask.Possible(body.NoteZH) || mask.Possible(body.Reference) ||
-		mask.Possible(body.Category) || mask.Possible(body.Channel) || mask.Possible(body.LegalBasis)
+	return mask.MayContainNumber(body.Note) || mask.MayContainNumber(body.NoteZH) || mask.MayContainNumber(body.Reference) ||
+		mask.MayContainNumber(body.Category) || mask.MayContainNumber(body.Channel) || mask.MayContainNumber(body.LegalBasis)
 }
 
 // maskListing masks the text fields of a listing and returns the name of the first field that
@@ -27,7 +27,7 @@ func maskListing(body *risk.ListingBody) (firstField string) {
 		text *string
 		mask func(string) string
 	}{
-		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.Whole},
+		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.WholeNumber},
 		{"category", &body.Category, mask.Text}, {"channel", &body.Channel, mask.Text}, {"legal_basis", &body.LegalBasis, mask.Text},
 	} {
 		if masked := field.mask(*field.text); masked != *field.text {
@@ -88,7 +88,7 @@ func maskBodies(items []risk.Item, bodies []risk.Body) ([]risk.Item, []risk.Body
 	}
 	cloned := false
 	for i := range bodies {
-		if !mask.Possible(bodies[i].Data) {
+		if !mask.MayContainNumber(bodies[i].Data) {
 			continue
 		}
 		data, err := maskBody(items[i].Op, bodies[i].Data)
@@ -109,7 +109,7 @@ func maskBodies(items []risk.Item, bodies []risk.Body) ([]risk.Item, []risk.Body
 
 func maskBody(op risk.ItemOp, data []byte) ([]byte, error) {
 	switch op {
-	case risk.ItemPublish, risk.ItemAlso:
+	case risk.ItemPublish, risk.ItemAddIdentifier:
 		body, err := risk.DecodeListingBody(data)
 		if err != nil || maskListing(body) == "" {
 			return data, nil // the network refuses an invalid body
@@ -132,7 +132,7 @@ func maskBody(op risk.ItemOp, data []byte) ([]byte, error) {
 // maskComments masks personal numbers in the comments of a rule set. Numbers in expressions are
 // part of the rule and stay unchanged.
 func maskComments(source []byte) []byte {
-	if !mask.Possible(source) {
+	if !mask.MayContainNumber(source) {
 		return source
 	}
 	lines := bytes.SplitAfter(source, []byte("\n"))

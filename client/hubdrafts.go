@@ -16,17 +16,17 @@ import (
 // commands.
 const draftsDomain = "risknet/v1 drafts\x00"
 
-// KeptDrafts manages the drafts (commands awaiting more signatures) stored on a hub node. Access
+// DraftStore manages the drafts (commands awaiting more signatures) stored on a hub node. Access
 // requires one of the hub's signing keys.
-type KeptDrafts struct {
+type DraftStore struct {
 	client  *Client
 	network risk.Hash
 	key     ed25519.PrivateKey
 }
 
-// KeptDrafts returns a handle that signs its requests with key. It uses the profile's node, unless
+// DraftStore returns a handle that signs its requests with key. It uses the profile's node, unless
 // the client is pinned to another.
-func (c *Client) KeptDrafts(ctx context.Context, key ed25519.PrivateKey) (*KeptDrafts, error) {
+func (c *Client) DraftStore(ctx context.Context, key ed25519.PrivateKey) (*DraftStore, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil, err
@@ -34,22 +34,22 @@ func (c *Client) KeptDrafts(ctx context.Context, key ed25519.PrivateKey) (*KeptD
 	if len(network.NetworkId) != len(risk.Hash{}) {
 		return nil, fmt.Errorf("network: the node has joined none yet; wait until it has")
 	}
-	return &KeptDrafts{client: c, network: risk.Hash(network.NetworkId), key: key}, nil
+	return &DraftStore{client: c, network: risk.Hash(network.NetworkId), key: key}, nil
 }
 
-// KeptDraft is a draft on a node.
-type KeptDraft struct {
+// StoredDraft is a draft on a node.
+type StoredDraft struct {
 	ID    string
 	Draft *CommandDraft
 	Err   error // set if the draft could not be parsed
 }
 
 // List returns all drafts, earliest expiry first.
-func (k *KeptDrafts) List(ctx context.Context) ([]KeptDraft, error) {
+func (k *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
 	out, err := k.call(ctx, &apiv1.DraftsCall{})
-	var drafts []KeptDraft
+	var drafts []StoredDraft
 	for _, stored := range out.GetDrafts() {
-		draft := KeptDraft{ID: stored.Id}
+		draft := StoredDraft{ID: stored.Id}
 		if draft.Draft, draft.Err = ParseCommandDraft(stored.Text); draft.Err == nil && draft.Draft.ID().String() != stored.Id {
 			draft.Draft, draft.Err = nil, errChangedDraft
 		}
@@ -59,7 +59,7 @@ func (k *KeptDrafts) List(ctx context.Context) ([]KeptDraft, error) {
 }
 
 // Put saves a draft, replacing any older copy.
-func (k *KeptDrafts) Put(ctx context.Context, d *CommandDraft) error {
+func (k *DraftStore) Put(ctx context.Context, d *CommandDraft) error {
 	text, err := d.Encode()
 	if err == nil {
 		_, err = k.call(ctx, &apiv1.DraftsCall{Put: &apiv1.KeptDraft{Id: d.ID().String(), EndsAtMs: d.EndsAt().UnixMilli(), Text: text}})
@@ -68,12 +68,12 @@ func (k *KeptDrafts) Put(ctx context.Context, d *CommandDraft) error {
 }
 
 // Remove deletes a draft.
-func (k *KeptDrafts) Remove(ctx context.Context, id string) error {
+func (k *DraftStore) Remove(ctx context.Context, id string) error {
 	_, err := k.call(ctx, &apiv1.DraftsCall{Remove: id})
 	return err
 }
 
-func (k *KeptDrafts) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
+func (k *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
 	call.NetworkId, call.TimeMs = k.network[:], wallclock.Now().UnixMilli()
 	data, err := call.MarshalVT()
 	if err != nil {
@@ -92,7 +92,7 @@ func (k *KeptDrafts) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 }
 
 // Drafts returns the drafts on the profile's node. It signs the request with the profile's first signing key.
-func (c *Client) Drafts(ctx context.Context) ([]KeptDraft, error) {
+func (c *Client) Drafts(ctx context.Context) ([]StoredDraft, error) {
 	drafts, err := c.ownDrafts(ctx)
 	if err != nil {
 		return nil, err
@@ -118,10 +118,10 @@ func (c *Client) RemoveDraft(ctx context.Context, id string) error {
 	return drafts.Remove(ctx, id)
 }
 
-func (c *Client) ownDrafts(ctx context.Context) (*KeptDrafts, error) {
+func (c *Client) ownDrafts(ctx context.Context) (*DraftStore, error) {
 	_, keys, err := c.profile.Signers()
 	if err != nil {
 		return nil, err
 	}
-	return c.KeptDrafts(ctx, keys[0])
+	return c.DraftStore(ctx, keys[0])
 }

@@ -193,7 +193,7 @@ func (r *Report) canStopPayments() bool {
 
 // add adds a record's identifiers to the batches, and returns any batches that are now full.
 func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
-	tokens := s.keys.ring.Listed(subjects[0]) // includes older keys, to match older payments
+	tokens := s.keys.ring.ListingTokens(subjects[0]) // includes older keys, to match older payments
 	first := firstIdentifier{subjects[0].Kind, tokens[0].Token}
 	if s.firstIdentifiers[first] {
 		return nil
@@ -208,7 +208,7 @@ func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 	number := s.forecast.Subjects
 	for i, subject := range subjects {
 		if i > 0 {
-			tokens = s.keys.ring.Listed(subject)
+			tokens = s.keys.ring.ListingTokens(subject)
 		}
 		batch := s.batches[subject.Kind]
 		if batch == nil {

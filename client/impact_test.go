@@ -23,7 +23,7 @@ func (p *fakePayingNodes) find(_ context.Context, req *apiv1.FindPaidRequest) (*
 	index := uint32(0)
 	for token := range slices.Chunk(req.Tokens, len(risk.Token{})) {
 		isToken := func(merchant string) bool {
-			asked, err := p.keys.Listed(risk.KindMerchant, merchant)
+			asked, err := p.keys.ListingToken(risk.KindMerchant, merchant)
 			return err == nil && req.Kind == "merchant" && asked.Token == risk.Token(token)
 		}
 		if slices.ContainsFunc(p.paid, isToken) {

@@ -220,7 +220,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	run.markSource()
 	run.Template.isDryRun = run.To == nil
 	run.aggregate = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
-	if im.To == nil && im.each == nil || im.Standing != nil || rows.Once() {
+	if im.To == nil && im.each == nil || im.Standing != nil || rows.IgnoresDuplicates() {
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
 	}
 	run.claimPublished(rows)
@@ -327,7 +327,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	switch {
 	case err != nil:
 		return run.reject(row, err)
-	case again && (rows.Once() || run.To == nil):
+	case again && (rows.IgnoresDuplicates() || run.To == nil):
 		run.count(&run.result.Unchanged)
 	case run.To == nil:
 		return run.countDryRun(&report, subject)
@@ -349,7 +349,7 @@ func (run *importRun) countDryRun(report *Report, subjects ...token.Subject) err
 
 // makeListing makes the item and the body of a listing. In a dry run it also refuses a broad prefix or a top-level domain if
 // too few keys of the hub would sign, as the network would.
-func (run *importRun) makeListing(report *Report, s token.Subject, asked risk.Asked) (risk.Item, risk.Body, error) {
+func (run *importRun) makeListing(report *Report, s token.Subject, asked risk.TokenLookup) (risk.Item, risk.Body, error) {
 	if run.each != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
@@ -438,23 +438,23 @@ func (run *importRun) count(n *int) {
 }
 
 // tokenOf returns the token of a subject. Without keys, as in a dry run, it returns a hash in its place.
-func (run *importRun) tokenOf(s token.Subject) risk.Asked {
+func (run *importRun) tokenOf(s token.Subject) risk.TokenLookup {
 	if run.Keys != nil {
 		return run.Keys.ring.ListSubject(s)
 	}
 	sum := sha256.Sum256([]byte(s.Value))
-	return risk.Asked{Kind: s.Kind, Scope: s.Scope, Epoch: 1, Token: risk.Token(sum[:16])}
+	return risk.TokenLookup{Kind: s.Kind, Scope: s.Scope, Epoch: 1, Token: risk.Token(sum[:16])}
 }
 
 // recordSubject records that the file names a subject, and reports whether an earlier record has listed the same subject.
-func (run *importRun) recordSubject(report *Report, s token.Subject, asked risk.Asked) bool {
+func (run *importRun) recordSubject(report *Report, s token.Subject, asked risk.TokenLookup) bool {
 	if run.subjects == nil {
 		return false
 	}
 	run.claimOtherTable(asked.Kind, &report.Item)
 	tokens := []risk.Token{asked.Token}
 	if run.Keys != nil {
-		for _, other := range run.Keys.ring.Replaced(s) {
+		for _, other := range run.Keys.ring.ReplacedTokens(s) {
 			tokens = append(tokens, other.Token)
 		}
 	}
@@ -480,7 +480,7 @@ func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowRe
 	if r.Item.SourceDate != 0 {
 		return rows, nil
 	}
-	made, err := ParseTime(rows.Made())
+	made, err := ParseTime(rows.CreatedAt())
 	if (err != nil || made == 0) && !changed.IsZero() {
 		made = changed.UnixMilli()
 	}

@@ -58,16 +58,16 @@ func (c *Client) HandleEntry(ctx context.Context, request *apiv1.HandleEntryRequ
 	})
 }
 
-// EntryHandler is the part of [Client] that [SettleEntry] needs.
+// EntryHandler is the part of [Client] that [CloseEntry] needs.
 type EntryHandler interface {
 	HandleEntry(context.Context, *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
 	TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error)
 }
 
-// SettleEntry marks an entry as done. If a measure or a finding is given, it first publishes them
+// CloseEntry marks an entry as done. If a measure or a finding is given, it first publishes them
 // to the network. Since that cannot be undone, it starts with a dry run to make sure that the node
 // will accept the update.
-func SettleEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
+func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
 	if measure != 0 || request.Result != "" {
 		dryRun := proto.CloneOf(request)
 		dryRun.DryRun = true
@@ -78,7 +78,7 @@ func SettleEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handl
 		if measure != 0 && entry.IsLink {
 			return nil, errors.New("action: the listing is a link, and the ledger would have your reporting id beside the merchant's number; leave it out")
 		}
-		if measure != 0 && !TellsOthers(entry) {
+		if measure != 0 && !IsSharedEntry(entry) {
 			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))
 		}
 		if _, err := handler.TellOfEntry(ctx, entry, measure, request.Result); err != nil {
@@ -103,18 +103,18 @@ var notSharedReasons = func() map[string]string {
 	}
 }()
 
-// TellsOthers reports whether measures and findings on this entry are shared with other
+// IsSharedEntry reports whether measures and findings on this entry are shared with other
 // institutions. That is the case if it concerns a single current listing of another institution,
 // rather than a whole import. A link is the listing of a merchant's new number at another acquirer.
 // Links are excluded, because the ledger would then show that acquirer's ID next to the merchant.
-func TellsOthers(entry *apiv1.InboxEntry) bool {
+func IsSharedEntry(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
 
 // TellOfEntry publishes our measure and finding on the entry's listing. It returns false and does
-// nothing if [TellsOthers] is false.
+// nothing if [IsSharedEntry] is false.
 func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error) {
-	if !TellsOthers(entry) {
+	if !IsSharedEntry(entry) {
 		return false, nil
 	}
 	id, err := risk.ParseItemID(entry.Listing)
@@ -132,12 +132,12 @@ func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measu
 		return false, err
 	}
 	if finding != 0 {
-		if _, err := Found(ctx, author, finding, id); err != nil {
+		if _, err := SendFinding(ctx, author, finding, id); err != nil {
 			return false, err
 		}
 	}
 	if measure != 0 {
-		_, err = Tell(ctx, author, measure, id)
+		_, err = SendFeedback(ctx, author, measure, id)
 	}
 	return err == nil, err
 }
@@ -152,7 +152,7 @@ func (c *Client) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*ap
 }
 
 // WatchTokens is like [Client.WatchSubjects], for the tokens that [Client.ReadTokens] returns.
-func (c *Client) WatchTokens(ctx context.Context, kind risk.Kind, tokens []risk.Asked) (watched uint64, err error) {
+func (c *Client) WatchTokens(ctx context.Context, kind risk.Kind, tokens []risk.TokenLookup) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return askedToken(tokens[i]) })
 }
 

@@ -13,12 +13,12 @@ import (
 // measure for it would attach the measure to an arbitrary listing.
 func TestMeasureOnWholeImportIsNotReported(t *testing.T) {
 	inbox := &fakeInbox{InboxEntry: &apiv1.InboxEntry{Id: "payments-1", What: "payments_passed", Listing: "51.7", UndoFrom: 51, UndoTo: 57}}
-	_, err := SettleEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds)
+	_, err := CloseEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds)
 	if err == nil || !strings.Contains(err.Error(), "action: the entry is about many listings") || inbox.isReported {
 		t.Errorf("reported %v, %v", inbox.isReported, err)
 	}
 	inbox.UndoFrom, inbox.UndoTo = 0, 0
-	if _, err := SettleEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds); err != nil || !inbox.isReported {
+	if _, err := CloseEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds); err != nil || !inbox.isReported {
 		t.Errorf("entry about one listing: reported %v, %v", inbox.isReported, err)
 	}
 }

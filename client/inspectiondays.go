@@ -26,10 +26,10 @@ type latestRow struct {
 	merchant            token.Subject
 }
 
-// Latest scans a file of inspections before the import to find each merchant's latest result, which
+// ScanLatestInspections scans a file of inspections before the import to find each merchant's latest result, which
 // need not be on the last line. The import accepts only that result. If the order is unclear, it
 // rejects all of the merchant's results.
-func (r *Report) Latest(rows *RowReader) error {
+func (r *Report) ScanLatestInspections(rows *RowReader) error {
 	if zone := rows.Zone(); zone != time.Local {
 		r.now = r.now.In(zone) // dates in the file use this zone
 	}

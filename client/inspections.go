@@ -40,7 +40,7 @@ const (
 // inspections is the state shared by all reports of one inspection import.
 type inspections struct {
 	results map[string]inspection // by normalised merchant identifier
-	latest  map[string]latestRow  // set by Report.Latest
+	latest  map[string]latestRow  // set by Report.ScanLatestInspections
 	earlier map[string]*earlierResults
 	passed  []passedMerchant
 	days    map[string]string // date of the passed inspection, by listing ID
@@ -198,11 +198,11 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(
 	if len(results.passed) > maxSingleLookups {
 		days := map[risk.Token]string{}
 		for _, merchant := range results.passed {
-			for _, asked := range m.importer.Keys.ring.Itself(merchant.Subject) {
+			for _, asked := range m.importer.Keys.ring.ExactTokens(merchant.Subject) {
 				days[asked.Token] = merchant.day
 			}
 		}
-		return m.client.ExportOf(ctx, m.importer.Reporter, ended, func(l *apiv1.Listing) error {
+		return m.client.ExportByReporter(ctx, m.importer.Reporter, ended, func(l *apiv1.Listing) error {
 			if day := days[risk.Token(l.Token)]; day != "" {
 				results.days[l.Id] = day
 			}

@@ -63,13 +63,13 @@ func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
 	} {
 		template := NewInspectionReport(now, "")
 		var rows *RowReader
-		for range 2 { // open once for Latest and once for the import
+		for range 2 { // open once for ScanLatestInspections and once for the import
 			var err error
 			if rows, err = OpenInspections(strings.NewReader(c.text), RowOptions{Format: FormatCSV}); err != nil {
 				t.Fatal(name, err)
 			}
 			if template.inspections.latest == nil {
-				if err := template.Latest(rows); err != nil {
+				if err := template.ScanLatestInspections(rows); err != nil {
 					t.Fatal(name, err)
 				}
 			}

@@ -123,7 +123,7 @@ func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
 		if n := u.Records[code]; n > 1 {
 			records = fmt.Sprintf("%d records", n)
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s (%s); %s", code.Kind, code, records, code.Cure(keys.codes)))
+		lines = append(lines, fmt.Sprintf("%s: %s (%s); %s", code.Kind, code, records, code.Suggestion(keys.codes)))
 	}
 	if others := len(codes) - maxShown; others > 0 {
 		lines = append(lines, fmt.Sprintf("%d other codes are not in the directory of institution codes either", others))
@@ -139,8 +139,8 @@ func (u UnlistedCode) String() string {
 	return fmt.Sprintf("no institution has the code %q", u.Code)
 }
 
-// Cure suggests the code's successor, or else similar codes and the command that lists them all.
-func (u UnlistedCode) Cure(codes *token.Codes) string {
+// Suggestion suggests the code's successor, or else similar codes and the command that lists them all.
+func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
 		return "use " + current
 	}
@@ -159,8 +159,8 @@ func (run *importRun) countInstitutionCode(s token.Subject) error {
 		return nil
 	}
 	unlisted := UnlistedCode{Kind: s.Kind, Code: code, Retired: state == token.CodeRetired}
-	if run.Keys.codes.Closed() && run.Keys.codes.Current(s.Kind, code) == "" {
-		return fmt.Errorf("%s: %s; %s", s.Kind, unlisted, unlisted.Cure(run.Keys.codes))
+	if run.Keys.codes.IsComplete() && run.Keys.codes.Current(s.Kind, code) == "" {
+		return fmt.Errorf("%s: %s; %s", s.Kind, unlisted, unlisted.Suggestion(run.Keys.codes))
 	}
 	if run.result.Unlisted == nil {
 		run.result.Unlisted = &UnlistedCodes{Records: map[UnlistedCode]int{}}

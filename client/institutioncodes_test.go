@@ -47,10 +47,10 @@ func TestInstitutionCodesAreChanged(t *testing.T) {
 		return func(c *client.CodesChange) error { _, err := c.Retire(name, 1); return err }
 	}
 	forget := func(name string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { _, err := c.Forget(name); return err }
+		return func(c *client.CodesChange) error { _, err := c.Remove(name); return err }
 	}
 	succeed := func(old, successor string) func(*client.CodesChange) error {
-		return func(c *client.CodesChange) error { return c.Succeed(old, successor) }
+		return func(c *client.CodesChange) error { return c.MoveToSuccessor(old, successor) }
 	}
 	const start = "1 嘉联 JIALIAN"
 	for _, step := range []struct {

@@ -44,7 +44,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.ring = ring.Under(in.Protocol)
+	k.ring = ring.ForProtocol(in.Protocol)
 	return k, k.useCodes(in.InstitutionCodes)
 }
 
@@ -115,8 +115,8 @@ func explainOnlyOwnNodes(err error) error {
 }
 
 // checkTokens returns the tokens that a check looks up for an identifier.
-func (k *Keyring) checkTokens(s token.Subject, room []risk.Asked) []risk.Asked {
-	s = token.Askable(s)
+func (k *Keyring) checkTokens(s token.Subject, room []risk.TokenLookup) []risk.TokenLookup {
+	s = token.SubstituteNonIdentifying(s)
 	room = k.ring.AskSubject(room[:0], s, k.scopes)
 	if len(room) == 0 { // nothing of this family is listed; ask for itself all the same
 		room = append(room, k.ring.ListSubject(s))
@@ -125,7 +125,7 @@ func (k *Keyring) checkTokens(s token.Subject, room []risk.Asked) []risk.Asked {
 }
 
 // makeSubject returns an identifier in normal form as the subject of a check, with its tokens.
-func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.Asked) (*apiv1.Subject, []risk.Asked) {
+func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
 	room = k.checkTokens(s, room)
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(room))}
 	out.Acquirer = k.acquirerOf(role, s)
@@ -147,16 +147,16 @@ func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.Asked) (
 }
 
 // listedToken returns the token of one identifier under the newest epoch.
-func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.Asked, error) {
+func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {
-		return risk.Asked{}, withoutKind(err)
+		return risk.TokenLookup{}, withoutKind(err)
 	}
 	return k.ring.ListSubject(s), nil
 }
 
-// Listed returns the token under which an identifier is listed or protected now.
-func (k *Keyring) Listed(kind risk.Kind, raw string) (risk.Asked, error) {
+// ListingToken returns the token under which an identifier is listed or protected now.
+func (k *Keyring) ListingToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	return k.listedToken(kind, raw)
 }
 
@@ -164,16 +164,16 @@ func (k *Keyring) Listed(kind risk.Kind, raw string) (risk.Asked, error) {
 func (k *Keyring) exactTokens(kind risk.Kind, raw string) ([]*apiv1.AskedListing, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil { // the first release accepted it, so it may be listed
-		first, failed := token.NormaliseFirst(kind, raw)
+		first, failed := token.NormaliseLegacy(kind, raw)
 		if failed != nil {
 			return nil, withoutKind(err)
 		}
 		s = first
 	}
-	return askedListings(k.ring.Itself(s)), nil
+	return askedListings(k.ring.ExactTokens(s)), nil
 }
 
-func askedListings(asked []risk.Asked) (tokens []*apiv1.AskedListing) {
+func askedListings(asked []risk.TokenLookup) (tokens []*apiv1.AskedListing) {
 	for _, a := range asked {
 		tokens = append(tokens, &apiv1.AskedListing{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 	}
@@ -199,12 +199,12 @@ func (e *wrongField) Chinese() string {
 }
 
 // widerTokens returns the tokens that a check looks up in addition to those of the identifier itself.
-func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.Asked, error) {
+func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(k.ring.AskSubject(nil, s, k.scopes), func(a risk.Asked) bool {
+	return slices.DeleteFunc(k.ring.AskSubject(nil, s, k.scopes), func(a risk.TokenLookup) bool {
 		return a.Kind == s.Kind && a.Scope == s.Scope
 	}), nil
 }

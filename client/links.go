@@ -46,14 +46,14 @@ func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.Merch
 	if err != nil {
 		return nil, err
 	}
-	var numbers []risk.Asked
+	var numbers []risk.TokenLookup
 	for _, s := range q.subjects {
 		if s.subject.Kind == risk.KindMerchant && s.err == nil {
-			numbers = append(numbers, keys.ring.Itself(s.subject)...)
+			numbers = append(numbers, keys.ring.ExactTokens(s.subject)...)
 		}
 	}
 	return slices.DeleteFunc(list, func(link *apiv1.MerchantLink) bool {
-		return len(numbers) > 0 && !slices.ContainsFunc(numbers, func(a risk.Asked) bool { return slices.Equal(a.Token[:], link.Merchant.GetToken()) })
+		return len(numbers) > 0 && !slices.ContainsFunc(numbers, func(a risk.TokenLookup) bool { return slices.Equal(a.Token[:], link.Merchant.GetToken()) })
 	}), nil
 }
 

@@ -27,7 +27,7 @@ func isWithoutEffect(outcome *apiv1.Outcome) bool {
 }
 
 // SendInCommands splits ids into batches of up to maxItems and calls send for each, typically to
-// run [Lift], [Suspend], [Tell] or [Found]. If progress is not nil, it is called with the number of
+// run [Lift], [Suspend], [SendFeedback] or [SendFinding]. If progress is not nil, it is called with the number of
 // listings processed so far.
 //
 // A listing that has already ended or needs no change is not an error, so an interrupted call can

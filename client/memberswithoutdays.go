@@ -36,6 +36,6 @@ func AddMembersWithoutDays(ctx context.Context, node interface {
 			members = append(members, n.Institution)
 		}
 	}
-	report.Expect(members, now)
+	report.AddMissingInstitutions(members, now)
 	return nil
 }

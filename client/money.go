@@ -29,7 +29,7 @@ func CurrencyCode(text string) (string, error) {
 	if normalised == "人民币" || normalised == "人民币元" {
 		return "CNY", nil
 	}
-	code, ok := risk.Currencies.Named(normalised)
+	code, ok := risk.Currencies.Canonical(normalised)
 	if !ok {
 		return "", bilingual.Errorf("币种：%q 无法识别，请填写三位币种代码，如 CNY", "currency: %q is not the code of a currency; write its three letters, such as CNY", text)
 	}
@@ -55,7 +55,7 @@ func Money(text, currency string) (int64, error) {
 
 // isCurrency reports whether word is empty or denotes currency.
 func isCurrency(word, currency string) bool {
-	code, _ := risk.Currencies.Named(word)
+	code, _ := risk.Currencies.Canonical(word)
 	return word == "" || code == currency
 }
 
@@ -84,15 +84,15 @@ func validateSign(amount, currency string) error {
 		}
 	}
 	for _, word := range currencyWord.FindAllString(amount, -1) {
-		if code, ok := risk.Currencies.Named(word); ok && code != currency {
+		if code, ok := risk.Currencies.Canonical(word); ok && code != currency {
 			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: is %s, and the amount says %s; specify the right currency", currency, word)
 		}
 	}
 	return nil
 }
 
-// TitleFits returns an error if an amount column's title specifies a different currency.
-func TitleFits(title, currency string) error {
+// ValidateTitleCurrency returns an error if an amount column's title specifies a different currency.
+func ValidateTitleCurrency(title, currency string) error {
 	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
 		return bilingual.Errorf("币种：该处为 %s，而表头 %q 注明为 %s，请填写正确的币种",
 			"currency: is %s, and the title %q says %s; specify the right currency", currency, title, strings.Join(codes, ", "))

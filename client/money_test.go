@@ -54,7 +54,7 @@ func TestTitleMatchesCurrency(t *testing.T) {
 		isAccepted      bool
 	}{{"金额(美元)", "CNY", false}, {"金额（美元）", "USD", true}, {"Amount (USD)", "CNY", false}, {"Amount (RMB)", "CNY", true}, {"金额(人民币元)", "USD", false}, {"金额(元)", "CNY", true},
 		{"Amount (USD or CNY)", "EUR", true}, {"all amounts", "CNY", true}, {"amount", "JPY", true}} {
-		if err := TitleFits(c.title, c.currency); (err == nil) != c.isAccepted {
+		if err := ValidateTitleCurrency(c.title, c.currency); (err == nil) != c.isAccepted {
 			t.Errorf("%s in %s: got %v", c.title, c.currency, err)
 		}
 	}

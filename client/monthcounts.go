@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// RiskNode is the part of [Client] that [KnownOf] needs.
+// RiskNode is the part of [Client] that [RiskStatistics] needs.
 type RiskNode interface {
 	Profile() *Profile
 	Find(ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (next string, err error)
@@ -29,17 +29,17 @@ type monthCounter struct {
 	node     RiskNode
 	reporter string // empty means all institutions
 	from, to int64
-	counts   []figures.Known
+	counts   []figures.RiskStatistic
 }
 
-// KnownOf returns a month's risk statistics. For a member, it counts that member's checks, listings
+// RiskStatistics returns a month's risk statistics. For a member, it counts that member's checks, listings
 // and complaints. For the hub and auditors, it counts the listings and complaints of all
 // institutions.
-func KnownOf(ctx context.Context, node RiskNode, month string) ([]figures.Known, error) {
+func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures.RiskStatistic, error) {
 	return knownOf(ctx, node, month, node.Profile().Role() == "member")
 }
 
-func knownOf(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.Known, error) {
+func knownOf(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
 	start, err := time.ParseInLocation("2006-01", month, time.Local)
 	if err != nil {
 		return nil, bilingual.Errorf("月份请按 2026-12 填写", "month: must be a year and a month, like 2026-12")
@@ -80,7 +80,7 @@ func (counter *monthCounter) countChecks(ctx context.Context) error {
 	}
 	reach := hits.GetReach()
 	n := int64(reach.GetPayments().GetPayments() + reach.GetLeftOut())
-	counter.counts = append(counter.counts, figures.Known{What: figures.Checked, Count: n, Least: reach.GetCut() != "" || len(reach.GetMissing()) > 0})
+	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: reach.GetCut() != "" || len(reach.GetMissing()) > 0})
 	return nil
 }
 
@@ -104,7 +104,7 @@ func (counter *monthCounter) countDecisions(ctx context.Context, label string, f
 				if id == "" || token.IsMissingNumber(id) {
 					id = "decision " + d.Id
 				}
-				if !slices.ContainsFunc(payments[id], func(other *apiv1.Decision) bool { return !d.OtherPayment(other) }) {
+				if !slices.ContainsFunc(payments[id], func(other *apiv1.Decision) bool { return !d.IsDifferentPayment(other) }) {
 					payments[id] = append(payments[id], &apiv1.Decision{Subjects: d.Subjects})
 					count++
 				}
@@ -114,7 +114,7 @@ func (counter *monthCounter) countDecisions(ctx context.Context, label string, f
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.Known{What: label, Count: count, Least: timedOut || isIncomplete})
+	counter.counts = append(counter.counts, figures.RiskStatistic{What: label, Count: count, Least: timedOut || isIncomplete})
 	return err
 }
 
@@ -138,9 +138,9 @@ func (counter *monthCounter) countListings(ctx context.Context) error {
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.Known{What: figures.Listed, Count: listed, Least: timedOut}, figures.Known{What: figures.Lifted, Count: ended, Least: timedOut})
+	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut}, figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut})
 	if undone > 0 {
-		counter.counts = append(counter.counts, figures.Known{What: figures.Undone, Count: undone, Least: timedOut})
+		counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Undone, Count: undone, Least: timedOut})
 	}
 	return err
 }
@@ -155,7 +155,7 @@ func (counter *monthCounter) countComplaints(ctx context.Context) error {
 	var opened, answered int64
 	timedOut, err := runWithLimit(ctx, func(ctx context.Context) error {
 		_, err := counter.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: counter.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
-			days := &risk.ClosedDays{}
+			days := &risk.Holidays{}
 			for _, p := range page.Closed {
 				days.Periods = append(days.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 			}
@@ -164,7 +164,7 @@ func (counter *monthCounter) countComplaints(ctx context.Context) error {
 					continue
 				}
 				opened++
-				if due := days.After(c.Steps[0].AtMs, risk.AnswerDays); slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
+				if due := days.AddDays(c.Steps[0].AtMs, risk.AnswerDays); slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
 					answered++
 				}
 			}
@@ -172,7 +172,7 @@ func (counter *monthCounter) countComplaints(ctx context.Context) error {
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.Known{What: figures.Complained, Count: opened, Least: timedOut}, figures.Known{What: figures.AnsweredDue, Count: answered, Least: timedOut})
+	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredDue, Count: answered, Least: timedOut})
 	return err
 }
 

@@ -44,7 +44,7 @@ func (n *fakeRiskNode) CountHits(context.Context, *apiv1.CountHitsRequest) (*api
 }
 
 func TestRecordsOfMonthAreCounted(t *testing.T) {
-	want := []figures.Known{{What: figures.Checked, Count: 100}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
+	want := []figures.RiskStatistic{{What: figures.Checked, Count: 100}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
 		{What: figures.Listed, Count: 3}, {What: figures.Lifted, Count: 1}, {What: figures.Undone, Count: 2}, {What: figures.Complained, Count: 3}, {What: figures.AnsweredDue, Count: 2}}
 	got, err := knownOf(t.Context(), &fakeRiskNode{Profile{Reporter: "r"}}, "2026-03", true)
 	if err != nil || !reflect.DeepEqual(got, want) {

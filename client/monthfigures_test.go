@@ -43,9 +43,9 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 	}
 	n := &fakeFigureNode{profile, &apiv1.ClosedDay{Institution: "acme", Date: "2026-03-01", Version: 1, ClosedAtMs: 1, Sealed: sealedDay}, nil}
 	for month, want := range map[string]string{"2026-03": "days of 2026-03 are closed, but your keys cannot decrypt any of them", "2026-04": "no day of 2026-04 is closed", "2026-05": "2026-05 has not begun; give 2026-04"} {
-		m, err := MonthOf(t.Context(), n, month, time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
+		m, err := BuildMonthReport(t.Context(), n, month, time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
 		if err == nil {
-			err = NothingClosed(m)
+			err = ExplainEmptyMonth(m)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", month, err, want)
@@ -55,9 +55,9 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 
 func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 	profile, public := newReader(t)
-	words := figures.Words{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
+	words := figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
 	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: words, Count: 2, Amount: 300}}}
-	committed := risk.CommitDay(day.Commits())
+	committed := risk.CommitDay(day.CommitmentText())
 	for _, c := range []struct {
 		name   string
 		amount int64
@@ -73,7 +73,7 @@ func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := &fakeFigureNode{profile, &apiv1.ClosedDay{Institution: "acme", Date: day.Date, Version: 1, ClosedAtMs: 1, Sealed: sealedDay}, map[risk.Hash]bool{committed: true}}
-		m, err := MonthOf(t.Context(), n, "2026-03", time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
+		m, err := BuildMonthReport(t.Context(), n, "2026-03", time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
 		if err != nil || len(m.Uncommitted) != c.want || len(m.Institutions) != 1 {
 			t.Errorf("%s: %+v (%v), want %d days that differ", c.name, m, err, c.want)
 		}

@@ -18,7 +18,7 @@ import (
 // moves maps an older listing to the new token of its subject.
 type moves map[listingKey]risk.Token
 
-func (m moves) add(newest risk.Asked, oldTokens []risk.Asked, item *risk.Item) {
+func (m moves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *risk.Item) {
 	for _, old := range oldTokens {
 		m[listingKey{newest.Kind, old.Token, item.List, item.Code, item.Origin}] = newest.Token
 	}
@@ -33,9 +33,9 @@ func (m moves) newest(key listingKey) listingKey {
 }
 
 // recordMove records the older tokens of a record's subject.
-func (run *importRun) recordMove(s token.Subject, newest risk.Asked, item *risk.Item) {
+func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item *risk.Item) {
 	if run.moves != nil {
-		run.moves.add(newest, run.Keys.ring.Replaced(s), item)
+		run.moves.add(newest, run.Keys.ring.ReplacedTokens(s), item)
 	}
 }
 

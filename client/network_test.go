@@ -43,7 +43,7 @@ func newNetwork(t testing.TB) *fakeNetwork {
 		bodies: map[risk.ItemID]risk.Body{}, reporter: risk.ID{1}, key: key}
 	public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 	hubAuthor := &client.Author{Reporter: n.reporter, Keys: []ed25519.PrivateKey{key}, To: n}
-	signed, err := hubAuthor.Sign(&risk.Found{Name: "test", Origin: "test.example/log", Protocol: risk.ProtocolVersion,
+	signed, err := hubAuthor.Sign(&risk.FoundNetwork{Name: "test", Origin: "test.example/log", Protocol: risk.ProtocolVersion,
 		Threshold: 1, HubKeys: []risk.PublicKey{public}}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 		if out.Status == risk.Shared {
 			o.Status = risk.Unchanged.String()
 		}
-		if out.Status == risk.Created || out.Status == risk.CreatedBeside {
+		if out.Status == risk.Created || out.Status == risk.CreatedParallel {
 			o.Status = risk.Created.String()
 			o.Listing = risk.ListingID{Leaf: r.Leaf, Item: uint16(i)}.String()
 		}

@@ -29,10 +29,10 @@ type NoticeSection struct {
 // ErrNoNotice means that the law forbids a notice to the subject.
 var ErrNoNotice = errors.New("decision: its only reasons are about money laundering, and the law forbids telling the subject of such a report")
 
-// OpenListings returns the listings behind a decision that may be disclosed to the subject. It
+// DisclosableListings returns the listings behind a decision that may be disclosed to the subject. It
 // returns [ErrNoNotice] if all of them are secret by law.
-func OpenListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
-	if ids, err = ListingsBehind(d); err != nil {
+func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
+	if ids, err = ContributingListings(d); err != nil {
 		return nil, err
 	}
 	for _, r := range d.Answer.GetReasons() {

@@ -9,7 +9,7 @@ import (
 // AskOffline is like [Client.Check], but calls ask instead of a node. Identifiers are hashed with
 // keys, so an old keyring can be used to query old data.
 func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (*apiv1.CheckResponse, error) {
-	if err := q.Valid(); err != nil {
+	if err := q.Validate(); err != nil {
 		return nil, err
 	}
 	request, _ := q.request(keys, nil)

@@ -48,9 +48,9 @@ func LoadOpenings(path string) (list []NamedOpening, err error) {
 	return list, lines.Err()
 }
 
-// OpeningsIn splits a draft's comment into openings and remaining text. The openings are
-// unverified; see [NamedOpening.Opens].
-func OpeningsIn(comment string) (list []NamedOpening, rest string) {
+// ParseOpenings splits a draft's comment into openings and remaining text. The openings are
+// unverified; see [NamedOpening.Matches].
+func ParseOpenings(comment string) (list []NamedOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {
 		if opening, ok := readOpening(strings.TrimSpace(line)); ok {
@@ -77,16 +77,16 @@ func readOpening(line string) (opening NamedOpening, ok bool) {
 	return opening, true
 }
 
-// Opens reports whether the opening matches the institution's commitment.
-func (o *NamedOpening) Opens(institution *apiv1.Institution) bool {
+// Matches reports whether the opening matches the institution's commitment.
+func (o *NamedOpening) Matches(institution *apiv1.Institution) bool {
 	want := risk.CommitInstitution(o.Salt, o.Reporter, o.Name)
 	return institution.Reporter == o.Reporter.String() && bytes.Equal(institution.Commitment, want[:])
 }
 
-// NameOf returns the name of an institution, or "" if no opening matches.
-func NameOf(openings []NamedOpening, institution *apiv1.Institution) string {
+// InstitutionName returns the name of an institution, or "" if no opening matches.
+func InstitutionName(openings []NamedOpening, institution *apiv1.Institution) string {
 	for _, o := range openings {
-		if o.Opens(institution) {
+		if o.Matches(institution) {
 			return o.Name
 		}
 	}

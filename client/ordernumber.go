@@ -33,10 +33,10 @@ func isRounded(number string) bool {
 	return roundedNumber.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
-// PersonalOrder returns an error if an order number is an identity number, phone number or e-mail
+// RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number or e-mail
 // address. Order numbers are sent to other institutions, and nodes apply the same rule. Card and
 // account numbers pass, because many order numbers look like them.
-func PersonalOrder(order string) error {
+func RefusePersonalOrderNumber(order string) error {
 	found := mask.Find(order)
 	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
 		return bilingual.Errorf("订单号看起来是个人信息（%s），不能发送给其他机构，请填写订单号",
@@ -45,8 +45,8 @@ func PersonalOrder(order string) error {
 	return nil
 }
 
-// KeptWords returns a request's text and reference as a node would store them, with personal
+// MaskRequestText returns a request's text and reference as a node would store them, with personal
 // numbers masked.
-func KeptWords(words, reference string) (string, string) {
-	return mask.Text(strings.TrimSpace(words)), mask.Whole(strings.TrimSpace(reference))
+func MaskRequestText(words, reference string) (string, string) {
+	return mask.Text(strings.TrimSpace(words)), mask.WholeNumber(strings.TrimSpace(reference))
 }

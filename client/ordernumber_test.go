@@ -45,7 +45,7 @@ func TestOutcomeNumberIsNormalised(t *testing.T) {
 
 func TestPersonalNumberIsNotAnOrderNumber(t *testing.T) {
 	for order, isPersonal := range map[string]bool{"13800138000": true, "li@example.com": true, "4200002817202612231234567890": false, "T-13800138000": false, "6222021234567890128": false} {
-		if err := PersonalOrder(order); (err != nil) != isPersonal {
+		if err := RefusePersonalOrderNumber(order); (err != nil) != isPersonal {
 			t.Errorf("%s: got %v", order, err)
 		}
 	}

@@ -64,7 +64,7 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 func OutcomesForPayment(d *apiv1.Decision, sameNumber []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (list []*apiv1.PaymentOutcome) {
 	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
 	if number != "" && !token.IsMissingNumber(number) {
-		if decisions = d.SamePayment(sameNumber); len(decisions) == len(sameNumber) {
+		if decisions = d.FilterSamePayment(sameNumber); len(decisions) == len(sameNumber) {
 			outcome.TransactionId = number
 			return []*apiv1.PaymentOutcome{outcome}
 		}

@@ -58,7 +58,7 @@ func (x *ownExceptions) group(token []byte) *ownGroup {
 }
 
 // find returns the exception in force for a token, or nil.
-func (x *ownExceptions) find(lookup *risk.Asked, now int64) *ownException {
+func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException {
 	g := x.group(lookup.Token[:])
 	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r ownToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
 	if !found {

@@ -79,8 +79,8 @@ func acquirerIn(s token.Subject) string {
 	return code
 }
 
-// AcquirerNamed looks up an acquirer's code by name.
-func AcquirerNamed(directory *risk.InstitutionCodes, name string) (string, error) {
+// FindAcquirer looks up an acquirer's code by name.
+func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error) {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, name)
 	if err != nil {
 		return "", bilingual.Errorf("收单机构代码或名称有误：%v", "acquirer: %w", withoutKind(err))
@@ -112,7 +112,7 @@ func LastDay(until int64) string {
 	if end, err := ParseUntil(day); err == nil && end == until {
 		return day
 	}
-	return apiv1.Moment(until)
+	return apiv1.FormatMillis(until)
 }
 
 // PermitsNode is the part of [Client] that [PermittedProducts] needs.
@@ -135,7 +135,7 @@ func PermittedProducts(ctx context.Context, node PermitsNode, institution string
 		return "", nil, err
 	}
 	if institution != "" {
-		code, _ = AcquirerNamed(directory, institution)
+		code, _ = FindAcquirer(directory, institution)
 	}
 	list, err := node.Permits(ctx, "", code)
 	for _, p := range list.GetPermits() {

@@ -20,8 +20,8 @@ func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 		if s.unread != "" {
 			continue
 		}
-		placeholder := token.NobodyOf(s.subject)
-		if placeholder == token.Somebody || s.subject.Kind == risk.KindDomain { // a mail provider's domain may be listed
+		placeholder := token.WhyNonIdentifying(s.subject)
+		if placeholder == token.Identifying || s.subject.Kind == risk.KindDomain { // a mail provider's domain may be listed
 			continue
 		}
 		isAboutSubject := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }

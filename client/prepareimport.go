@@ -40,36 +40,36 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	return nil
 }
 
-// LifeError means that a listing would last longer than the network allows for its risk code.
-type LifeError struct {
+// LifetimeError means that a listing would last longer than the network allows for its risk code.
+type LifetimeError struct {
 	Code uint16
 	Days int // the maximum lifetime
 }
 
-func (e *LifeError) Error() string {
+func (e *LifetimeError) Error() string {
 	return fmt.Sprintf("expires: a listing with code %d can last at most %d days in this network; give %dd or less", e.Code, e.Days, e.Days)
 }
 
 // Chinese returns the error in Chinese.
-func (e *LifeError) Chinese() string {
+func (e *LifetimeError) Chinese() string {
 	return fmt.Sprintf("截止日：风险类型 %d 的名单记录在本网络最长为 %d 天，请填写 %dd 或更短", e.Code, e.Days, e.Days)
 }
 
 // FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
-// late, it returns a [LifeError] when the user requested that expiry, and otherwise shortens it.
+// late, it returns a [LifetimeError] when the user requested that expiry, and otherwise shortens it.
 func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
 	lifetimes, _, err := c.Lives(ctx)
 	if err != nil {
 		return err
 	}
-	limits := risk.Lives{Longest: lifetimes}
+	limits := risk.MaxLifetimes{Longest: lifetimes}
 	now := wallclock.Now()
 	maxLifetime := time.Duration(limits.Of(r.Item.Code)) * time.Millisecond
 	switch {
 	case r.Item.Expiry <= now.Add(maxLifetime).UnixMilli():
 		return nil
 	case isRequested:
-		return &LifeError{r.Item.Code, int(maxLifetime / (24 * time.Hour))}
+		return &LifetimeError{r.Item.Code, int(maxLifetime / (24 * time.Hour))}
 	}
 	r.Item.Expiry = now.Add(maxLifetime - time.Minute).UnixMilli() // leave a minute for clock skew
 	return nil

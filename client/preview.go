@@ -12,7 +12,7 @@ import (
 // PreviewRows describes up to limit rows for a dry run, showing the recognised fields with personal
 // numbers masked. It does not consume the rows.
 func PreviewRows(rows *RowReader, limit int) (lines []string) {
-	for _, row := range rows.Ahead() {
+	for _, row := range rows.Peek() {
 		if len(lines) == limit {
 			break
 		}

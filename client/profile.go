@@ -129,7 +129,7 @@ var ErrNoSigningKey = bilingual.Errorf("没有签名密钥，不能报送或签�
 	"profile: signing_key: is missing; use the profile of an institution that may sign this")
 
 // Signers reads the reporting id and the keys that sign for it. A key that cannot be read is left out if there is
-// another one, because many commands need only one signature. See LostKeys.
+// another one, because many commands need only one signature. See SigningKeyErrors.
 func (p *Profile) Signers() (risk.ID, []ed25519.PrivateKey, error) {
 	if p.SigningKey == "" {
 		return risk.ID{}, nil, ErrNoSigningKey
@@ -145,8 +145,8 @@ func (p *Profile) Signers() (risk.ID, []ed25519.PrivateKey, error) {
 	return reporter, keys, nil
 }
 
-// LostKeys returns an error for each signing key that cannot be read.
-func (p *Profile) LostKeys() []error {
+// SigningKeyErrors returns an error for each signing key that cannot be read.
+func (p *Profile) SigningKeyErrors() []error {
 	if p.SigningKey == "" {
 		return nil
 	}

@@ -127,7 +127,7 @@ func checkKeyring(t *testing.T) *token.Keyring {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return keys.Under(risk.ProtocolVersion)
+	return keys.ForProtocol(risk.ProtocolVersion)
 }
 
 // isListed reports whether a check of an identifier finds a listing.
@@ -136,7 +136,7 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 	if err != nil {
 		return false
 	}
-	for _, asked := range keys.AskSubject(nil, token.Askable(s), token.ScopesInUse{}) {
+	for _, asked := range keys.AskSubject(nil, token.SubstituteNonIdentifying(s), token.ScopesInUse{}) {
 		if listings[asked.Token] != nil {
 			return true
 		}

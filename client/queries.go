@@ -47,9 +47,9 @@ func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, size 
 	return all, nil
 }
 
-// Around returns the listings that a check finds in addition to those of the identifier itself: listings of the
+// EnclosingListings returns the listings that a check finds in addition to those of the identifier itself: listings of the
 // prefixes of an address, the parents of a domain, and the domain of an e-mail address.
-func (c *Client) Around(ctx context.Context, kind risk.Kind, raw string) (list []*apiv1.Listing, err error) {
+func (c *Client) EnclosingListings(ctx context.Context, kind risk.Kind, raw string) (list []*apiv1.Listing, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
@@ -92,8 +92,8 @@ func (c *Client) Export(ctx context.Context, ended bool, each func(*apiv1.Listin
 	return c.export(ctx, &apiv1.ExportListingsRequest{Ended: ended}, each)
 }
 
-// ExportOf exports the listings of one reporter.
-func (c *Client) ExportOf(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error {
+// ExportByReporter exports the listings of one reporter.
+func (c *Client) ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error {
 	in := &apiv1.ExportListingsRequest{Ended: ended, Reporter: reporter.String()}
 	return c.export(ctx, in, ofReporter(in.Reporter, each)) // an older node sends the listings of all
 }

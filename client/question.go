@@ -29,7 +29,7 @@ type Question struct {
 	// NoSubjects says that the payment has no subjects on purpose. Without it, a payment without subjects gets at
 	// least the advice that the rule set declares for errors.
 	NoSubjects bool
-	// Amounts says how Set and Take read amounts.
+	// Amounts says how Set and SetLenient read amounts.
 	Amounts  Amounts
 	subjects []askedSubject
 }
@@ -143,11 +143,11 @@ func (f subjectField) read(text string) askedSubject {
 	return one
 }
 
-// Take is like [Question.Set], but is for data that may be damaged. It returns no error for an identifier that
+// SetLenient is like [Question.Set], but is for data that may be damaged. It returns no error for an identifier that
 // is empty or cannot be read. The node then looks up the other identifiers, adds a reason for the unreadable
-// one, and returns at least the advice that the rule set declares for errors. [Question.Valid] returns an error
+// one, and returns at least the advice that the rule set declares for errors. [Question.Validate] returns an error
 // if no identifier can be read.
-func (q *Question) Take(field, text string) error {
+func (q *Question) SetLenient(field, text string) error {
 	f, ok := subjectFields[field]
 	if !ok {
 		return q.Set(field, text)
@@ -190,8 +190,8 @@ func (q *Question) Set(field, text string) error {
 // fault returns the error of an identifier that cannot be read.
 func (s *askedSubject) fault() error { return s.err }
 
-// Valid returns an error if the question cannot be asked.
-func (q *Question) Valid() error {
+// Validate returns an error if the question cannot be asked.
+func (q *Question) Validate() error {
 	readable := func(s askedSubject) bool { return s.unread == "" }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
@@ -214,7 +214,7 @@ func (q *Question) maxAgeMillis() int64 {
 }
 
 // request returns the message for a node, with the tokens of all identifiers.
-func (q *Question) request(k *Keyring, room []risk.Asked) (*apiv1.CheckRequest, []risk.Asked) {
+func (q *Question) request(k *Keyring, room []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
 	in := &apiv1.CheckRequest{Payment: q.Payment, MinSize: q.MinSize, MaxAgeMs: q.maxAgeMillis(),
 		Explain: q.Explain, NoSubjects: q.NoSubjects, ScopesVersion: k.version, Subjects: make([]*apiv1.Subject, len(q.subjects))}
 	for i := range q.subjects {
@@ -229,7 +229,7 @@ func (q *Question) request(k *Keyring, room []risk.Asked) (*apiv1.CheckRequest, 
 
 // Check asks one question. If the keyring lacks a scope that has come into use, Check fetches it again.
 func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, error) {
-	if err := q.Valid(); err != nil {
+	if err := q.Validate(); err != nil {
 		return nil, err
 	}
 	keys, err := c.Keyring(ctx)

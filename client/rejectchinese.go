@@ -86,12 +86,12 @@ var rejectsInChinese = map[string]string{
 
 // placeholderCure is the bilingual advice for a value that matches too many subjects, such as a
 // placeholder.
-type placeholderCure token.Nobody
+type placeholderCure token.NonIdentifyingReason
 
-func (c placeholderCure) String() string  { return token.Nobody(c).Cure() }
-func (c placeholderCure) Chinese() string { return placeholderCures[token.Nobody(c)] }
+func (c placeholderCure) String() string  { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderCure) Chinese() string { return placeholderCures[token.NonIdentifyingReason(c)] }
 
-var placeholderCures = map[token.Nobody]string{
+var placeholderCures = map[token.NonIdentifyingReason]string{
 	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
 	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
 }

@@ -326,9 +326,9 @@ func (r *Report) subject() (token.Subject, error) {
 // refuseShared returns an error for an identifier that many subjects have or are in, because a listing would affect all of
 // them.
 func refuseShared(s token.Subject) error {
-	why := token.NobodyOf(s)
+	why := token.WhyNonIdentifying(s)
 	switch {
-	case why != token.Somebody:
+	case why != token.Identifying:
 		return bilingual.Errorf("%s：%s，%s", "%s: %s; %s", s.Kind, why, placeholderCure(why))
 	case s.Scope.Broad(): // a top-level domain is a public suffix
 		return bilingual.Errorf("%s：网段过大，涉及众多机构和家庭，请报送更小的网段（/%d 及以上，IPv6 为 /%d 及以上）",
@@ -339,7 +339,7 @@ func refuseShared(s token.Subject) error {
 
 // makeListing returns the item and its body for an identifier's token. Many people have the same name, so a listing of a
 // name has a category of its own and asks for step_up at most.
-func (r *Report) makeListing(s token.Subject, asked risk.Asked) (risk.Item, risk.Body, error) {
+func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item, risk.Body, error) {
 	it, content := r.Item, r.Body
 	it.SourceDate = r.sourceDate()
 	if r.Delisted != 0 && r.Delisted < it.Expiry {

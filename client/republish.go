@@ -114,7 +114,7 @@ func (r *republishRun) recordCommand(leaf uint64, command *risk.Command) {
 func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishResult) (items []risk.Item, bodies []risk.Body) {
 	command := r.commands[lostCommand.Leaf]
 	for n, item := range command.Items {
-		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAlso
+		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
 		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(n))}]
 		switch {
 		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // its target is skipped too
@@ -140,7 +140,7 @@ func (r *republishRun) removeLostListings(p *risk.Extend, result *RepublishResul
 
 // firstOfReport returns the index of the first item of the report that contains item.
 func firstOfReport(items []risk.Item, item uint16) uint16 {
-	for item > 0 && int(item) < len(items) && items[item].Op == risk.ItemAlso {
+	for item > 0 && int(item) < len(items) && items[item].Op == risk.ItemAddIdentifier {
 		item--
 	}
 	return item

@@ -10,7 +10,7 @@ import (
 // listings: the first report (by its second identifier), a listing from before the loss, and
 // another institution's lost listing.
 func TestRepublishOmitsLiftedListings(t *testing.T) {
-	reports := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{{Op: risk.ItemPublish}, {Op: risk.ItemAlso}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}}}
+	reports := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{{Op: risk.ItemPublish}, {Op: risk.ItemAddIdentifier}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}}}
 	lifts := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{
 		{Op: risk.ItemLift, Target: risk.ListingID{Leaf: 20, Item: 1}},
 		{Op: risk.ItemLift, Target: risk.ListingID{Leaf: 4}},

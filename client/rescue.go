@@ -172,8 +172,8 @@ func (r *Rescue) Code() (string, error) {
 	return strings.Join(groups, " "), nil
 }
 
-// Agree signs the request on behalf of a node, using the node's log key.
-func (r *Rescue) Agree(node string, network risk.Hash, key ed25519.PrivateKey) error {
+// Sign signs the request on behalf of a node, using the node's log key.
+func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) error {
 	index := slices.IndexFunc(r.Nodes, func(n RescueNode) bool { return n.ID == node })
 	message, err := r.consentBytes()
 	switch {
@@ -192,8 +192,8 @@ func (r *Rescue) Agree(node string, network risk.Hash, key ed25519.PrivateKey) e
 	return nil
 }
 
-// Join adds the signatures of another copy of the request.
-func (r *Rescue) Join(other *Rescue) error {
+// MergeSignatures adds the signatures of another copy of the request.
+func (r *Rescue) MergeSignatures(other *Rescue) error {
 	ownCode, err := r.Code()
 	if err != nil {
 		return err
@@ -209,8 +209,8 @@ func (r *Rescue) Join(other *Rescue) error {
 	return nil
 }
 
-// Missing returns the names of the nodes that have not signed yet.
-func (r *Rescue) Missing() (names []string) {
+// MissingSigners returns the names of the nodes that have not signed yet.
+func (r *Rescue) MissingSigners() (names []string) {
 	for _, n := range r.Nodes {
 		if !n.Spared && len(n.Signature) == 0 {
 			names = append(names, n.Name+" of "+n.Institution)
@@ -248,7 +248,7 @@ func (r *Rescue) Draft(ctx context.Context, c *Client, keys []ed25519.PrivateKey
 }
 
 func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners []risk.ID) (*apiv1.Receipt, error) {
-	if missing := r.Missing(); len(missing) > 0 {
+	if missing := r.MissingSigners(); len(missing) > 0 {
 		return nil, fmt.Errorf("not signed yet by %s", strings.Join(missing, ", "))
 	}
 	params, err := r.command()

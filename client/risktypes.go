@@ -111,7 +111,7 @@ func (run *importRun) askTypesEarly(rows *RowReader) error {
 	if run.types.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
 		return nil
 	}
-	for _, row := range rows.Ahead() {
+	for _, row := range rows.Peek() {
 		report := run.Template
 		report.acceptsSeveral = true
 		if row.Fault != "" {

@@ -59,7 +59,7 @@ func (run *importRun) refuseRounded(s token.Subject) error {
 // numbers and at least half of them appear to be rounded.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	longNumbers, rounded := 0, 0
-	for _, row := range rows.Ahead() {
+	for _, row := range rows.Peek() {
 		for i, c := range rows.Columns {
 			if row.Fault != "" || !run.mayBeRounded(c) {
 				continue

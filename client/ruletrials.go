@@ -111,7 +111,7 @@ func explainTrials(err error) error {
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
 		return fmt.Errorf("endpoint: the node at %s runs an older release and cannot try rules; update it, or ask another with --endpoint", call.Address)
-	case ok && call.Misused() && strings.Contains(call.Status.Message(), "TryRulesRequest has") && strings.Contains(call.Status.Message(), "fields that this node does not know"):
+	case ok && call.IsInvalidRequest() && strings.Contains(call.Status.Message(), "TryRulesRequest has") && strings.Contains(call.Status.Message(), "fields that this node does not know"):
 		return fmt.Errorf("endpoint: the node at %s runs an older release and cannot try policies; update it, or ask another with --endpoint", call.Address)
 	}
 	return err

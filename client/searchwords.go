@@ -30,7 +30,7 @@ func parseLabelled(text string) (SearchText, bool) {
 		if !strings.ContainsAny(rest, "0123456789") {
 			return SearchText{}, false
 		}
-		label := listfile.PlainTitle(text[:offset])
+		label := listfile.NormaliseTitle(text[:offset])
 		field := recordWords[label]
 		if field == "" {
 			field = listfile.FieldOf(text[:offset])

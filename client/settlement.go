@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Settled accumulates the payments in settlement files for a monthly report.
-type Settled struct {
+// SettlementReader accumulates the payments in settlement files for a monthly report.
+type SettlementReader struct {
 	Amounts  Amounts
 	Currency string // default for rows without a currency
 	Rail     string // default clearing network, such as "unionpay"
@@ -56,8 +56,8 @@ func isRefund(text string) bool {
 	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// Take reads a file and adds its payments to s.Book.
-func (s *Settled) Take(rows *RowReader) error {
+// ReadPayments reads a file and adds its payments to s.Book.
+func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 	hasColumn := map[string]bool{}
 	for _, c := range rows.Columns {
 		hasColumn[c.Field] = true
@@ -77,7 +77,7 @@ func (s *Settled) Take(rows *RowReader) error {
 		return err
 	}
 	rows.SetDefaultUnit(string(amounts))
-	rows.Ahead() // detects the day/month order
+	rows.Peek() // detects the day/month order
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -103,7 +103,7 @@ func (s *Settled) Take(rows *RowReader) error {
 // amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
 // other title without a unit is an error, because whole yuan look like fen and the totals would
 // silently be off by a factor of 100.
-func (s *Settled) amountUnit(columns []Column) (Amounts, error) {
+func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 	index := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
 	if s.Amounts != "" || index < 0 {
 		return s.Amounts, nil
@@ -122,8 +122,8 @@ func (s *Settled) amountUnit(columns []Column) (Amounts, error) {
 		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[index].Name)
 }
 
-func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
-	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Words{Rail: s.Rail, Wallet: walletBrand(columns, row)}
+func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) error {
+	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
 		if strings.HasSuffix(c.Field, "_type") && isRefund(row.Cells[i]) || c.Field == "result" && refundResults[row.Cells[i]] {
@@ -188,7 +188,7 @@ func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
 }
 
 // setCategory parses the rail, channel or scene of a payment into words.
-func setCategory(words *figures.Words, field, text string) (err error) {
+func setCategory(words *figures.Dimensions, field, text string) (err error) {
 	switch field {
 	case "rail":
 		words.Rail, err = figures.ParseRail(text)
@@ -201,12 +201,12 @@ func setCategory(words *figures.Words, field, text string) (err error) {
 }
 
 // setAmount applies the default currency and converts the amount to minor units.
-func (s *Settled) setAmount(q *Question) error {
+func (s *SettlementReader) setAmount(q *Question) error {
 	payment := q.Payment
 	if payment.Currency == "" {
 		payment.Currency = s.Currency
 	}
-	if code, isKnown := risk.Currencies.Named(payment.Currency); isKnown {
+	if code, isKnown := risk.Currencies.Canonical(payment.Currency); isKnown {
 		payment.Currency = code
 	}
 	if payment.AmountDecimal != "" {

@@ -75,10 +75,10 @@ func TestSettlementFilesAreRead(t *testing.T) {
 // readSettled returns the totals of a file, or its errors.
 func readSettled(file string, isOneOfSeveral bool) string {
 	var lineErrors []string
-	s := &client.Settled{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}
+	s := &client.SettlementReader{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}
 	rows, err := client.NewRowReader(strings.NewReader(file), client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
 	if err == nil {
-		err = s.Take(rows)
+		err = s.ReadPayments(rows)
 	}
 	got := strings.Join(lineErrors, "\n")
 	if err != nil {

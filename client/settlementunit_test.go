@@ -14,8 +14,8 @@ func TestUnitBelowPaymentsMustMatchGivenUnit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &client.Settled{Amounts: givenUnit, Rail: "unionpay", Reject: func(int, error) {}}
-		if err := s.Take(rows); (err != nil) != isError {
+		s := &client.SettlementReader{Amounts: givenUnit, Rail: "unionpay", Reject: func(int, error) {}}
+		if err := s.ReadPayments(rows); (err != nil) != isError {
 			t.Errorf("%s: got %v", givenUnit, err)
 		}
 	}

@@ -56,8 +56,8 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &Settled{Currency: "CNY", Reject: func(line int, err error) { t.Errorf("%s: line %d: %v", c.name, line, err) }}
-		if err := s.Take(rows); err != nil {
+		s := &SettlementReader{Currency: "CNY", Reject: func(line int, err error) { t.Errorf("%s: line %d: %v", c.name, line, err) }}
+		if err := s.ReadPayments(rows); err != nil {
 			t.Fatal(err)
 		}
 		namer, err := NewWalletNamer(t.Context(), fakeWalletNode{protocol: c.protocol})
@@ -77,7 +77,7 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 }
 
 func TestDayWithWalletsIsNotClosedBeforeProtocol8(t *testing.T) {
-	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Words{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}}
+	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}}
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
 	if err == nil || !strings.Contains(err.Error(), "names of wallets need protocol 8") {
 		t.Errorf("got error %v", err)
@@ -100,7 +100,7 @@ func TestFileOfEarlierTotalsIsRead(t *testing.T) {
 		{"no column of counts", "清算渠道,累计金额(元)\n银联,1", "count"},
 	} {
 		got := ""
-		s := &Settled{Currency: "CNY", Reject: func(line int, err error) { got += fmt.Sprintf("line %d: %v", line, err) }}
+		s := &SettlementReader{Currency: "CNY", Reject: func(line int, err error) { got += fmt.Sprintf("line %d: %v", line, err) }}
 		rows, err := NewRowReader(strings.NewReader(c.file), EarlierTotalsRows(RowOptions{Format: FormatCSV}))
 		var list []figures.Figure
 		if err == nil {

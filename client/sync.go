@@ -18,10 +18,10 @@ type Exporter interface {
 // sent. In a large network most listings are of others.
 func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, each func(*apiv1.Listing) error) error {
 	type byReporter interface {
-		ExportOf(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error
+		ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error
 	}
 	if own, can := from.(byReporter); can {
-		return own.ExportOf(ctx, run.Reporter, ended, each)
+		return own.ExportByReporter(ctx, run.Reporter, ended, each)
 	}
 	return from.Export(ctx, ended, ofReporter(run.Reporter.String(), each))
 }
@@ -92,7 +92,7 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 		found.dropped, found.parts = nil, nil
 	}
 	if lost := len(found.dropped) + len(found.parts); lost > 0 && run.unread.count > 0 {
-		left = &UnreadError{Lines: run.unread.lines, Count: run.unread.count, Dropped: lost}
+		left = &UnreadableLinesError{Lines: run.unread.lines, Count: run.unread.count, Dropped: lost}
 		found.dropped, found.parts = nil, nil
 	}
 	if err := run.liftFor(ctx, risk.LiftAlone, found.parts, "The source does not name it any more."); err != nil {

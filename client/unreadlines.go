@@ -12,15 +12,15 @@ import (
 // A sync normally lifts the listings that are missing from the file. An unreadable line could refer
 // to any of them, so if there is one, no missing listing is lifted.
 
-// UnreadError means that a sync did not lift the missing listings, because some lines were
+// UnreadableLinesError means that a sync did not lift the missing listings, because some lines were
 // unreadable.
-type UnreadError struct {
+type UnreadableLinesError struct {
 	Lines   []int // the first few line numbers
 	Count   int
 	Dropped int // listings that would have been lifted
 }
 
-func (e *UnreadError) Error() string {
+func (e *UnreadableLinesError) Error() string {
 	lines := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.Lines)), ", "), "[]")
 	if e.Count > len(e.Lines) {
 		lines += fmt.Sprintf(" and %d more", e.Count-len(e.Lines))
@@ -40,7 +40,7 @@ type unreadLines struct {
 // recordUnread records a rejected row if it might contain an identifier. It ignores sanctions
 // lists, where an entry that is rejected now was rejected before too, and so has no listing.
 func (run *importRun) recordUnread(rows *RowReader, row Row) {
-	if rows.Published() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
+	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
 	}
 	if run.unread.count++; len(run.unread.lines) < maxShownLines {
@@ -79,7 +79,7 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 			continue
 		}
 		cell := strings.TrimSpace(cells[i])
-		if cell != "" && (strings.Contains(cell, "*") || token.NobodyOf(token.Subject{Kind: risk.KindDevice, Value: cell}) == token.Somebody) {
+		if cell != "" && (strings.Contains(cell, "*") || token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: cell}) == token.Identifying) {
 			return true
 		}
 	}

@@ -31,7 +31,7 @@ func TestSyncLiftsNothingAfterUnreadableLine(t *testing.T) {
 		source := newSource(t, network, risk.KindAccount, "origin", "copy:feed")
 		source.importList(oldList)
 		got := source.syncList("102/6222020200112233\n102/6222020200112241\n" + c.line + "\n")
-		unread, isError := errors.AsType[*client.UnreadError](got.err)
+		unread, isError := errors.AsType[*client.UnreadableLinesError](got.err)
 		if isError != c.isError || !isError && (got.err != nil || got.Lifted != 1) {
 			t.Errorf("%s: lifted %d (%v)", name, got.Lifted, got.err)
 		}

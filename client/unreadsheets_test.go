@@ -51,7 +51,7 @@ func TestSyncLiftsNothingWithUnreadSheet(t *testing.T) {
 	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "12月")), options); err != nil || len(rows.UnreadTables()) > 0 {
 		t.Errorf("sheets are unread although all sheets are chosen: %v, %v", rows.UnreadTables(), err)
 	}
-	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "白名单")), options); err != nil || len(rows.OtherSheets) != 1 || len(rows.Ahead()) != 1 {
+	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "白名单")), options); err != nil || len(rows.OtherSheets) != 1 || len(rows.Peek()) != 1 {
 		t.Errorf("a white list is read as one of all sheets: %v, %v", rows, err)
 	}
 }

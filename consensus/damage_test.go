@@ -359,7 +359,7 @@ func TestCodecKeepsEveryField(t *testing.T) {
 func TestInspect(t *testing.T) {
 	empty := t.TempDir()
 	for _, dir := range []string{empty, filepath.Join(empty, "absent")} {
-		if held, err := Inspect(dir); err != nil || held != (Held{}) {
+		if held, err := Inspect(dir); err != nil || held != (LogSummary{}) {
 			t.Fatalf("nothing holds %+v (%v)", held, err)
 		}
 	}
@@ -367,7 +367,7 @@ func TestInspect(t *testing.T) {
 		t.Fatalf("Inspect left %v in an empty directory", left)
 	}
 	dir, _ := oldLog(t)
-	want := Held{First: 12, Last: 64, LastTerm: 4, Term: 7}
+	want := LogSummary{First: 12, Last: 64, LastTerm: 4, Term: 7}
 	if held, err := Inspect(dir); err != nil || held != want {
 		t.Fatalf("it holds %+v (%v), want %+v", held, err, want)
 	}
@@ -403,7 +403,7 @@ func TestInspectReadsOnlyTheEndsOfALog(t *testing.T) {
 	if err := os.WriteFile(names[0], data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := Glance(dir); err != nil || held != want {
+	if held, err := InspectEnds(dir); err != nil || held != want {
 		t.Errorf("a glance sees %+v (%v), want %+v", held, err, want)
 	}
 	if _, err := Inspect(dir); !errors.Is(err, ErrDamaged) {

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Held describes the entries of a log.
-type Held struct {
+// LogSummary describes the entries of a log.
+type LogSummary struct {
 	First, Last uint64 // indexes of the first and the last entry; zero if there are none
 	LastTerm    uint64 // of the last entry
 	Term        uint64 // highest term that this server has known; zero if there is none
@@ -24,14 +24,14 @@ type Held struct {
 //
 // For a damaged log, the error is ErrDamaged. If the log was restored from an old copy, it is
 // valid, and Inspect cannot notice that entries are missing.
-func Inspect(dir string) (held Held, err error) {
+func Inspect(dir string) (held LogSummary, err error) {
 	err = inspect(dir, verifyLog, func(log logStore) (err error) { held, err = holdings(log); return err })
 	return held, err
 }
 
-// Glance is a quick Inspect, for use before Start. It reads only the first and the last entry,
+// InspectEnds is a quick Inspect, for use before Start. It reads only the first and the last entry,
 // because Start reads the rest.
-func Glance(dir string) (held Held, err error) {
+func InspectEnds(dir string) (held LogSummary, err error) {
 	unread := func(raft.LogStore) error { return nil }
 	err = inspect(dir, unread, func(log logStore) (err error) { held, err = holdings(log); return asDamageOf(err) })
 	return held, err
@@ -65,19 +65,19 @@ func inspect(dir string, verify func(raft.LogStore) error, read func(logStore) e
 	return errors.Join(read(log), log.Close())
 }
 
-// Reach is the last entry of a log or a state.
-type Reach struct{ Term, Index uint64 }
+// LastEntry is the last entry of a log or a state.
+type LastEntry struct{ Term, Index uint64 }
 
 // Prospect is what Recover would continue with. Use the server whose Last is highest, first by term
 // and then by index: it has all acknowledged entries that the remaining servers still have. Raft
 // elects leaders by the same order. The state alone is not enough, because a follower learns of a
 // commit only after it has the entry.
-type Prospect struct{ Log, State, Last Reach }
+type Prospect struct{ Log, State, Last LastEntry }
 
-// Foresee reads the log of a server that is not running, for a machine at the given position. Like
+// PreviewRecovery reads the log of a server that is not running, for a machine at the given position. Like
 // Inspect, it does not change the entries.
-func Foresee(dir string, at Position) (Prospect, error) {
-	state := Reach{Term: at.Term, Index: at.Index}
+func PreviewRecovery(dir string, at Position) (Prospect, error) {
+	state := LastEntry{Term: at.Term, Index: at.Index}
 	p := Prospect{State: state, Last: state}
 	err := inspect(dir, verifyLog, func(log logStore) error {
 		held, err := holdings(log)
@@ -85,7 +85,7 @@ func Foresee(dir string, at Position) (Prospect, error) {
 			return err
 		}
 		superseded, err := isSuperseded(log, at)
-		if p.Log = (Reach{Term: held.LastTerm, Index: held.Last}); !superseded && p.Log.Index > at.Index {
+		if p.Log = (LastEntry{Term: held.LastTerm, Index: held.Last}); !superseded && p.Log.Index > at.Index {
 			p.Last = p.Log
 		}
 		return err
@@ -93,7 +93,7 @@ func Foresee(dir string, at Position) (Prospect, error) {
 	return p, err
 }
 
-func holdings(log logStore) (held Held, err error) {
+func holdings(log logStore) (held LogSummary, err error) {
 	if held.First, err = log.FirstIndex(); err != nil {
 		return held, err
 	}
@@ -113,15 +113,15 @@ func holdings(log logStore) (held Held, err error) {
 	return held, err
 }
 
-// Seen is the last known state of another server's log, from the time when this server was the
+// PeerProgress is the last known state of another server's log, from the time when this server was the
 // leader.
-type Seen struct {
+type PeerProgress struct {
 	Term uint64 // term in which this server was the leader
 	Last uint64 // last entry that the other server has confirmed
 }
 
 // LastSeen also returns data from earlier terms of this process.
-func (r *Replica) LastSeen(server string) (Seen, bool) {
+func (r *Replica) LastSeen(server string) (PeerProgress, bool) {
 	c, ok := r.peers.ever(server)
-	return Seen{Term: c.term, Last: c.matched}, ok
+	return PeerProgress{Term: c.term, Last: c.matched}, ok
 }

@@ -84,7 +84,7 @@ func recoverLog(log logStore, cfg *RecoverConfig, machine Machine) error {
 }
 
 // VisitUnapplied visits, in order, the entries that Recover would apply to a machine at the given
-// position. Like Foresee, it changes nothing.
+// position. Like PreviewRecovery, it changes nothing.
 func VisitUnapplied(dir string, at Position, visit func(Entry) error) error {
 	unread := func(raft.LogStore) error { return nil } // Foresee has verified the entries
 	return inspect(dir, unread, func(log logStore) error {

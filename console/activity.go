@@ -136,7 +136,7 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	if amount != 0 {
 		a.amounts[currency] += amount
 	}
-	switch decision.Found().GetResult() {
+	switch decision.LastFinding().GetResult() {
 	case "confirmed_fraud", "charged_back":
 		if a.frauds++; amount != 0 {
 			a.fraudSums[currency] += amount

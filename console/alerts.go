@@ -223,7 +223,7 @@ func (c *Console) reportAction(v *visit, listing string) (confirmation string, e
 	}
 	author, err := c.node.Author(v.Context())
 	if err == nil {
-		_, err = client.Tell(v.Context(), author, action, id)
+		_, err = client.SendFeedback(v.Context(), author, action, id)
 	}
 	return v.translate("Noted. Others who see the listing learn that one more institution did so, but not which one."), err
 }
@@ -270,7 +270,7 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 // share a transaction id. It returns nil if the id is unambiguous.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	answers, err := c.decisionsWithTransactionID(ctx, transactionID)
-	if err != nil || apiv1.OnePayment(answers) {
+	if err != nil || apiv1.AreOnePayment(answers) {
 		return nil, err
 	}
 	matching := slices.DeleteFunc(slices.Clone(answers), func(decision *apiv1.Decision) bool {
@@ -278,7 +278,7 @@ func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, tr
 			return a.TransactionId == transactionID && max(a.CheckedAtMs-decision.AtMs, decision.AtMs-a.CheckedAtMs) < 1000
 		})
 	})
-	if len(matching) == 0 || !apiv1.OnePayment(matching) {
+	if len(matching) == 0 || !apiv1.AreOnePayment(matching) {
 		return nil, errors.New("transaction: several payments have this number; open the right one, and note the outcome there")
 	}
 	return matching[0], nil

@@ -65,7 +65,7 @@ func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, notic
 		}
 		page.Sections = append(page.Sections, section)
 	}
-	if _, err := client.OpenListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
+	if _, err := client.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
 		page.Objection = pageURL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
 	return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)

@@ -107,11 +107,11 @@ func (f *askForm) parseQuestion() (*client.Question, error) {
 		return nil, newPageError("请至少填写一个主体标识；如该交易确实不涉及任何主体，请勾选相应选项。按交易号查找以往的查询，请打开“决策记录”", "subject: is missing; name at least one identifier, or say that the payment has none. To find an earlier answer by its transaction id, open Decisions")
 	}
 	for _, s := range f.filledRows() {
-		if err := question.Take(s.fieldName(), s.Value); err != nil {
+		if err := question.SetLenient(s.fieldName(), s.Value); err != nil {
 			return nil, err
 		}
 	}
-	return question, question.Valid()
+	return question, question.Validate()
 }
 
 // filledRows returns the rows that contain an identifier.

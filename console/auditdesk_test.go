@@ -42,11 +42,11 @@ func (n *fakeAuditData) FindInstitution(context.Context, string) (*apiv1.Institu
 // fakeLedger is an in-memory ledger with canned results.
 type fakeLedger struct {
 	lines           []*audit.Line // newest first
-	account         audit.Account
+	account         audit.VerificationResult
 	verifyError     error // returned by Verify
 	nodes           []*apiv1.Node
-	pastAnswer      *apiv1.CheckResponse // returned by fakePastState.Ask
-	answerError     error                // returned by fakePastState.Ask
+	pastAnswer      *apiv1.CheckResponse // returned by fakePastState.CheckQuestion
+	answerError     error                // returned by fakePastState.CheckQuestion
 	checkpointError error                // returned by Checkpoint
 
 	rebuiltHeads []risk.Head // one per call to Then
@@ -65,7 +65,7 @@ func (l *fakeLedger) Prove(_ context.Context, index uint64) ([]byte, error) {
 }
 func (l *fakeLedger) Close() {}
 
-func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Account, error) {
+func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.VerificationResult, error) {
 	l.account.Signed = l.signed()
 	if l.verifyError == nil && l.account.Report != nil {
 		v.Passed()
@@ -74,7 +74,7 @@ func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Acc
 	return &account, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
 }
 
-func (l *fakeLedger) Back(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxLines, _ int) ([]*audit.Line, audit.Span, error) {
+func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxLines, _ int) ([]*audit.Line, audit.Span, error) {
 	size := uint64(len(l.lines))
 	lines := l.lines[size-span.Until : size-span.From]
 	lines = lines[:min(maxLines, len(lines))]
@@ -97,7 +97,7 @@ func (l *fakeLedger) Then(_ context.Context, _ *audit.Signed, size uint64, _ tim
 
 type fakePastState struct{ *fakeLedger }
 
-func (s *fakePastState) Ask(context.Context, *client.Question) (*apiv1.CheckResponse, error) {
+func (s *fakePastState) CheckQuestion(context.Context, *client.Question) (*apiv1.CheckResponse, error) {
 	return s.pastAnswer, s.answerError
 }
 func (s *fakePastState) Close() error { return nil }
@@ -150,21 +150,21 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 	healthyNode := audit.NodeReport{Name: "n1", Institution: "Hub", Size: 41, Records: 7}
 	for _, tc := range []struct {
 		name    string
-		account audit.Account
+		account audit.VerificationResult
 		err     error
 		want    []string
 	}{
-		{"no errors", audit.Account{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them were verified before", "n2 (Acme Bank) at"}},
-		{"a node lacks a record", audit.Account{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
+		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them were verified before", "n2 (Acme Bank) at"}},
+		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
 			[]string{"Something is wrong", "n2 (Acme Bank): the records of the node differ from the ledger", "record 07 is missing"}},
-		{"a node that is down", audit.Account{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("no answer")}}}, nil,
+		{"a node that is down", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("no answer")}}}, nil,
 			[]string{"Nothing is wrong", "were not checked: n2 (Acme Bank)", "could not be read"}},
-		{"an invalid entry", audit.Account{}, &audit.BadLeaf{Leaf: 17, Reason: "another state"}, []string{"n1 (Hub): entry 17 of the ledger breaks the rules", "the verification has failed"}},
-		{"a changed history", audit.Account{Alarms: []audit.Alarm{{Text: "n2 signed two histories", Accused: []string{"n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, &audit.ChangedError{Before: 30},
+		{"an invalid entry", audit.VerificationResult{}, &audit.BadLeaf{Leaf: 17, Reason: "another state"}, []string{"n1 (Hub): entry 17 of the ledger breaks the rules", "the verification has failed"}},
+		{"a changed history", audit.VerificationResult{Alarms: []audit.Alarm{{Text: "n2 signed two histories", Accused: []string{"n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, &audit.ChangedError{Before: 30},
 			[]string{"n2 (Acme Bank): the ledger does not begin with the 30 entries", "Save the evidence"}},
-		{"contradicting checkpoints", audit.Account{Report: passedReport, Alarms: []audit.Alarm{{Text: "two histories", Accused: []string{"n1", "n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, nil, []string{"n1 (Hub), n2 (Acme Bank): there are signed checkpoints"}},
-		{"a node that signs no checkpoint", audit.Account{Report: passedReport, Alarms: []audit.Alarm{{Text: "it has diverged", Accused: []string{"n2"}}}}, nil, []string{"n2 (Acme Bank): the node signs no checkpoint"}},
-		{"damaged results of the last verification", audit.Account{}, &audit.KeptError{Dir: "x", Reason: "is damaged"}, []string{"No node is to blame"}},
+		{"contradicting checkpoints", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "two histories", Accused: []string{"n1", "n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, nil, []string{"n1 (Hub), n2 (Acme Bank): there are signed checkpoints"}},
+		{"a node that signs no checkpoint", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "it has diverged", Accused: []string{"n2"}}}}, nil, []string{"n2 (Acme Bank): the node signs no checkpoint"}},
+		{"damaged results of the last verification", audit.VerificationResult{}, &audit.SavedStateError{Dir: "x", Reason: "is damaged"}, []string{"No node is to blame"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			ledger := &fakeLedger{account: tc.account, verifyError: tc.err, nodes: nodes}
@@ -186,7 +186,7 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 }
 
 func TestFailedVerificationKeepsLastReport(t *testing.T) {
-	ledger := &fakeLedger{account: audit.Account{Report: &audit.Report{Size: 41}}}
+	ledger := &fakeLedger{account: audit.VerificationResult{Report: &audit.Report{Size: 41}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
@@ -198,7 +198,7 @@ func TestFailedVerificationKeepsLastReport(t *testing.T) {
 }
 
 func TestVerificationPageCountsNewEntries(t *testing.T) {
-	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.Account{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
+	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")

@@ -16,11 +16,11 @@ type auditLedger interface {
 	Checkpoint(ctx context.Context) (*audit.Signed, error)
 	// Nodes returns the network's nodes as reported by one node.
 	Nodes(ctx context.Context) ([]*apiv1.Node, error)
-	Verify(ctx context.Context, v audit.Verification) (*audit.Account, error)
-	// Back reads a span of the ledger backwards and returns the entries that match the filter. It
+	Verify(ctx context.Context, v audit.Verification) (*audit.VerificationResult, error)
+	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the filter. It
 	// stops after maxLines matches or maxLeaves entries, and also returns the unread part of the
 	// span.
-	Back(ctx context.Context, signed *audit.Signed, span audit.Span, filter audit.Filter, maxLines, maxLeaves int) ([]*audit.Line, audit.Span, error)
+	ReadBackwards(ctx context.Context, signed *audit.Signed, span audit.Span, filter audit.Filter, maxLines, maxLeaves int) ([]*audit.Line, audit.Span, error)
 	SizeAt(ctx context.Context, signed *audit.Signed, at time.Time) (uint64, error)
 	Entry(ctx context.Context, signed *audit.Signed, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
@@ -33,9 +33,9 @@ type auditLedger interface {
 
 // restoredNetwork is an earlier state of the network, which answers checks.
 type restoredNetwork interface {
-	// Ask may return both an answer and a [*audit.UnknownAnswerError]. In that case the original
+	// CheckQuestion may return both an answer and a [*audit.UnknownAnswerError]. In that case the original
 	// answer cannot be reconstructed, and the returned answer is based on the remaining data.
-	Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
+	CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Close() error
 }
 
@@ -63,7 +63,7 @@ func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size
 		return nil, err
 	}
 	audit.LimitMemory()
-	restored, _, err := l.Session.Then(ctx, checkpoint, size, at, keys, audit.Options{Progress: progress})
+	restored, _, err := l.Session.StateAt(ctx, checkpoint, size, at, keys, audit.Options{Progress: progress})
 	if err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func (node *fakeNode) closeDays(t *testing.T) {
 	for i := range institutionCount {
 		for _, date := range []string{lastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
 			text, err := json.Marshal(figures.Day{Date: date, Version: 1, Institution: bankName(i), Figures: []figures.Figure{
-				{Words: figures.Words{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}})
+				{Words: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -111,7 +111,7 @@ func useLedgerWithAllReporters(t *testing.T, c *console.Console) {
 
 // largeLedger returns a verified ledger with one entry and one node per institution.
 func largeLedger() *fakeLedger {
-	ledger := &fakeLedger{account: audit.Account{Report: &audit.Report{Origin: "risk.example", Size: institutionCount, SignedBy: "n1", Signer: bankName(0)}}}
+	ledger := &fakeLedger{account: audit.VerificationResult{Report: &audit.Report{Origin: "risk.example", Size: institutionCount, SignedBy: "n1", Signer: bankName(0)}}}
 	for i := range institutionCount {
 		entry := newLine(uint64(institutionCount-1-i), "listings", audit.Phrase{Format: "%s", Args: []any{bankReporterID(i)}})
 		entry.Author = bankReporterID(i)

@@ -141,7 +141,7 @@ func (h *complaintHandlers) decryptSteps(v *visit, complaint *apiv1.Complaint) (
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	profile := h.node.Profile()
-	openedSteps := profile.OpenSteps(complaint)
+	openedSteps := profile.DecryptSteps(complaint)
 	for i, s := range complaint.Steps {
 		step := complaintStep{Act: v.lookupLabel(stepTexts, s.Act), AtMS: s.AtMs}
 		if s.Act == "" { // an automatic step, not sent by an institution
@@ -194,7 +194,7 @@ func (h *complaintHandlers) possibleAnswers(v *visit, complaint *apiv1.Complaint
 	canReporterAnswer := slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool {
 		return i.Reporter == complaint.Reporter && i.Stage == risk.StageLive.String()
 	})
-	for _, act := range client.ActsOn(complaint, h.node.Profile().Reporter, hub, canReporterAnswer) {
+	for _, act := range client.AllowedActs(complaint, h.node.Profile().Reporter, hub, canReporterAnswer) {
 		switch act {
 		case risk.Concede:
 			answers = append(answers, option{act.String(), v.translate("Accept the objection: the listing ends")})

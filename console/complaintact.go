@@ -127,7 +127,7 @@ func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, fil
 
 // submitComplaintAnswer sends an answer to a complaint, and returns the ledger size that includes
 // it.
-func (v *visit) submitComplaintAnswer(author *client.Author, answer client.Answering) (size uint64, err error) {
+func (v *visit) submitComplaintAnswer(author *client.Author, answer client.PreparedAct) (size uint64, err error) {
 	results, size, err := client.SendActs(v.Context(), author, answer)
 	if err == nil && len(results) > 0 && results[0].Refusal != "" {
 		err = errors.New(v.answerRefusalText(results[0].Refusal))
@@ -268,8 +268,8 @@ func (h *complaintHandlers) withAuditor(v *visit, author *client.Author) (*clien
 
 // draftDecision stores a decision on the hub's node as a draft, because an auditor has to sign it
 // too.
-func (h *complaintHandlers) draftDecision(v *visit, author *client.Author, answer client.Answering) error {
-	_, err := client.AnswerComplaints(v.Context(), author, []client.Answering{answer})
+func (h *complaintHandlers) draftDecision(v *visit, author *client.Author, answer client.PreparedAct) error {
+	_, err := client.AnswerComplaints(v.Context(), author, []client.PreparedAct{answer})
 	draftedErr, ok := errors.AsType[*client.DraftedError](err)
 	if !ok {
 		return err
@@ -383,7 +383,7 @@ func (h *complaintHandlers) parseDecisionDraft(v *visit, page *countersignView, 
 			}
 		}
 	}
-	_, page.Comment = client.OpeningsIn(draft.Comment)
+	_, page.Comment = client.ParseOpenings(draft.Comment)
 	encodedText, err := json.Marshal(text)
 	page.Text = string(encodedText)
 	return draft, err

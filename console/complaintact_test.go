@@ -46,12 +46,12 @@ func TestCosigningAuditorCanDecryptNote(t *testing.T) {
 			t.Fatalf("auditor %d: got %d drafts, want 1", i, len(node.drafts))
 		}
 		_, signed := node.drafts[0].Draft.Commands()
-		if message, err := auditor.OpenWords(signed[0].Bodies[0].Data); err != nil || message.Text != "Two victims." {
-			t.Errorf("cosigner %d: OpenWords = %+v, %v; want the note", i, message, err)
+		if message, err := auditor.DecryptContent(signed[0].Bodies[0].Data); err != nil || message.Text != "Two victims." {
+			t.Errorf("cosigner %d: DecryptContent = %+v, %v; want the note", i, message, err)
 		}
 		for j, reader := range auditors {
-			if message, err := reader.OpenWords(signed[0].Bodies[0].Data); (err == nil) != (j == i || j < client.MaxComplaintAuditors) {
-				t.Errorf("cosigner %d, reader %d: OpenWords = %+v, %v; want access only for the cosigner and the first MaxComplaintAuditors", i, j, message, err)
+			if message, err := reader.DecryptContent(signed[0].Bodies[0].Data); (err == nil) != (j == i || j < client.MaxComplaintAuditors) {
+				t.Errorf("cosigner %d, reader %d: DecryptContent = %+v, %v; want access only for the cosigner and the first MaxComplaintAuditors", i, j, message, err)
 			}
 		}
 	}

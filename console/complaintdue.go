@@ -13,25 +13,25 @@ import (
 // not store a deadline, so it is derived from the times of the steps. If the steps do not show
 // whose turn it was, lastDeadline returns the later of the reporter's and the hub's deadlines and
 // sets isUpperBound. The reporter is the institution that created the disputed listing.
-func lastDeadline(complaint *apiv1.Complaint, holidays *risk.ClosedDays) (due int64, isUpperBound bool) {
+func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
-	due = holidays.After(openedAt, risk.AnswerDays)
+	due = holidays.AddDays(openedAt, risk.AnswerDays)
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
 		case risk.Confirm.String():
-			return holidays.After(step.AtMs, risk.DecisionDays), false
+			return holidays.AddDays(step.AtMs, risk.DecisionDays), false
 		case risk.Concede.String():
 			waitedForReporter = true
 		case risk.AskPapers.String():
-			waitedForReporter, papersDue = true, holidays.After(step.AtMs, risk.PapersDays)
+			waitedForReporter, papersDue = true, holidays.AddDays(step.AtMs, risk.PapersDays)
 			due += papersDue - step.AtMs
 		case risk.SendPapers.String():
 			due -= papersDue - step.AtMs
 		}
 	}
 	if !waitedForReporter {
-		return holidays.After(openedAt, risk.DecisionDays), true
+		return holidays.AddDays(openedAt, risk.DecisionDays), true
 	}
 	return due, false
 }
@@ -58,7 +58,7 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, clo
 	if complaint.WaitsFor != "" || closedAt == 0 {
 		return
 	}
-	holidays := &risk.ClosedDays{}
+	holidays := &risk.Holidays{}
 	for _, p := range closedPeriods {
 		holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 	}

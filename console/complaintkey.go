@@ -148,7 +148,7 @@ func (h *complaintHandlers) submitForwarded(v *visit) error {
 	report := &forwardingResults{}
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
-	_, err = client.OpenPassed(v.Context(), h.node, func(request *client.PassedRequest) error {
+	_, err = client.HandlePassedRequests(v.Context(), h.node, func(request *client.PassedRequest) error {
 		result, err := client.HandleRequest(v.Context(), author, request.Text)
 		for _, c := range result.Opened {
 			report.add(request.Institution, c.Complaint, c.Listing.String(), v.complaintRefusalText(c.Refusal))

@@ -174,7 +174,7 @@ func (h *complaintHandlers) objectedListings(v *visit, form url.Values) (ids []r
 	if err != nil {
 		return nil, nil, err
 	}
-	ids, err = client.OpenListings(decision)
+	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoNotice):
 		err = errors.New(v.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer"))
@@ -207,7 +207,7 @@ func (h *complaintHandlers) prepareObjection(v *visit, form url.Values) error {
 	}
 	obj := &objection{decision: form.Get("decision"), ground: ground.String(), note: message.Text, papers: message.Papers}
 	var keylessReporters []string
-	obj.complaints, err = sealer.Object(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
+	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
 	if err != nil {
 		return h.showObjectionForm(v, form, explainMissingReaderKey(v, err))
 	}

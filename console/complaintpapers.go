@@ -86,7 +86,7 @@ func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
 		if part.FileName() == "" {
 			continue // no file was chosen
 		}
-		paper, err := client.PaperOf(cleanFileName(part.FileName()), part, holder)
+		paper, err := client.NewPaper(cleanFileName(part.FileName()), part, holder)
 		if err != nil {
 			return form, explainPapersError(err)
 		}
@@ -114,7 +114,7 @@ func cleanFileName(name string) string {
 
 // readNoteAndPapers reads the note and the papers of a form. It masks personal numbers in the note
 // and the file names, so that the preview matches what will be sent.
-func readNoteAndPapers(form url.Values) (message client.Words, err error) {
+func readNoteAndPapers(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
 	if len(message.Text) > maxNoteSize {
 		return message, fmt.Errorf("note: has %d bytes; at most %d are possible. Put the rest into a paper", len(message.Text), maxNoteSize)

@@ -69,7 +69,7 @@ func (n *complaintNetwork) connect(profile string) *client.Client {
 func (n *complaintNetwork) startConsole(profile string) *console.Console {
 	n.t.Helper()
 	c := n.network.serve(n.connect(profile), n.t.TempDir())
-	c.ProfileIs(n.network.Plan.Profiles[profile])
+	c.SetProfilePath(n.network.Plan.Profiles[profile])
 	return c
 }
 

@@ -14,7 +14,7 @@ import (
 // institution proves its right to follow up by presenting the complainant's receipt.
 const receiptSuffix = " receipt"
 
-// answersWithReceipt returns the answers that must be forwarded through the hub; [client.ActsOn]
+// answersWithReceipt returns the answers that must be forwarded through the hub; [client.AllowedActs]
 // returns the rest. Withdrawal is offered only if the user found the complaint by its receipt,
 // because most viewers do not have the receipt.
 func (h *complaintHandlers) answersWithReceipt(v *visit, complaint *apiv1.Complaint, hub string) (answers []option) {
@@ -37,7 +37,7 @@ func (h *complaintHandlers) answersWithReceipt(v *visit, complaint *apiv1.Compla
 func needsReceipt(act string) bool { return strings.HasSuffix(act, receiptSuffix) }
 
 // forwardAnswer forwards an answer to the hub and redirects to the complaint's page.
-func (h *complaintHandlers) forwardAnswer(v *visit, complaint *apiv1.Complaint, sealer *client.Sealer, author *client.Author, act risk.ComplaintAct, message client.Words) error {
+func (h *complaintHandlers) forwardAnswer(v *visit, complaint *apiv1.Complaint, sealer *client.Sealer, author *client.Author, act risk.ComplaintAct, message client.ComplaintContent) error {
 	if _, err := sealer.PassAct(v.Context(), h.node, author.Network, complaint, strings.TrimSpace(v.PostForm.Get("receipt")), act, message); err != nil {
 		return err
 	}

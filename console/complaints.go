@@ -31,9 +31,9 @@ type complaintHandlers struct {
 	objections objectionStore
 }
 
-// ProfileIs sets the path of the profile file, so that the console can add new encryption keys to
+// SetProfilePath sets the path of the profile file, so that the console can add new encryption keys to
 // it.
-func (c *Console) ProfileIs(file string) { c.profilePath = file }
+func (c *Console) SetProfilePath(file string) { c.profilePath = file }
 
 func (c *Console) complaintPages() pages {
 	d := &complaintHandlers{Console: c}

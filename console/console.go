@@ -65,7 +65,7 @@ type Console struct {
 	counts         menuCounts
 	stoppedCache   backgroundValue[*stoppedSummary]
 	yesterdayCache backgroundValue[*dayTotals]
-	months         sync.Map                        // *backgroundValue[[]figures.Known] by month
+	months         sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
 	lastDayCache   backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
 	newLeafReader  func() (leafReader, error)
 }

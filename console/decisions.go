@@ -58,7 +58,7 @@ func newDecisionRow(d *apiv1.Decision) decisionRow {
 		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 	}
 	row := decisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Why: strings.Join(reasons, " "),
-		Authorized: d.Authorized().GetResult(), Found: d.Found().GetResult()}
+		Authorized: d.Authorization().GetResult(), Found: d.LastFinding().GetResult()}
 	if d.Payment.GetAmount() != 0 {
 		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
 	}

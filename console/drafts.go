@@ -92,7 +92,7 @@ func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 
 // draftRow describes a draft against the network's current state, which may have changed since the
 // draft was written.
-func (c *Console) draftRow(v *visit, draft client.KeptDraft, ownKeys []risk.ID) draftRow {
+func (c *Console) draftRow(v *visit, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
 	if draft.Err != nil {
 		row.Fault = draft.Err.Error()
@@ -100,7 +100,7 @@ func (c *Console) draftRow(v *visit, draft client.KeptDraft, ownKeys []risk.ID) 
 	}
 	row.addSigners(v, draft.Draft, ownKeys)
 	explainer, err := c.explainer(v)
-	var effects []explain.Deed
+	var effects []explain.Effect
 	if err == nil {
 		effects, err = explainer.Draft(v.Context(), draft.Draft)
 	}
@@ -108,7 +108,7 @@ func (c *Console) draftRow(v *visit, draft client.KeptDraft, ownKeys []risk.ID) 
 		row.Fault = err.Error()
 		return row
 	}
-	row.Author = v.format(explainer.Who(draft.Draft.Author()))
+	row.Author = v.format(explainer.NameInstitution(draft.Draft.Author()))
 	row.Head = v.newEffectView(&effects[0]).Head
 	for i := range effects {
 		row.Warnings += len(effects[i].Warnings)
@@ -126,7 +126,7 @@ func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []ri
 	}
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy, r.ToSign = signerViews(signedKeys), signerViews(missingKeys)
-	_, r.Comment = client.OpeningsIn(draft.Comment)
+	_, r.Comment = client.ParseOpenings(draft.Comment)
 	r.Ready, r.Mine = len(missingKeys) == 0, slices.ContainsFunc(r.ToSign, func(s signerView) bool { return s.Mine })
 	r.Ends, r.Left = draft.EndsAt().UnixMilli(), v.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
@@ -185,7 +185,7 @@ type draftEffect struct {
 	OwnTrial string // result of a trial in this console; empty without one
 }
 
-func (c *Console) describeDraftEffect(v *visit, effect *explain.Deed, params risk.Params) draftEffect {
+func (c *Console) describeDraftEffect(v *visit, effect *explain.Effect, params risk.Params) draftEffect {
 	view := draftEffect{effectView: v.newEffectView(effect)}
 	view.Change = c.ruleChanges(v, params)
 	if view.Set == 0 {
@@ -235,7 +235,7 @@ func (c *Console) showDraft(v *visit, formErr error, subject subjectRow) error {
 
 // explainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
 // set, it fails unless the draft concerns that subject.
-func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject subjectRow, reader *client.Profile) ([]explain.Deed, string, error) {
+func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject subjectRow, reader *client.Profile) ([]explain.Effect, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
 		kind, err := risk.ParseKind(subject.Kind)
@@ -246,7 +246,7 @@ func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject sub
 		if err != nil {
 			return nil, "", err
 		}
-		tokens, err := keys.Listed(kind, subject.Value)
+		tokens, err := keys.ListingToken(kind, subject.Value)
 		if err != nil {
 			return nil, "", err
 		}
@@ -257,12 +257,12 @@ func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject sub
 		return nil, "", err
 	}
 	explainer.ReaderProfile = reader
-	author := v.format(explainer.Who(draft.Author()))
+	author := v.format(explainer.NameInstitution(draft.Author()))
 	effects, err := explainer.Draft(v.Context(), draft)
 	if err != nil {
 		return nil, author, draftError(err)
 	}
-	return effects, author, explainer.AllMet()
+	return effects, author, explainer.VerifyExpectedSubjects()
 }
 
 // draftError prefixes err with the field name "draft", unless err already starts with a field name.
@@ -278,7 +278,7 @@ func (c *Console) findDraft(v *visit) (*client.CommandDraft, error) {
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(drafts, func(d client.KeptDraft) bool { return d.ID == v.PathValue("id") })
+	index := slices.IndexFunc(drafts, func(d client.StoredDraft) bool { return d.ID == v.PathValue("id") })
 	switch {
 	case index < 0:
 		return nil, errors.New(v.translate("draft: the node does not have it any more; it was sent or removed, or it has expired"))

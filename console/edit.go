@@ -132,7 +132,7 @@ func (c *Console) compileSource(v *visit, source []byte) (*editView, *rules.Prog
 			return nil, nil, err
 		}
 	}
-	if rules.Alone(source) && activeSet != nil {
+	if rules.IsRulesOnly(source) && activeSet != nil {
 		merged, err := rules.Merge(activeSource, source)
 		if err != nil {
 			return page, nil, page.addProblems(v, err)

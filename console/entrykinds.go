@@ -38,7 +38,7 @@ func (l locale) withCount(p phrase, n int) string {
 	if n == 1 {
 		english = plural.ReplaceAllString(pluralIes.ReplaceAllString(english, "%d ${1}y"), "%d $1")
 	}
-	return strings.ReplaceAll(l.either(english, p[1]), "%d", explain.Many(n))
+	return strings.ReplaceAll(l.either(english, p[1]), "%d", explain.FormatNumber(n))
 }
 
 // entryTopic groups related kinds of inbox entries. name is used in URLs, badge is shown before

@@ -63,7 +63,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 		for _, institution := range []string{"acquirer", "wallet"} {
 			t.Run(tc.name+" at the "+institution, func(t *testing.T) {
 				var offered, allowed []string
-				for _, f := range (locale{}).holdForms(partner.HoldOf(tc.steps, now).SeenBy(institution), now, url.Values{}) {
+				for _, f := range (locale{}).holdForms(partner.HoldOf(tc.steps, now).ViewFor(institution), now, url.Values{}) {
 					offered = append(offered, f.Act)
 				}
 				for _, message := range []*apiv1.PartnerMessage{allow(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
@@ -73,7 +73,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 					if message.What == partner.Extend {
 						message.UntilMs = 200 * hour
 					}
-					if message.What == partner.Held && h.MayHold(message.AtMs, message.UntilMs) != nil || h.Apply(message) != nil {
+					if message.What == partner.Held && h.ValidateHoldAllowed(message.AtMs, message.UntilMs) != nil || h.Apply(message) != nil {
 						continue
 					}
 					allowed = append(allowed, message.What)
@@ -82,7 +82,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				// page deliberately has no forms for these.
 				isRepeated := func(what string) bool {
 					h := partner.HoldOf(tc.steps, now)
-					if what == partner.Held && h.Withdrawn || h.State == partner.Refused && h.SeenBy("acquirer").ToDo == "" && (what == partner.Refused || what == partner.Withdraw) {
+					if what == partner.Held && h.Withdrawn || h.State == partner.Refused && h.ViewFor("acquirer").ToDo == "" && (what == partner.Refused || what == partner.Withdraw) {
 						return true
 					}
 					return what == partner.Allow && h.AllowedBy != "" || h.Withdrawn && (what == partner.Withdraw || what == partner.Extend)

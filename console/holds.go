@@ -183,7 +183,7 @@ func (v *visit) filterHolds(list []*apiv1.Hold) (choices []filterLink, selected 
 		if k.name != "" {
 			query.Set("kind", k.name)
 		}
-		choices = append(choices, filterLink{v.either(k.english, k.chinese), pageURL("holds", query), explain.Many(len(matching)), k.name == kind})
+		choices = append(choices, filterLink{v.either(k.english, k.chinese), pageURL("holds", query), explain.FormatNumber(len(matching)), k.name == kind})
 		if k.name == kind {
 			selected, err = matching, nil
 		}

@@ -18,7 +18,7 @@ func hostileLedger() *fakeLedger {
 	entry := newLine(0, hostile, audit.Phrase{Format: "%s", Args: []any{hostile}})
 	entry.Why, entry.Refusal, entry.Results = hostile, hostile, []risk.Outcome{{Status: risk.Created}}
 	answer := fillHostile(&apiv1.CheckResponse{})
-	return &fakeLedger{lines: []*audit.Line{entry}, nodes: []*apiv1.Node{{Name: hostile, Institution: hostile, Id: risk.ID{}.String()}}, pastAnswer: answer, account: audit.Account{
+	return &fakeLedger{lines: []*audit.Line{entry}, nodes: []*apiv1.Node{{Name: hostile, Institution: hostile, Id: risk.ID{}.String()}}, pastAnswer: answer, account: audit.VerificationResult{
 		Report: &audit.Report{SignedBy: hostile, Signer: hostile, Cosigners: []audit.Cosigner{{Node: hostile, Institution: hostile}}},
 		Nodes:  []audit.NodeReport{{Name: hostile, Institution: hostile, Err: errors.New(hostile), Wrong: true}, {Name: hostile, Institution: hostile, Err: errors.New(hostile)}},
 		Alarms: []audit.Alarm{{Text: hostile, Accused: []string{hostile}}}}}

@@ -24,7 +24,7 @@ func hostileComplaints(t *testing.T) *fakeNode {
 		t.Fatal(err)
 	}
 	node.profile.SealingKeys, node.sealingKeys = []string{file}, map[string][]byte{"1": public}
-	statement, _, err := client.Seal(client.Words{Text: hostile, Papers: []client.Paper{{Name: hostile, Holder: hostile, SHA256: hostile}}}, node.sealingKeys, "1")
+	statement, _, err := client.Seal(client.ComplaintContent{Text: hostile, Papers: []client.Paper{{Name: hostile, Holder: hostile, SHA256: hostile}}}, node.sealingKeys, "1")
 	if err != nil {
 		t.Fatal(err)
 	}

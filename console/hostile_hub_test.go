@@ -53,7 +53,7 @@ func newDraft(t *testing.T, node *fakeNode, params risk.Params, comment string) 
 		t.Fatal(err)
 	}
 	draftedErr.Draft.Comment = comment
-	node.drafts = []client.KeptDraft{{ID: draftedErr.Draft.ID().String(), Draft: draftedErr.Draft}}
+	node.drafts = []client.StoredDraft{{ID: draftedErr.Draft.ID().String(), Draft: draftedErr.Draft}}
 	return draftedErr.Draft
 }
 

@@ -31,7 +31,7 @@ type ruleNode interface {
 // draftNode is the part of the node API for drafts. A draft is a command that is still collecting
 // signatures.
 type draftNode interface {
-	Drafts(ctx context.Context) ([]client.KeptDraft, error)
+	Drafts(ctx context.Context) ([]client.StoredDraft, error)
 	PutDraft(ctx context.Context, d *client.CommandDraft) error
 	RemoveDraft(ctx context.Context, id string) error
 	// Cosigner returns a signer for drafts written by others.

@@ -21,7 +21,7 @@ type fakeHubData struct {
 	network        *apiv1.NetworkResponse
 	statusRows     []*apiv1.StatusRow
 	trialResult    *apiv1.TrialResult
-	drafts         []client.KeptDraft
+	drafts         []client.StoredDraft
 	authorKey      ed25519.PrivateKey   // key of the draft's author
 	signerKey      ed25519.PrivateKey   // key of the console's user
 	otherKeys      []ed25519.PrivateKey // further keys of the profile
@@ -62,10 +62,10 @@ func (n *fakeHubData) PublishRules(_ context.Context, _ *client.Author, source [
 	return version, nil
 }
 
-func (n *fakeHubData) Drafts(context.Context) ([]client.KeptDraft, error) { return n.drafts, nil }
+func (n *fakeHubData) Drafts(context.Context) ([]client.StoredDraft, error) { return n.drafts, nil }
 
 func (n *fakeHubData) PutDraft(_ context.Context, draft *client.CommandDraft) error {
-	n.drafts = []client.KeptDraft{{ID: draft.ID().String(), Draft: draft}}
+	n.drafts = []client.StoredDraft{{ID: draft.ID().String(), Draft: draft}}
 	return nil
 }
 
@@ -125,7 +125,7 @@ func (node *fakeNode) Status(context.Context) ([]*apiv1.StatusRow, error) {
 
 func (node *fakeNode) Policy(context.Context) (*risk.Policy, error) { return &risk.Policy{}, nil }
 
-func (node *fakeNode) Lives(context.Context) ([]risk.LongestLife, uint32, error) { return nil, 0, nil }
+func (node *fakeNode) Lives(context.Context) ([]risk.MaxLifetime, uint32, error) { return nil, 0, nil }
 
 func (node *fakeNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
 	return &node.codes, nil

@@ -19,12 +19,12 @@ func (v *visit) outageNews(nodes []nodeView, since int64) (parts []newsPart) {
 	if down := downNodes(nodes); len(down) == 1 {
 		add(v.either("%s does not answer", "节点 %s无应答"), v.formatNode(namedNode{Name: down[0].Name, Institution: down[0].Institution}))
 	} else if len(down) > 1 {
-		add(v.either("%s nodes do not answer", "%s 个节点无应答"), explain.Many(len(down)))
+		add(v.either("%s nodes do not answer", "%s 个节点无应答"), explain.FormatNumber(len(down)))
 	}
 	if recovered, lastDownMs := v.console.outages.recoveredSince(since, nodes); len(recovered) == 1 {
 		add(v.either("%s did not answer at %s", "节点 %s在 %s 无应答"), v.formatNode(namedNode{Name: recovered[0].Name, Institution: recovered[0].Institution}), formatClock(lastDownMs))
 	} else if len(recovered) > 1 {
-		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.Many(len(recovered)), formatClock(lastDownMs))
+		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.FormatNumber(len(recovered)), formatClock(lastDownMs))
 	}
 	return parts
 }

@@ -16,7 +16,7 @@ func encodeLeaf(t *testing.T, params risk.Params, refusal risk.Refusal) []byte {
 	now := time.Now().UnixMilli()
 	command, leaf := &risk.Command{Time: now, NotAfter: now + 1000, Signers: []risk.Signer{{Algorithm: risk.Ed25519}}, Params: params}, &risk.Leaf{Signatures: [][]byte{make([]byte, 64)}, At: now, Refusal: refusal}
 	if _, ok := params.(*risk.AnswerComplaints); ok {
-		command.Items, leaf.Outcomes = []risk.Item{{Op: risk.ItemWords, Commitment: risk.Hash{1}}}, []risk.Outcome{{Status: risk.Noted}}
+		command.Items, leaf.Outcomes = []risk.Item{{Op: risk.ItemSealedText, Commitment: risk.Hash{1}}}, []risk.Outcome{{Status: risk.Noted}}
 	}
 	var err error
 	if leaf.Header, err = command.Encode(); err != nil {

@@ -52,7 +52,7 @@ func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*day
 		var days []figures.Day
 		if err == nil {
 			c.keysMu.RLock()
-			days, _, err = client.Days(c.node.Profile(), storedDays)
+			days, _, err = client.DecryptDays(c.node.Profile(), storedDays)
 			c.keysMu.RUnlock()
 		}
 		if err != nil {
@@ -114,7 +114,7 @@ func (v *visit) hubRows(tasks *hubTasks) (rows []waitingRow) {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
 		if row.Text = fmt.Sprintf(v.either("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
-			row.Text = fmt.Sprintf(v.either("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.Many(len(down)), down[0].Institution)
+			row.Text = fmt.Sprintf(v.either("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
 		}
 		rows = append(rows, waitingRow{todo: row})
 	}
@@ -150,13 +150,13 @@ func (v *visit) hubFigures(page *todayView, yesterday *dayTotals) []stat {
 	if yesterday == nil {
 		payments.Note, page.isLoading = v.either("being read", "正在读取"), true
 	} else if len(yesterday.institutions) > 0 {
-		payments.Number, payments.Note = explain.Many(yesterday.payments), v.closingSummary(yesterday.institutions, page.nodes)
+		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), v.closingSummary(yesterday.institutions, page.nodes)
 		payments.Link = v.link(yesterdaysMonthURL(v.now()))
 	}
 	since := fmt.Sprintf(v.either("since %s", "%s以来"), v.formatDay(time.UnixMilli(page.Since), v.now()))
-	stats := []stat{payments, {Label: v.either("New listings", "新增名单"), Number: explain.Many(page.Created), Note: since},
-		{Label: v.either("Listings that ended", "解除名单"), Number: explain.Many(page.Lifted), Note: since},
-		{Label: v.either("Refused commands", "被拒指令"), Number: explain.Many(page.Refusals), Note: since}}
+	stats := []stat{payments, {Label: v.either("New listings", "新增名单"), Number: explain.FormatNumber(page.Created), Note: since},
+		{Label: v.either("Listings that ended", "解除名单"), Number: explain.FormatNumber(page.Lifted), Note: since},
+		{Label: v.either("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.Refusals), Note: since}}
 	if page.isPartial() {
 		for i := range stats[1:] {
 			stats[i+1].Number, stats[i+1].Note = "–", v.either("the ledger is being read", "正在读取账本")
@@ -239,7 +239,7 @@ func topBars(counts map[string]uint64, class string) (bars []bar) {
 	})
 	for _, name := range names[:min(len(names), maxBarRows)] {
 		if n := counts[name]; n > 0 {
-			bars = append(bars, bar{Text: name, Number: explain.Many(n), Width: formatPercent(100 * float64(n) / float64(counts[names[0]])), Class: class})
+			bars = append(bars, bar{Text: name, Number: explain.FormatNumber(n), Width: formatPercent(100 * float64(n) / float64(counts[names[0]])), Class: class})
 		}
 	}
 	return bars

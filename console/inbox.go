@@ -28,20 +28,20 @@ const inboxRows = 100
 // session. It is held in memory only.
 type knownIdentifiers struct {
 	mu      sync.Mutex
-	byToken client.Named
+	byToken client.IdentifiersByToken
 }
 
 func (k *knownIdentifiers) lookupEntry(e *apiv1.InboxEntry) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.byToken.Of(e)
+	return k.byToken.Lookup(e)
 }
 
-func (k *knownIdentifiers) add(identifiers client.Named) {
+func (k *knownIdentifiers) add(identifiers client.IdentifiersByToken) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.byToken == nil {
-		k.byToken = client.Named{}
+		k.byToken = client.IdentifiersByToken{}
 	}
 	maps.Copy(k.byToken, identifiers)
 }
@@ -139,7 +139,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.IsSharedEntry(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
@@ -231,7 +231,7 @@ func (c *Console) handleEntry(v *visit) error {
 			return c.showInboxError(v, http.StatusBadRequest, err)
 		}
 	}
-	entry, err := client.SettleEntry(v.Context(), c.node, request, takenAction)
+	entry, err := client.CloseEntry(v.Context(), c.node, request, takenAction)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
 		repeatForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {v.PostForm.Get("action")}}
 		return c.showInbox(v, http.StatusConflict, &inboxView{Fault: v.explainError(err), Again: repeatForm})
@@ -261,7 +261,7 @@ func (c *Console) watchCustomers(v *visit) error {
 	if err != nil {
 		return c.showInboxError(v, http.StatusBadRequest, err)
 	}
-	var identifiers client.Named
+	var identifiers client.IdentifiersByToken
 	var tokens []*apiv1.AskedToken
 	if v.PostForm.Get("none") == "" {
 		if identifiers, tokens, err = c.readCustomers(v, kind); err != nil {
@@ -282,7 +282,7 @@ func (c *Console) watchCustomers(v *visit) error {
 
 // readCustomers parses the customer list in the form. Invalid lines are an error unless the user
 // chose to skip them, because a silently shortened list would look complete.
-func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.Named, []*apiv1.AskedToken, error) {
+func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	var lineErrors []string
 	identifiers, tokens, err := c.node.NameSubjects(v.Context(), kind, strings.NewReader(v.PostForm.Get("values")), func(line int, err error) {
 		lineErrors = append(lineErrors, "line "+strconv.Itoa(line)+": "+err.Error())
@@ -304,7 +304,7 @@ func (c *Console) inboxCSV(v *visit) error {
 		if e.Amount != 0 {
 			amount = amountCell(e.Amount, e.Currency)
 		}
-		table = append(table, []string{apiv1.Moment(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.lookupEntry(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.Moment(e.DueMs), e.Result, e.Outcome,
+		table = append(table, []string{apiv1.FormatMillis(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.lookupEntry(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.FormatMillis(e.DueMs), e.Result, e.Outcome,
 			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
 	}
 	return v.sendCSV("inbox", table)

@@ -39,7 +39,7 @@ func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
 		{Id: "subject-1", What: "subject_cleared", State: "new", Kind: "merchant", Listing: "41.7"},
 		{Id: "complaint-5a", What: "complaint_ended", State: "new", Complaint: "5a", Listing: "43.1", Outcome: "overturned"}}
 	c := startConsole(t, node)
-	c.PersonIs("Wang")
+	c.SetUserName("Wang")
 	web := openLink(t, c, "inbox")
 	page := web.get(200, "inbox?all=no&what=notices")
 	wantTexts(t, page, "43.1", "Ended: ")

@@ -40,15 +40,15 @@ func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 			selected = append(selected, entry)
 		}
 	}
-	choices = []filterLink{{v.either("All", "全部"), link(showAll, ""), explain.Many(len(entries) - noticeCount + page.otherCount), filter == ""}}
+	choices = []filterLink{{v.either("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.otherCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, filterLink{v.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.Many(n), filter == k.topic.name})
+			choices = append(choices, filterLink{v.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name})
 			delete(counts, k.topic.name)
 		}
 	}
 	if noticeCount > 0 {
-		choices = append(choices, filterLink{v.either("Good to know", "进展通知"), link(showAll, noticeFilter), explain.Many(noticeCount), filter == noticeFilter})
+		choices = append(choices, filterLink{v.either("Good to know", "进展通知"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
 	}
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
 		page.ChosenKind = v.withCount(k.several, len(selected))

@@ -82,7 +82,7 @@ func (v *visit) inspectionRows(inspection client.Inspection, file []byte) (*clie
 	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: v.PostForm.Get(sheetField.Name)})
 	switch {
 	case err == nil:
-		rows.Ahead() // detects whether dates are day-first or month-first
+		rows.Peek() // detects whether dates are day-first or month-first
 	case strings.HasPrefix(err.Error(), "column: none has "):
 		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or the result has none; call the file's columns merchant, result, next and note, or name them under Columns")
 	}
@@ -96,7 +96,7 @@ func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) 
 	template := client.NewInspectionReport(wallclock.Now(), page.Note)
 	firstPass, err := v.inspectionRows(page.Inspection, file)
 	if err == nil {
-		err = template.Latest(firstPass)
+		err = template.ScanLatestInspections(firstPass)
 	}
 	if err != nil {
 		return err

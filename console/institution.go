@@ -109,7 +109,7 @@ func (c *Console) precisionText(v *visit, institution *apiv1.Institution) (strin
 		return "", err
 	}
 	return fmt.Sprintf(v.either("Confirmed reports: %s, and %d that every institution begins with. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
-		explain.Many(institution.Good), policy.Trust, policy.Penalty), nil
+		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
 // conformanceReportPath returns the path of an institution's conformance report, which shows that
@@ -225,7 +225,7 @@ func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, er
 		return nil, errNoPage
 	}
 	sharedURL := "institutions/" + reporter.String()
-	cmd := &hubCommand{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.Quorate() || values.Get("quorate") != "",
+	cmd := &hubCommand{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.NeedsThreshold() || values.Get("quorate") != "",
 		hidden: []field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
 		fields: []field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
 	institution, err := c.node.FindInstitution(v.Context(), reporter.String())

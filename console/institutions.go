@@ -132,7 +132,7 @@ func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
 	}
 	var rows []institutionRow
 	for _, institution := range institutions {
-		name := client.NameOf(openings, institution)
+		name := client.InstitutionName(openings, institution)
 		row := institutionRow{Institution: institution, Name: names.displayName(institution.Reporter), Correct: "–"}
 		if institution.Reported > 0 {
 			row.Correct = formatPerMille(institution.Precision)

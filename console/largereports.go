@@ -23,7 +23,7 @@ func createdListings(line *audit.Line) int {
 	if line.Kind != risk.KindListings.String() {
 		return 0
 	}
-	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedBeside.String()]
+	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedParallel.String()]
 }
 
 func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReport }
@@ -35,7 +35,7 @@ func (n *newestEntries) readEarlier(ctx context.Context, ledger auditLedger, che
 		return
 	}
 	// An error only leaves fewer reports to compare against.
-	if lines, _, err := ledger.Back(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
+	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.earlier = append(n.earlier, lines...)
 	}
 }
@@ -57,11 +57,11 @@ func (v *visit) largeReports(newest *newestEntries, reporterNames nameMap) (part
 		if count <= 2*maxEarlier {
 			continue
 		}
-		comparison := fmt.Sprintf(v.either("usually at most %s", "平时至多 %s 条"), explain.Many(maxEarlier))
+		comparison := fmt.Sprintf(v.either("usually at most %s", "平时至多 %s 条"), explain.FormatNumber(maxEarlier))
 		if maxEarlier == 0 {
 			comparison = v.either("no earlier report to compare with", "此前无报送可供比较")
 		}
-		text := fmt.Sprintf(v.either("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), v.spaceBeforeChinese(reporterNames.displayName(line.Author.String())), explain.Many(count), comparison)
+		text := fmt.Sprintf(v.either("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), v.spaceBeforeChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
 		parts = append(parts, newsPart{Text: text, Link: v.link(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - maxNamedInstitutions; unnamedCount > 0 {

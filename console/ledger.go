@@ -164,7 +164,7 @@ func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Sign
 	if s.group != nil {
 		return s.readGroup(v.Context(), ledger, checkpoint, span, maxLines, maxLeaves)
 	}
-	return ledger.Back(v.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
+	return ledger.ReadBackwards(v.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
 }
 
 func (h *auditHandlers) ledgerPage(v *visit) error {

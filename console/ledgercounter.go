@@ -109,7 +109,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 	case *risk.Undo:
 		c.addListings(leaf, command)
 		c.addEvent(&c.undone, event)
-	case *risk.Admit, *risk.Apply, *risk.Advance, *risk.SetPurposes:
+	case *risk.Admit, *risk.RecordApplication, *risk.Advance, *risk.SetPurposes:
 		c.addEvent(&c.stageChanges, event)
 	case *risk.PublishRules, *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
 		c.addEvent(&c.rules, event)
@@ -121,7 +121,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 	code, reports := uint16(0), weekReports{}
 	for i, outcome := range leaf.Outcomes {
-		if i < len(command.Items) && command.Items[i].Op != risk.ItemAlso { // an ItemAlso inherits the previous item's code
+		if i < len(command.Items) && command.Items[i].Op != risk.ItemAddIdentifier { // an ItemAddIdentifier inherits the previous item's code
 			code = command.Items[i].Code
 		}
 		key := listingKey{command.Author, code}
@@ -134,7 +134,7 @@ func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 			c.listings[key] = count
 		}
 		switch outcome.Status {
-		case risk.Created, risk.CreatedBeside:
+		case risk.Created, risk.CreatedParallel:
 			count.Created++
 			reports.Reported++
 		case risk.Lifted, risk.Erased, risk.StatusUndone:

@@ -31,10 +31,10 @@ const otherCommands = "others"
 var commandGroups = []commandGroup{
 	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindStageRules, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
 	{name: "reports", title: phrase{"Listings", "名单记录"}, kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
-	{name: "complaints", title: phrase{"Complaints", "异议申诉"}, kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetClosedDays}},
-	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindApply, risk.KindAdmit, risk.KindAdvance, risk.KindSetPurposes, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
+	{name: "complaints", title: phrase{"Complaints", "异议申诉"}, kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays}},
+	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindAdvance, risk.KindSetPurposes, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
 	{name: "products", title: phrase{"Products", "产品"}, kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
-	{name: "policy", title: phrase{"Policy", "共享策略"}, kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetLives}},
+	{name: "policy", title: phrase{"Policy", "共享策略"}, kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
 	{name: "keys", title: phrase{"Keys and certificates", "密钥和证书"}, kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
 	{name: otherCommands, title: phrase{"Nodes and network", "节点和网络"}},
 }
@@ -61,7 +61,7 @@ func (g *commandGroup) contains(kind string) bool {
 // scan.
 func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxLines, maxLeaves int) (matches []*audit.Line, _ audit.Span, err error) {
 	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxLeaves); {
-		lines, olderSpan, err := ledger.Back(ctx, checkpoint, span, s.filter, entriesPerStep, maxLeaves-int(start-span.Until))
+		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerStep, maxLeaves-int(start-span.Until))
 		if err != nil {
 			return nil, span, err
 		}
@@ -79,7 +79,7 @@ func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkp
 }
 
 func allCommandKinds() (kinds []risk.CommandKind) {
-	for k := risk.KindFound; !strings.HasPrefix(k.String(), "command("); k++ { // unknown kinds print as "command(N)"
+	for k := risk.KindFoundNetwork; !strings.HasPrefix(k.String(), "command("); k++ { // unknown kinds print as "command(N)"
 		kinds = append(kinds, k)
 	}
 	return kinds
@@ -98,7 +98,7 @@ func (l locale) commandText(kind string) string {
 	}
 	for _, k := range allCommandKinds() {
 		if k.String() == kind {
-			return l.either(k.Deed(), k.DeedInChinese())
+			return l.either(k.Description(), k.DescriptionInChinese())
 		}
 	}
 	return kind

@@ -18,8 +18,8 @@ type linkNode interface {
 	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
 	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
 	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
-	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, *client.CreditCodes, error)
-	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.Named, error)
+	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *client.CreditCodes, error)
+	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
 }
 
 var _ linkNode = (*client.Client)(nil)

@@ -34,11 +34,11 @@ func (n *fakeLinkNode) RefuseLink(ctx context.Context, id, reason string) (*apiv
 	return n.AnswerLink(ctx, id, "refused "+reason)
 }
 
-func (*fakeLinkNode) ReadWatched(context.Context, risk.Kind, *client.RowReader, bool, func(int, error)) ([]risk.Asked, *client.CreditCodes, error) {
+func (*fakeLinkNode) ReadWatched(context.Context, risk.Kind, *client.RowReader, bool, func(int, error)) ([]risk.TokenLookup, *client.CreditCodes, error) {
 	return nil, &client.CreditCodes{}, nil
 }
 
-func (*fakeLinkNode) WatchCreditCodes(context.Context, *client.CreditCodes) ([]*apiv1.MerchantLink, client.Named, error) {
+func (*fakeLinkNode) WatchCreditCodes(context.Context, *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error) {
 	return nil, nil, nil
 }
 

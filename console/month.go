@@ -47,7 +47,7 @@ func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
 		m, err := c.readMonth(v, month)
-		if err != nil || m.Closed > 0 || m.Sealed() {
+		if err != nil || m.Closed > 0 || m.IsUnreadable() {
 			return m, err
 		}
 		emptyMonth = m
@@ -77,7 +77,7 @@ func recentMonths(now time.Time) (months []string) {
 func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
 	c.keysMu.RLock()
 	defer c.keysMu.RUnlock()
-	m, err := client.MonthOf(v.Context(), c.node, month, wallclock.Now())
+	m, err := client.BuildMonthReport(v.Context(), c.node, month, wallclock.Now())
 	if err == nil && c.role == roleAuditor {
 		openings, openingsErr := client.LoadOpenings(c.openingsPath)
 		if openingsErr != nil {
@@ -100,16 +100,16 @@ const networkCountsMaxAge = 5 * time.Minute
 // background, because that can take seconds. The returned function waits for the counts up to a
 // timeout. It also returns the time of counting, which is zero while the first count is running.
 // After an error the counts are empty.
-func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.Known, int64) {
+func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {
-		return func(time.Duration) ([]figures.Known, int64) { return nil, 1 }
+		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
 	}
-	cached, _ := c.months.LoadOrStore(month, &backgroundValue[[]figures.Known]{})
-	return cached.(*backgroundValue[[]figures.Known]).refresh(networkCountsMaxAge, c.tasks.running.Go, func() ([]figures.Known, error) {
+	cached, _ := c.months.LoadOrStore(month, &backgroundValue[[]figures.RiskStatistic]{})
+	return cached.(*backgroundValue[[]figures.RiskStatistic]).refresh(networkCountsMaxAge, c.tasks.running.Go, func() ([]figures.RiskStatistic, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		counts, _ := client.KnownOf(ctx, node, month) // the printable page reports this error
+		counts, _ := client.RiskStatistics(ctx, node, month) // the printable page reports this error
 		return counts, nil
 	})
 }
@@ -119,7 +119,7 @@ func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figure
 func (c *Console) readMonthWithCounts(v *visit) (*figures.Month, error) {
 	m, err := c.readSelectedMonth(v)
 	if node, ok := c.node.(client.RiskNode); ok && err == nil {
-		m.Known, err = client.KnownOf(v.Context(), node, m.Name)
+		m.Known, err = client.RiskStatistics(v.Context(), node, m.Name)
 	}
 	return m, err
 }
@@ -145,7 +145,7 @@ func (c *Console) monthPage(v *visit) error {
 			counts, countedMS := c.startNetworkCounts(m.Name)(startPageWait)
 			m.Known, page.Reading = counts, countedMS == 0
 		}
-		if m.Sealed() {
+		if m.IsUnreadable() {
 			page.Fault = v.explainError(errSealedForOthers)
 		}
 		page.Empty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Fault == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)

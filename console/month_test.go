@@ -22,7 +22,7 @@ func lastMonth() time.Time { return time.Now().AddDate(0, 0, -time.Now().Day()) 
 func dayFiguresJSON(t *testing.T, date string) []byte {
 	t.Helper()
 	text, err := json.Marshal(figures.Day{Date: date, Version: 2, Institution: hostile, Figures: []figures.Figure{
-		{Words: figures.Words{Rail: hostile, Channel: hostile, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}})
+		{Words: figures.Dimensions{Rail: hostile, Channel: hostile, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.
 	reporterNames, letters := nameMap{}, client.InstitutionLetters(institutions)
 	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.translate("institution %s", letters[institution.Reporter])
-		if index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Opens(institution) }); index >= 0 {
+		if index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Matches(institution) }); index >= 0 {
 			reporterNames[institution.Reporter] = openings[index].Name
 		}
 		if institution.Reporter == profile.Reporter {

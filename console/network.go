@@ -138,7 +138,7 @@ func (c *Console) networkCSV(v *visit) error {
 	for _, n := range newNodeViews(status.Rows, wallclock.Now()) {
 		row := []string{n.Name, n.Institution, n.Role}
 		if !n.Down {
-			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.InForce, formatUint(uint64(n.RulesVersion)), apiv1.Moment(n.CertificateExpiresAtMs))
+			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.InForce, formatUint(uint64(n.RulesVersion)), apiv1.FormatMillis(n.CertificateExpiresAtMs))
 		}
 		table = append(table, append(row, make([]string, len(table[0])-len(row))...))
 	}

@@ -58,7 +58,7 @@ func TestDownNodeShowsItsLastStatus(t *testing.T) {
 
 func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
 	until := time.Now().Add(time.Hour)
-	alarms := []string{"the hub has turned rule large off until " + apiv1.Moment(until.UnixMilli()) + ": checks ignore it. To turn it on earlier, run `risknet rules off large --end`"}
+	alarms := []string{"the hub has turned rule large off until " + apiv1.FormatMillis(until.UnixMilli()) + ": checks ignore it. To turn it on earlier, run `risknet rules off large --end`"}
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets, node.institution = &apiv1.RuleSetsResponse{}, &apiv1.Institution{Stage: "live"}
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Role: "leader", Alarms: alarms}, {Name: "n2", Role: "voter", Alarms: alarms}}}

@@ -107,7 +107,7 @@ func (c *Console) sendApplication(v *visit, name string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if !application.Fits(name) {
+	if !application.CommitsToName(name) {
 		return errors.New(v.translate("name: the application is not one of %q; give the name under which it was written", name))
 	}
 	author, err := v.author()

@@ -85,7 +85,7 @@ type effectView struct {
 	Change   *diffView // rule changes; nil if none or if a set is unreadable
 }
 
-func (l locale) newEffectView(d *explain.Deed) effectView {
+func (l locale) newEffectView(d *explain.Effect) effectView {
 	out := effectView{Set: d.Set, Trial: d.Trial, CanTry: d.Trial != ""}
 	if d.Trial == explain.NotTried {
 		out.Trial = ""
@@ -339,7 +339,7 @@ func (c *Console) draftComment(v *visit, draft *client.CommandDraft) string {
 
 // saveOpenings copies the openings in a draft's comment to openings.txt, if they match the ledger.
 func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
-	draftOpenings, _ := client.OpeningsIn(draft.Comment)
+	draftOpenings, _ := client.ParseOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || c.openingsPath == "" {
 		return nil
 	}
@@ -348,7 +348,7 @@ func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
 		return err
 	}
 	for _, o := range draftOpenings {
-		if slices.ContainsFunc(institutions, o.Opens) {
+		if slices.ContainsFunc(institutions, o.Matches) {
 			if err := client.AddOpening(c.openingsPath, o); err != nil {
 				return err
 			}
@@ -372,7 +372,7 @@ func (c *Console) submitHubCommand(v *visit, cmd *hubCommand, send func(*client.
 		}
 		if len(cosigners) > 0 {
 			author = author.Drafting(cosigners...)
-			author.NoteTrial(cmd.trial)
+			author.AttachTrial(cmd.trial)
 		}
 	}
 	err = send(author)

@@ -219,7 +219,7 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 		state.moment = m
 		state.closeOnce.Do(func() { h.closeOnShutdown() })
 	}
-	answer, err := state.restored.Ask(ctx, question)
+	answer, err := state.restored.CheckQuestion(ctx, question)
 	return answer, state.size, err
 }
 

@@ -40,7 +40,7 @@ func (c *Console) stoppedTotals(v *visit) (totals []stat) {
 			continue
 		}
 		stopped, refused, checked := countBetween(counts, period.from, period.to)
-		total := stat{Label: period.label, Number: explain.Many(stopped), Note: fmt.Sprintf(v.either("%s of them refused; of %s checked payments", "其中拒绝 %s 笔；共查询 %s 笔"), explain.Many(refused), explain.Many(checked))}
+		total := stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: fmt.Sprintf(v.either("%s of them refused; of %s checked payments", "其中拒绝 %s 笔；共查询 %s 笔"), explain.FormatNumber(refused), explain.FormatNumber(checked))}
 		if since.After(period.from) {
 			total.Note += fmt.Sprintf(v.either(", counted since %s", "，自 %s起统计"), v.formatDay(since, now))
 		}

@@ -111,7 +111,7 @@ func (c *Console) ownInstitutionCode(v *visit) string {
 	if err != nil {
 		return ""
 	}
-	code, _ := client.AcquirerNamed(directory, profile.Institution) // without a code, the page shows all acquirers
+	code, _ := client.FindAcquirer(directory, profile.Institution) // without a code, the page shows all acquirers
 	return code
 }
 
@@ -271,7 +271,7 @@ func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 		return "", err
 	}
 	name := strings.TrimSpace(values.Get("acquirer"))
-	code, err := client.AcquirerNamed(directory, name)
+	code, err := client.FindAcquirer(directory, name)
 	switch {
 	case name == "":
 		return "", errors.New(v.translate("acquirer: is missing; give its code, such as 0102"))
@@ -315,7 +315,7 @@ func (v *visit) lastDayField(cmd *hubCommand, change *risk.PermitChange, text st
 func (v *visit) permitReasonField(cmd *hubCommand, change *risk.PermitChange, text string) field {
 	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", v.translate("Choose one")}}}
 	for _, reason := range risk.PermitReasons() {
-		english, chinese := reason.WayOut()
+		english, chinese := reason.NextStep()
 		input.Options = append(input.Options, option{reason.String(), v.either(english, chinese)})
 	}
 	reason, err := risk.ParsePermitReason(text)

@@ -9,8 +9,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// PersonIs sets the user's name, which colleagues see in the shared inbox.
-func (c *Console) PersonIs(name string) {
+// SetUserName sets the user's name, which colleagues see in the shared inbox.
+func (c *Console) SetUserName(name string) {
 	if name = strings.TrimSpace(name); name != "" {
 		c.userName.Store(&name)
 	}
@@ -19,7 +19,7 @@ func (c *Console) PersonIs(name string) {
 // resolveUserName returns the name to record when the user claims an inbox entry, or "" if none is
 // known. A non-empty entered name replaces the stored one.
 func (c *Console) resolveUserName(entered string) string {
-	c.PersonIs(entered)
+	c.SetUserName(entered)
 	if name := c.userName.Load(); name != nil {
 		return *name
 	}
@@ -47,7 +47,7 @@ func (c *Console) changeUserName(v *visit) error {
 	if name == "" {
 		return c.showInboxError(v, http.StatusBadRequest, newPageError("请填写姓名", "name: is missing; enter your name"))
 	}
-	c.PersonIs(name)
+	c.SetUserName(name)
 	return v.redirect("inbox?all=no")
 }
 

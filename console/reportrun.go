@@ -90,7 +90,7 @@ func (c *Console) rememberReported(ctx context.Context, kind risk.Kind, value st
 // recordFormat records how the file was interpreted. Call it after the file has been read.
 func (r *importResult) recordFormat(rows *client.RowReader) {
 	r.Sheets, r.States = rows.OtherSheets, rows.UnknownStates
-	r.Form, r.Unused, r.LeftOut, r.Columns = rows.Form(), rows.Unused, rows.LeftOut(), rows.Columns
+	r.Form, r.Unused, r.LeftOut, r.Columns = rows.DescribeLayout(), rows.Unused, rows.SkippedByReason(), rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
 
@@ -144,7 +144,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 	if err := c.node.PrepareImport(ctx, importer, author.Reporter); err != nil {
 		return nil, nil, err
 	}
-	if rows.Delists() {
+	if rows.HasDelistingDates() {
 		importer.Standing = importer.Past // needed to end listings that the file marks as ended
 	}
 	return importer, rows, nil
@@ -220,7 +220,7 @@ func (l locale) formatPreview(lines []string) string {
 	return strings.Join(texts, "；")
 }
 
-// formatPattern matches the translatable parts of [client.RowReader.Form].
+// formatPattern matches the translatable parts of [client.RowReader.DescribeLayout].
 var formatPattern = regexp.MustCompile(`^the sheet "(.*)" of a workbook|header in line (\d+)$|semicolons|tabs|bars`)
 
 // describeFormat translates the description of a file's format.

@@ -15,7 +15,7 @@ func TestReportsAndErrorsAreCountedByWeek(t *testing.T) {
 	}
 	publish := risk.Item{Op: risk.ItemPublish, Code: 12}
 	addEntry(&counts, sunday, []risk.Item{publish, publish, publish}, risk.Outcome{Status: risk.Created}, risk.Outcome{Status: risk.Refused}, risk.Outcome{Status: risk.Created})
-	addEntry(&older, sunday.AddDate(0, 0, -6), []risk.Item{publish}, risk.Outcome{Status: risk.CreatedBeside})
+	addEntry(&older, sunday.AddDate(0, 0, -6), []risk.Item{publish}, risk.Outcome{Status: risk.CreatedParallel})
 	addEntry(&counts, sunday.Add(2*time.Hour), []risk.Item{{Op: risk.ItemLift, Reason: risk.LiftError}, {Op: risk.ItemLift, Reason: risk.LiftWithdrawn}}, risk.Outcome{Status: risk.Lifted}, risk.Outcome{Status: risk.Lifted})
 	counts.merge(&older)
 	for day, want := range map[int]weekReports{14: {3, 0}, 21: {0, 1}} {

@@ -25,7 +25,7 @@ type riskNode interface {
 	Inbox(ctx context.Context, after uint64, states []string, fn func(*apiv1.InboxEntry) error) error
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
 	HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
-	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.Named, []*apiv1.AskedToken, error)
+	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error)
 	WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error)
 	WatchAlerts(ctx context.Context, after uint64, follow bool, fn func(*apiv1.Alert) error) error
 

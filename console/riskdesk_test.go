@@ -134,12 +134,12 @@ func (n *fakeRiskData) HandleEntry(_ context.Context, in *apiv1.HandleEntryReque
 	return &apiv1.InboxEntry{Id: in.Id}, nil
 }
 
-func (n *fakeRiskData) NameSubjects(_ context.Context, _ risk.Kind, in io.Reader, reject func(int, error)) (client.Named, []*apiv1.AskedToken, error) {
+func (n *fakeRiskData) NameSubjects(_ context.Context, _ risk.Kind, in io.Reader, reject func(int, error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	text, err := io.ReadAll(in)
 	if strings.Contains(string(text), "NULL") {
 		reject(2, errors.New("merchant: is a placeholder"))
 	}
-	return client.Named{"0102": "0102/M-7"}, []*apiv1.AskedToken{{Token: []byte{1, 2}}}, err
+	return client.IdentifiersByToken{"0102": "0102/M-7"}, []*apiv1.AskedToken{{Token: []byte{1, 2}}}, err
 }
 
 func (n *fakeRiskData) WatchSubjects(_ context.Context, _ risk.Kind, tokens []*apiv1.AskedToken) (uint64, error) {
@@ -187,7 +187,7 @@ func (n *fakeRiskData) ReportOutcomes(_ context.Context, outcomes []*apiv1.Payme
 	results := []*apiv1.PaymentOutcomeResult{}
 	for _, o := range outcomes {
 		r := &apiv1.PaymentOutcomeResult{Decisions: 1}
-		if o.TransactionId != "" && n.pastDecisions != nil && !apiv1.OnePayment(n.pastDecisions.Decisions) {
+		if o.TransactionId != "" && n.pastDecisions != nil && !apiv1.AreOnePayment(n.pastDecisions.Decisions) {
 			r = &apiv1.PaymentOutcomeResult{Error: "transaction_id: several payments have the number"}
 		}
 		results = append(results, r)

@@ -185,7 +185,7 @@ func (h *searchHandlers) findPayments(v *visit, s *client.SearchText) (hits []se
 	if len(answers) == 0 {
 		return nil, err
 	}
-	if apiv1.OnePayment(answers) { // show only the newest answer
+	if apiv1.AreOnePayment(answers) { // show only the newest answer
 		return []searchHit{v.paymentHit(answers[0])}, nil
 	}
 	for _, a := range answers[:min(len(answers), maxHits)] {
@@ -402,7 +402,7 @@ func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisions
 // rememberIdentifier caches an identifier in memory under its keyed hashes, so that pages that know
 // only a hash can show the identifier.
 func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
-	byToken := client.Named{}
+	byToken := client.IdentifiersByToken{}
 	for _, t := range s.Tokens {
 		byToken[hex.EncodeToString(t.Token)] = text
 	}

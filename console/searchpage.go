@@ -140,5 +140,5 @@ func subjectURL(s *apiv1.Subject) string {
 // it or because the id is malformed.
 func isNotFound(err error) bool {
 	call, ok := errors.AsType[*client.CallError](err)
-	return ok && (call.IsNotFound() || call.Misused())
+	return ok && (call.IsNotFound() || call.IsInvalidRequest())
 }

@@ -117,7 +117,7 @@ func (c *Console) startPage(v *visit) error {
 		total := hours.sum(displayedHours, 0)
 		missingReason := v.missingAnswersReason(stopped)
 		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny, missingReason)...); isIncomplete(stopped.payments, total.Stopped()) {
-			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.Many(stopped.payments), explain.Many(total.Stopped()), missingReason)
+			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(stopped.payments), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	v.addStopped(page, stopped, now)
@@ -178,7 +178,7 @@ func (v *visit) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 		}
 	}
 	payees := v.countPayees(passedEntries)
-	figure := stat{Label: v.either("Passed, listed afterwards", "通过后列入名单"), Number: explain.Many(payments), Note: v.either("nothing is open", "无未处理事项")}
+	figure := stat{Label: v.either("Passed, listed afterwards", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: v.either("nothing is open", "无未处理事项")}
 	if payees > 0 {
 		figure.Note, figure.Link = v.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), v.link("alerts")
 	}
@@ -190,14 +190,14 @@ func (v *visit) addStopped(page *startView, stopped *stoppedSummary, now time.Ti
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
 	page.AllRefusals = v.link(decisionsURL(sinceMs, 0, risk.Deny))
 	for _, r := range stopped.reasons[:min(len(stopped.reasons), maxReasonRows)] {
-		reasonBar := bar{Text: v.reasonText(r.Reason), Number: explain.Many(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(stopped.reasons[0].count))}
+		reasonBar := bar{Text: v.reasonText(r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(stopped.reasons[0].count))}
 		if r.Rule != "" {
 			reasonBar.Link = v.link(pageURL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
 		}
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
 	for _, decision := range stopped.newest {
-		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: v.reasonText(strictestReason(decision)), Found: decision.Found().GetResult(), AtMS: decision.AtMs}
+		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: v.reasonText(strictestReason(decision)), Found: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
 			row.Order = v.either("without a number", "无订单号")
 		}

@@ -246,7 +246,7 @@ func (v *visit) missingAnswersReason(s *stoppedSummary) string {
 func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason string) []stat {
 	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refused)}
 	if isIncomplete(s.refused, countedRefusals) {
-		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(countedRefusals), missingReason)
+		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refused), explain.FormatNumber(countedRefusals), missingReason)
 	}
 	refused := stat{Label: l.either("Amount refused", "拒绝金额"), Number: sumWithoutAmounts(s.refused)}
 	if sums := l.formatTotals(s.amounts); len(sums) > 0 {
@@ -257,7 +257,7 @@ func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason
 		notes = append(notes, fmt.Sprintf(l.either("since %s", "%s 以来"), formatClock(s.oldestMs)))
 	}
 	refused.Note = strings.Join(notes, " · ")
-	goodCustomers := stat{Label: l.either("Good customers stopped", "误拦正常客户"), Number: explain.Many(s.goodCustomers[0])}
+	goodCustomers := stat{Label: l.either("Good customers stopped", "误拦正常客户"), Number: explain.FormatNumber(s.goodCustomers[0])}
 	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
 	case change < 0:
 		goodCustomers.Note = l.withCount(phrase{"%d fewer than the day before", "较前一日少 %d 笔"}, -change)

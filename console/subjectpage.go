@@ -237,8 +237,8 @@ func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, subjectAct
 	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []stat{{Label: v.either("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.Many(subjectActivity.stopped) + suffix},
-		{Label: v.either("Amount stopped", "拦截金额"), Number: sumWithoutAmounts(subjectActivity.stopped)}, {Label: v.either("Fraud or charged back", "欺诈或拒付"), Number: explain.Many(subjectActivity.frauds)}}
+	page.Figures = []stat{{Label: v.either("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stopped) + suffix},
+		{Label: v.either("Amount stopped", "拦截金额"), Number: sumWithoutAmounts(subjectActivity.stopped)}, {Label: v.either("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.frauds)}}
 	if amounts := v.formatSums(subjectActivity.amounts); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
 		page.Figures[1].Note = strings.Join(amounts[1:], v.either(", ", "，"))
@@ -277,7 +277,7 @@ func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*
 			return nil
 		}
 		alert := v.alertView(&letThrough, 0)
-		figure := stat{Label: v.either("Passed before it was listed", "列入名单前已放行"), Number: explain.Many(alert.Count), Link: v.link("alerts/" + alert.ID), Note: v.either("look-back alert", "回溯预警")}
+		figure := stat{Label: v.either("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.Count), Link: v.link("alerts/" + alert.ID), Note: v.either("look-back alert", "回溯预警")}
 		if len(alert.Amounts) > 0 {
 			figure.Note = alert.Amounts[0] + v.either(", ", "，") + figure.Note
 		}

@@ -196,7 +196,7 @@ func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow)
 // eventText describes what a command did.
 func (l locale) eventText(params risk.Params, names nameMap) string {
 	switch p := params.(type) {
-	case *risk.Apply:
+	case *risk.RecordApplication:
 		return l.translate("%s has applied.", names.displayName(p.Reporter.String()))
 	case *risk.Admit:
 		return l.translate("%s was taken in.", names.displayName(p.Reporter.String()))

@@ -53,7 +53,7 @@ func (l *memoryLedger) grow(t *testing.T, startMs int64, n int) {
 		if i%2 == 1 {
 			command.Params = &risk.Listings{}
 			item := risk.Item{Op: risk.ItemPublish, Commitment: risk.Hash{1}, Kind: risk.KindMerchant, Code: 12, Level: 1, List: risk.ListBlack, Expiry: startMs + 1e9, SourceDate: startMs, Origin: risk.Origin{Kind: risk.OriginOwn}}
-			command.Items = []risk.Item{item, {Op: risk.ItemAlso, Commitment: risk.Hash{2}, Kind: risk.KindPhone}}
+			command.Items = []risk.Item{item, {Op: risk.ItemAddIdentifier, Commitment: risk.Hash{2}, Kind: risk.KindPhone}}
 			leaf.Outcomes = []risk.Outcome{{Status: risk.Created}, {Status: risk.Created}}
 		}
 		public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}

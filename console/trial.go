@@ -112,7 +112,7 @@ func (c *Console) startTrial(v *visit, source []byte, signURL string) error {
 
 func (v *visit) newTrialView(r *trialResult) *trialView {
 	view := &trialView{Number: v.PathValue("number"), Source: string(r.source), Gaps: v.formatAll(explain.Gaps(r.Reach)),
-		Lines: []string{v.format(explain.Reach(r.Reach))}, Back: r.signURL, Time: v.either("Payments of the last 24 hours", "近 24 小时的交易")}
+		Lines: []string{v.format(explain.TrialCoverage(r.Reach))}, Back: r.signURL, Time: v.either("Payments of the last 24 hours", "近 24 小时的交易")}
 	if r.days > 1 {
 		view.Time = v.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
 	}
@@ -120,7 +120,7 @@ func (v *visit) newTrialView(r *trialResult) *trialView {
 		return view
 	}
 	view.Changed = v.console.node.Profile().Role() == roleHub
-	view.Lines = append(view.Lines, v.format(explain.Stopped(r.TrialResult)), v.format(explain.Released(r.TrialResult)))
+	view.Lines = append(view.Lines, v.format(explain.NewlyStopped(r.TrialResult)), v.format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind {
 		if b.GetAll().GetPayments() > 0 {
 			view.Gaps = append(view.Gaps, v.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, v.format(explain.Payments(b.All))))
@@ -211,7 +211,7 @@ func (c *Console) startHitCount(v *visit) error {
 }
 
 func (v *visit) newHitsView(r *apiv1.HitsResult) *hitsView {
-	view := &hitsView{Number: v.PathValue("number"), Reach: v.format(explain.Reach(r.Reach)), Gaps: v.formatAll(explain.Gaps(r.Reach))}
+	view := &hitsView{Number: v.PathValue("number"), Reach: v.format(explain.TrialCoverage(r.Reach)), Gaps: v.formatAll(explain.Gaps(r.Reach))}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	fewCount := uint32(0)
 	for _, rule := range r.Rules {

@@ -36,7 +36,7 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	good, total := all.GetConfirmedGood(), all.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
 	charts := &trialCharts{Key: []legendRow{{"stop", l.either("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
-		{"all", l.either("not known: ", "结果未知：") + explain.Many(unknown)}, {"main", l.either("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
+		{"all", l.either("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.either("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
 	charts.Ended = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Key)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))

@@ -122,7 +122,7 @@ func formatClock(startMs int64) string { return time.UnixMilli(startMs).Format("
 
 // describe returns one text with the hour's count and one with the baseline.
 func (u *unusualHour) describe(l locale) (actual, baseline string) {
-	clock, n, usual := formatClock(u.start), explain.Many(u.payments), explain.Many(u.usualPayments)
+	clock, n, usual := formatClock(u.start), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
 	if u.hasTooFew {
 		return fmt.Sprintf(l.either("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), clock, n), fmt.Sprintf(l.either("usually at least %s", "平时至少 %s 笔"), usual)
 	}
@@ -151,7 +151,7 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 		h, hour := p.hours[startMs], formatClock(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Title: fmt.Sprintf(l.either("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.Many(h.GetStepUp()), explain.Many(limited), explain.Many(h.GetDeny()))}
+			Title: fmt.Sprintf(l.either("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.Below = hour
 		}
@@ -159,7 +159,7 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
-		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.Many(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
+		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.FormatNumber(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
 		if n := h.Stopped(); n > mostStopped {
 			busiestHour, mostStopped = startMs, n
 		}
@@ -183,7 +183,7 @@ func (l locale) periodStartText(begin int64) string {
 // figures returns the totals of checked and of stopped payments.
 func (p *pastHours) figures(l locale) []stat {
 	total := p.sum(displayedHours, 0)
-	checked := stat{Label: fmt.Sprintf(l.either("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.Many(total.Payments())}
+	checked := stat{Label: fmt.Sprintf(l.either("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
 	weekAgo, endedHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
 	if p.hasBaseline() && weekAgo.Payments() > 0 {
 		change := 100 * (float64(endedHours.Payments())/float64(weekAgo.Payments()) - 1)
@@ -202,7 +202,7 @@ func (p *pastHours) figures(l locale) []stat {
 		}
 		notes = append(notes, l.either("usual: ", "平时 ")+to+"%")
 	}
-	stopped := stat{Label: l.either("Stopped or verified", "拦截或核身"), Number: explain.Many(total.Stopped()), Note: strings.Join(notes, l.either(" · ", "，"))}
+	stopped := stat{Label: l.either("Stopped or verified", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.either(" · ", "，"))}
 	return []stat{checked, stopped}
 }
 

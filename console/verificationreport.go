@@ -126,7 +126,7 @@ func toProblem(err error) (p problem, isFinding bool) {
 		p.Kind, p.Number = problemLeaf, leaf.Leaf
 	} else if _, ok := errors.AsType[*audit.BadTile](err); ok {
 		p.Kind = problemTile
-	} else if _, ok := errors.AsType[*audit.KeptError](err); ok {
+	} else if _, ok := errors.AsType[*audit.SavedStateError](err); ok {
 		p.Kind = problemKept
 	}
 	return p, p.Kind != ""
@@ -175,7 +175,7 @@ func (l locale) formatNodes(nodes []namedNode) string {
 
 // addResults fills the report from a verification's result and error. nodeAddress identifies the
 // node whose ledger was read.
-func (r *verificationReport) addResults(outcome *audit.Account, err error, nodes []*apiv1.Node, nodeAddress string) {
+func (r *verificationReport) addResults(outcome *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string) {
 	r.Size, r.Root, r.Origin = outcome.Signed.Size, hex.EncodeToString(outcome.Signed.Root[:]), outcome.Signed.Origin
 	findNode := func(name string) namedNode {
 		index := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Name == name || n.Http == name })

@@ -111,7 +111,7 @@ func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint6
 	if !r.hasNoProblems() {
 		return verdict{Text: l.translate("Something is wrong."), Why: l.either("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
 	}
-	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.Many(r.Size), l.entryNumbers(r.Size))}
+	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.entryNumbers(r.Size))}
 	switch missing, nodeCount := len(r.Missing()), len(r.Nodes); {
 	case missing == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
 		result.Why += fmt.Sprintf(l.either(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
@@ -123,7 +123,7 @@ func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint6
 	if !isSizeKnown {
 		result.Why += l.either(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
 	} else if unverifiedCount > 0 {
-		result.Text += fmt.Sprintf(l.either(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.Many(unverifiedCount))
+		result.Text += fmt.Sprintf(l.either(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
 	}
 	return result
 }
@@ -145,7 +145,7 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	}
 	history := fmt.Sprintf(l.either("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
 	if r.Before > 0 {
-		history += fmt.Sprintf(l.either(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.Many(r.Before))
+		history += fmt.Sprintf(l.either(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
 	}
 	copies, tone := 0, "good"
 	for _, n := range r.Nodes {
@@ -157,8 +157,8 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 		tone = "warn"
 	}
 	return []verifiedAspect{
-		{"good", explain.Many(r.Size) + l.either(" signatures", " 个签名"), l.either("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
-		{"good", explain.Many(r.Size) + l.either(" decisions", " 项处理结果"), l.either("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
+		{"good", explain.FormatNumber(r.Size) + l.either(" signatures", " 个签名"), l.either("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
+		{"good", explain.FormatNumber(r.Size) + l.either(" decisions", " 项处理结果"), l.either("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
 		{"good", l.either("One history", "账本唯一"), history},
 		{tone, fmt.Sprintf(l.either("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), copies, len(r.Nodes)), l.either("What these nodes store is what the ledger says.", "节点实际存储的内容与账本一致。")},
 	}

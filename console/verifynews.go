@@ -87,7 +87,7 @@ func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *n
 		if newest.isTruncated = len(newest.lines) >= maxNewestEntries; newest.isTruncated {
 			break
 		}
-		lines, older, err := ledger.Back(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerStep, entriesPerStep)
+		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerStep, entriesPerStep)
 		if err != nil { // the rest of the page still works
 			newest.readFailed = true
 			break

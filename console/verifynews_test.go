@@ -21,7 +21,7 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 		newEntry.At = time.Now().Add(-age)
 		return newEntry
 	}
-	ledger := &fakeLedger{lines: []*audit.Line{entry(1, "activate_rules", time.Hour), entry(0, "found", 25*time.Hour)}, account: audit.Account{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
+	ledger := &fakeLedger{lines: []*audit.Line{entry(1, "activate_rules", time.Hour), entry(0, "found", 25*time.Hour)}, account: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
@@ -51,7 +51,7 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	node := withAuditorRole(t, &fakeNode{})
 	node.profile.Reporter, node.profile.Institution = risk.ID{0xac}.String(), "Acme Bank"
 	node.institutions = []*apiv1.Institution{{Reporter: risk.ID{0xac}.String()}}
-	ledger.account = audit.Account{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
+	ledger.account = audit.VerificationResult{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
 	web := openConsole(t, node, "")
 	web.post(200, "verify")
 	wantInOrder(t, web.waitForPage("verify"), "The ledger was not as usual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
@@ -60,7 +60,7 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 }
 
 func TestOneNewEntryHasNoPlural(t *testing.T) {
-	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.Account{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
+	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")

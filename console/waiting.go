@@ -186,7 +186,7 @@ func (v *visit) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool,
 
 // shortMoney formats an amount, omitting the currency code if it is not a known one.
 func (l locale) shortMoney(minor int64, currency string) string {
-	if _, ok := risk.Currencies.Named(currency); !ok {
+	if _, ok := risk.Currencies.Canonical(currency); !ok {
 		currency = ""
 	}
 	return strings.TrimSpace(l.money(minor, currency))

@@ -53,17 +53,17 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // listing
 		risk.TokenDays * oneDay, retention, // listing lifted as an error
-		risk.WordsDays * oneDay,            // text of a complaint
-		partner.Keep,                       // hold or warning
+		risk.SealedTextDays * oneDay,       // text of a complaint
+		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
 		millis(check.IdleMillis),            // payment counters
 		retention,                           // an institution's exceptions
 		links.OnboardedRetention, retention, // credit codes of merchants, and a no to a withdrawn case
-		inbox.Keep, inbox.KeepDone, // inbox
+		inbox.Retention, inbox.DoneRetention, // inbox
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
-	complaintPeriods := []time.Duration{risk.TokenDays * oneDay, retention, risk.WordsDays * oneDay, retention}
+	complaintPeriods := []time.Duration{risk.TokenDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}
 	for _, page := range []struct {
 		file, from, to string
 		times          []time.Duration

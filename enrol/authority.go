@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Vouches verifies that ca is the certificate authority of the hub's network. The network argument
+// VerifyCA verifies that ca is the certificate authority of the hub's network. The network argument
 // is that network's name. The other nodes would refuse a node with a certificate from any other CA.
-func (h *Hub) Vouches(ca *node.Authority, network string) error {
+func (h *Hub) VerifyCA(ca *node.Authority, network string) error {
 	if name := ca.Network(); name != network {
 		return fmt.Errorf("ca: belongs to another network, %q, but the profile is for %q; specify the CA certificate and key of %q", name, network, network)
 	}

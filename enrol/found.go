@@ -22,8 +22,8 @@ import (
 // network). All other nodes join by invitation, including the hub's own. This way each machine
 // generates its own keys, and never sees another machine's.
 
-// FoundOptions describe the new network.
-type FoundOptions struct {
+// CreateNetworkOptions describe the new network.
+type CreateNetworkOptions struct {
 	Name        string // the network's name
 	Dir         string // the directory to create
 	Institution string // the hub's name
@@ -37,8 +37,8 @@ type FoundOptions struct {
 	Now             time.Time
 }
 
-// Founded describes the new network and its files.
-type Founded struct {
+// CreatedNetwork describes the new network and its files.
+type CreatedNetwork struct {
 	Network string // the network's id
 	Config  string // the first node's configuration
 	Profile string // the hub's client configuration
@@ -48,7 +48,7 @@ type Founded struct {
 // name.
 var networkName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
 
-func (o *FoundOptions) validate() error {
+func (o *CreateNetworkOptions) validate() error {
 	switch {
 	case !networkName.MatchString(o.Name):
 		return fmt.Errorf("name: %q must be lowercase letters, digits and hyphens, separated by dots, such as risk.example", o.Name)
@@ -69,7 +69,7 @@ func (o *FoundOptions) validate() error {
 
 // founder writes the first files of a network.
 type founder struct {
-	FoundOptions
+	CreateNetworkOptions
 	dir      *folder
 	ca       *node.Authority
 	reporter risk.ID
@@ -82,13 +82,13 @@ type founder struct {
 	founding []*risk.Signed
 }
 
-// Found creates the directory of a new network, with the CA, the hub's keys and profile, and the
+// CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, and the
 // first node's files. The directory appears atomically.
-func Found(o FoundOptions) (*Founded, error) {
+func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	f := &founder{FoundOptions: o}
+	f := &founder{CreateNetworkOptions: o}
 	var err error
 	if f.dir, err = newFolder(o.Dir); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func Found(o FoundOptions) (*Founded, error) {
 	if _, err := f.dir.complete(nil); err != nil {
 		return nil, err
 	}
-	return &Founded{Network: f.network.String(), Config: filepath.Join(o.Dir, o.Node, configFile), Profile: filepath.Join(o.Dir, o.Institution+".yaml")}, nil
+	return &CreatedNetwork{Network: f.network.String(), Config: filepath.Join(o.Dir, o.Node, configFile), Profile: filepath.Join(o.Dir, o.Institution+".yaml")}, nil
 }
 
 // writeAll writes files into a subdirectory of the new directory.
@@ -177,7 +177,7 @@ func (f *founder) commands() ([]*risk.Signed, error) {
 		hubKeys = append(hubKeys, publicKey(key))
 	}
 	commandParams := []risk.Params{
-		&risk.Found{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
+		&risk.FoundNetwork{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
 			HubCommitment: risk.CommitInstitution(f.salt, f.reporter, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
 		&risk.PutNode{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.logKey)},
 	}

@@ -12,14 +12,14 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-func foundOptions(t *testing.T) enrol.FoundOptions {
-	return enrol.FoundOptions{Name: "risk.example", Dir: filepath.Join(t.TempDir(), "founding"), Institution: "hub", Node: "n1",
+func foundOptions(t *testing.T) enrol.CreateNetworkOptions {
+	return enrol.CreateNetworkOptions{Name: "risk.example", Dir: filepath.Join(t.TempDir(), "founding"), Institution: "hub", Node: "n1",
 		Raft: "n1.example:7001", API: "n1.example:7002", HTTP: "n1.example:7003", Keys: 3, Threshold: 2, Now: time.Now()}
 }
 
 func TestFoundWritesAllFiles(t *testing.T) {
 	options := foundOptions(t)
-	founded, err := enrol.Found(options)
+	founded, err := enrol.CreateNetwork(options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,19 +55,19 @@ func TestFoundWritesAllFiles(t *testing.T) {
 
 func TestFoundRefusesWrongOptions(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*enrol.FoundOptions)
+		change func(*enrol.CreateNetworkOptions)
 		want   string
 	}{
-		"a name with spaces":                 {func(options *enrol.FoundOptions) { options.Name = "my network" }, "name"},
-		"an unspecified address":             {func(options *enrol.FoundOptions) { options.Raft = "0.0.0.0:7001" }, "raft"},
-		"too few keys":                       {func(options *enrol.FoundOptions) { options.Keys = 1 }, "threshold"},
-		"an existing directory":              {func(options *enrol.FoundOptions) { options.Dir = filepath.Dir(options.Dir) }, "exists"},
-		"a node without a name":              {func(options *enrol.FoundOptions) { options.Node = "" }, "node"},
-		"the same address for two listeners": {func(options *enrol.FoundOptions) { options.API = options.Raft }, ""},
+		"a name with spaces":                 {func(options *enrol.CreateNetworkOptions) { options.Name = "my network" }, "name"},
+		"an unspecified address":             {func(options *enrol.CreateNetworkOptions) { options.Raft = "0.0.0.0:7001" }, "raft"},
+		"too few keys":                       {func(options *enrol.CreateNetworkOptions) { options.Keys = 1 }, "threshold"},
+		"an existing directory":              {func(options *enrol.CreateNetworkOptions) { options.Dir = filepath.Dir(options.Dir) }, "exists"},
+		"a node without a name":              {func(options *enrol.CreateNetworkOptions) { options.Node = "" }, "node"},
+		"the same address for two listeners": {func(options *enrol.CreateNetworkOptions) { options.API = options.Raft }, ""},
 	} {
 		options := foundOptions(t)
 		c.change(&options)
-		if _, err := enrol.Found(options); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := enrol.CreateNetwork(options); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -36,8 +36,8 @@ type JoinOptions struct {
 	Waiting func(Terms, risk.PublicKey)
 }
 
-// Entered is a node that has joined, and has not run yet.
-type Entered struct {
+// JoinedNode is a node that has joined, and has not run yet.
+type JoinedNode struct {
 	Terms
 	Network string // the network's name
 	Node    risk.ID
@@ -51,7 +51,7 @@ type Entered struct {
 
 // Join makes the node's keys, gets a certificate for them, and writes the node's directory. After an error, the
 // directory does not exist, and the node needs a new invitation.
-func Join(ctx context.Context, o JoinOptions) (*Entered, error) {
+func Join(ctx context.Context, o JoinOptions) (*JoinedNode, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ type joiner struct {
 	reporter risk.ID // the reporting id in the node's settings
 }
 
-func (j *joiner) run() (*Entered, error) {
+func (j *joiner) run() (*JoinedNode, error) {
 	if err := j.exchangeProofs(); err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (j *joiner) requestAdmission() error {
 }
 
 // completeDirectory verifies the answer, and writes the remaining files of the directory.
-func (j *joiner) completeDirectory(f *folder, a *admission) (*Entered, error) {
+func (j *joiner) completeDirectory(f *folder, a *admission) (*JoinedNode, error) {
 	if err := j.checkAdmission(a); err != nil {
 		return nil, fmt.Errorf("admission: %w", err)
 	}
@@ -279,7 +279,7 @@ func (j *joiner) completeDirectory(f *folder, a *admission) (*Entered, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Entered{Terms: j.terms, Network: j.network, Node: id, Config: path,
+	return &JoinedNode{Terms: j.terms, Network: j.network, Node: id, Config: path,
 		LogKey: node.LogVerifier(a.Origin, j.keys.log), Reporter: j.reporter}, nil
 }
 

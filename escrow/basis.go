@@ -9,7 +9,7 @@ import (
 
 // Listings has the data that decides whether a merchant can have an escrow.
 type Listings struct {
-	All         []*risk.Standing // of all tokens of the merchant, in every state
+	All         []*risk.ListingDetail // of all tokens of the merchant, in every state
 	Policy      *risk.Policy
 	IsProtected bool  // the hub protects the merchant against reports of members
 	Now         int64 // Unix milliseconds
@@ -18,7 +18,7 @@ type Listings struct {
 // counts reports whether a listing can be a reason for an escrow. Its risk type must endanger prepaid money. Listings
 // of victims do not count. Nor does a listing that is not meant for screening payments, that only advises observing,
 // or that the hub has barred from delaying money after a complaint.
-func counts(s *risk.Standing) bool {
+func counts(s *risk.ListingDetail) bool {
 	limit := s.Listing.Dispute.AtMost
 	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
 		s.Body.Action >= risk.StepUp && (limit == 0 || limit >= risk.DelaySettlement)
@@ -27,7 +27,7 @@ func counts(s *risk.Standing) bool {
 // weigh weighs the listings that count, as a check does. If withSuspended is set, it treats suspended listings as in
 // force.
 func (l *Listings) weigh(withSuspended bool) risk.Weight {
-	var counted []*risk.Standing
+	var counted []*risk.ListingDetail
 	for _, s := range l.All {
 		if !counts(s) {
 			continue
@@ -89,8 +89,8 @@ func (l *Listings) Code() uint32 {
 	return uint32(mostSevere.Code)
 }
 
-// Missing returns an error that says why the listings do not permit an escrow, or nil if they do.
-func (l *Listings) Missing() error {
+// ValidateForEscrow returns an error that says why the listings do not permit an escrow, or nil if they do.
+func (l *Listings) ValidateForEscrow() error {
 	w := l.weigh(false)
 	switch {
 	case l.suffices(w):
@@ -128,12 +128,12 @@ func (l *Listings) EndReason(startedAt int64) string {
 }
 
 // endOf returns why and since when a listing does not count. The reason is empty if it still counts.
-func listingEnd(s *risk.Standing, now int64) (reason string, at int64) {
+func listingEnd(s *risk.ListingDetail, now int64) (reason string, at int64) {
 	l := &s.Listing
 	switch state := l.StateAt(now); {
 	case l.Dispute.Freed:
 		return Complaint, max(l.EndedAt, l.ChangedAt)
-	case l.Dispute.Ends != 0 && l.VerifiesAt(now): // the reporter has not answered
+	case l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(now): // the reporter has not answered
 		return Complaint, l.Dispute.Late
 	case l.Dispute.Complaint != (risk.ID{}) && !counts(s):
 		return Complaint, l.ChangedAt

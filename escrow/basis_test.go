@@ -11,8 +11,8 @@ import (
 
 const testNow = 1_800_000_000_000
 
-func report(reporter byte, code uint16, changes ...func(*risk.Standing)) *risk.Standing {
-	s := &risk.Standing{Listing: risk.Listing{Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: testNow - 1000, ChangedAt: testNow - 1000,
+func report(reporter byte, code uint16, changes ...func(*risk.ListingDetail)) *risk.ListingDetail {
+	s := &risk.ListingDetail{Listing: risk.Listing{Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: testNow - 1000, ChangedAt: testNow - 1000,
 		Item: risk.Item{Kind: risk.KindMerchant, Code: code, Level: 2, Expiry: testNow + 1000, Origin: risk.Origin{Kind: risk.OriginOwn}}}, Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}}
 	for _, change := range changes {
 		change(s)
@@ -20,18 +20,18 @@ func report(reporter byte, code uint16, changes ...func(*risk.Standing)) *risk.S
 	return s
 }
 
-func listingsOf(all ...*risk.Standing) *Listings {
+func listingsOf(all ...*risk.ListingDetail) *Listings {
 
 	return &Listings{All: all, Policy: risk.DefaultPolicy(), Now: testNow}
 }
 
-func inState(state risk.ListingState) func(*risk.Standing) {
-	return func(s *risk.Standing) { s.Listing.State, s.Listing.EndedAt = state, testNow-1 }
+func inState(state risk.ListingState) func(*risk.ListingDetail) {
+	return func(s *risk.ListingDetail) { s.Listing.State, s.Listing.EndedAt = state, testNow-1 }
 }
 
 func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
-	authority := func(s *risk.Standing) { s.Listing.Item.Origin.Kind = risk.OriginAuthority }
-	byHub := func(s *risk.Standing) { s.ByHub = true }
+	authority := func(s *risk.ListingDetail) { s.Listing.Item.Origin.Kind = risk.OriginAuthority }
+	byHub := func(s *risk.ListingDetail) { s.ByHub = true }
 	protected := func(l *Listings) *Listings { l.IsProtected = true; return l }
 	for name, c := range map[string]struct {
 		listings *Listings
@@ -42,29 +42,31 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 		"a member's authority":      {listingsOf(report(1, 13, authority)), "only one origin"},
 		"one reporter twice":        {listingsOf(report(1, 9), report(1, 14)), "only one origin"},
 		"a second of another type":  {listingsOf(report(1, 9), report(2, 12)), "only one origin"},
-		"a second for onboarding":   {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
-		"a second that observes":    {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Action = risk.Observe })), "only one origin"},
+		"a second for onboarding":   {listingsOf(report(1, 9), report(2, 9, func(s *risk.ListingDetail) { s.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
+		"a second that observes":    {listingsOf(report(1, 9), report(2, 9, func(s *risk.ListingDetail) { s.Body.Action = risk.Observe })), "only one origin"},
 		"other types":               {listingsOf(report(1, 12), report(2, 12)), "no report of risk type"},
 		"a suspended second origin": {listingsOf(report(1, 9), report(2, 9, inState(risk.Suspended))), "has suspended"},
 		"a protected merchant":      {protected(listingsOf(report(1, 9), report(2, 9))), "the hub protects it"},
 	} {
-		if err := c.listings.Missing(); (err == nil) != (c.missing == "") || c.listings.PermitEscrow() != (err == nil) || err != nil && !strings.Contains(err.Error(), c.missing) {
+		if err := c.listings.ValidateForEscrow(); (err == nil) != (c.missing == "") || c.listings.PermitEscrow() != (err == nil) || err != nil && !strings.Contains(err.Error(), c.missing) {
 			t.Errorf("%s: %v; want %q", name, err, c.missing)
 		}
 	}
 }
 
 func TestEachEndOfAListingEndsTheEscrow(t *testing.T) {
-	for want, changes := range map[string][]func(*risk.Standing){
+	for want, changes := range map[string][]func(*risk.ListingDetail){
 		ListingWithdrawn: {inState(risk.Withdrawn)},
 		ListingUndone:    {inState(risk.Undone)},
 		ListingLifted:    {inState(risk.LiftedError)},
-		ListingExpired:   {func(s *risk.Standing) { s.Listing.Item.Expiry = testNow }},
-		TooFewOrigins:    {func(s *risk.Standing) { s.Reputation.Errors = 1000 }},
+		ListingExpired:   {func(s *risk.ListingDetail) { s.Listing.Item.Expiry = testNow }},
+		TooFewOrigins:    {func(s *risk.ListingDetail) { s.Reputation.Errors = 1000 }},
 		Complaint: {
-			func(s *risk.Standing) { inState(risk.LiftedError)(s); s.Listing.Dispute.Freed = true },
-			func(s *risk.Standing) { s.Listing.Dispute = risk.Dispute{Late: testNow, Ends: testNow + 1000} },
-			func(s *risk.Standing) { s.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, AtMost: risk.StepUp} },
+			func(s *risk.ListingDetail) { inState(risk.LiftedError)(s); s.Listing.Dispute.Freed = true },
+			func(s *risk.ListingDetail) { s.Listing.Dispute = risk.Dispute{Late: testNow, Ends: testNow + 1000} },
+			func(s *risk.ListingDetail) {
+				s.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, AtMost: risk.StepUp}
+			},
 		},
 	} {
 		for _, change := range changes {

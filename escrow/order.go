@@ -26,9 +26,9 @@ type Order struct {
 	holdReturns int64 // sum of the holds whose money went back to the buyer, even if the order had no more
 }
 
-// AddOf returns the event with which an order was added, and the events after it. It returns nil if the order was
+// FindAddEvent returns the event with which an order was added, and the events after it. It returns nil if the order was
 // not added, or was removed. The events must be sorted.
-func AddOf(events []*Event) (add *Event, rest []*Event) {
+func FindAddEvent(events []*Event) (add *Event, rest []*Event) {
 	isUntouched := true
 	for i, e := range events {
 		switch {
@@ -58,7 +58,7 @@ func movesMoney(e *Event) bool { return e.What == PaidOut || e.What == Refunded 
 // OrderOf applies the sorted events of an order. end is the end of its escrow, or nil. holds are the holds that
 // partners have asked for on this order. It returns nil if the order is in no escrow.
 func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
-	add, rest := AddOf(events)
+	add, rest := FindAddEvent(events)
 	if add == nil {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 
 // ValidateText validates the length of a text that a person has written into a field.
 func ValidateText(field, text string) error {
-	if len(text) > partner.MaxWords || !utf8.ValidString(text) {
-		return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）", "%s: has %d bytes; at most %d are allowed, in UTF-8", field, len(text), partner.MaxWords)
+	if len(text) > partner.MaxNoteBytes || !utf8.ValidString(text) {
+		return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）", "%s: has %d bytes; at most %d are allowed, in UTF-8", field, len(text), partner.MaxNoteBytes)
 	}
 	return nil
 }

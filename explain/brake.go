@@ -5,7 +5,7 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // BrakedRules explains why an answer used the previous version of some rules. A node reverts
 // ("brakes") new rules automatically if they stop too many good payments.
 func BrakedRules(rules []string) Text {
-	return Say("these rules run as in the previous rule set at this node, because the new one stopped too many good payments: %[1]s",
+	return Textf("these rules run as in the previous rule set at this node, because the new one stopped too many good payments: %[1]s",
 		"新规则集拦截的正常交易过多，以下规则在本节点已退回上一版：%[1]s", ruleList(rules))
 }
 
@@ -13,12 +13,12 @@ func BrakedRules(rules []string) Text {
 // reader's nodes, and a "members_braked" entry concerns other institutions.
 func explainBraked(e *apiv1.InboxEntry) []Text {
 	if e.What == "members_braked" {
-		return []Text{Say("these rules run as in the previous rule set at %[1]s: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),
-			Say("roll the set back with risknet rules rollback, or allow it to stop more with risknet rules activate --may-stop",
+		return []Text{Textf("these rules run as in the previous rule set at %[1]s: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),
+			Textf("roll the set back with risknet rules rollback, or allow it to stop more with risknet rules activate --may-stop",
 				"如规则有误，请用 risknet rules rollback 撤回；如确需拦截如此多的交易，请用 risknet rules activate --may-stop 提高上限")}
 	}
-	return []Text{Say("these rules run as in the previous rule set at your nodes: %[1]s", "以下规则在本机构节点已退回上一版：%[1]s", ruleList(e.Rules)),
-		Say("for the counts, run risknet rules brake", "统计数据见 risknet rules brake")}
+	return []Text{Textf("these rules run as in the previous rule set at your nodes: %[1]s", "以下规则在本机构节点已退回上一版：%[1]s", ruleList(e.Rules)),
+		Textf("for the counts, run risknet rules brake", "统计数据见 risknet rules brake")}
 }
 
 // ruleList converts rule ids to a commaList. The ids are not translated.

@@ -9,19 +9,19 @@ import (
 // causeTexts explains why a stopped payment may now proceed. It is keyed by the Cause of a
 // "can_go_on" alert.
 var causeTexts = map[string]Text{
-	"rule_off":       Say("the hub has turned a rule off", "清算机构已停用规则"),
-	"rule_braked":    Say("the brake has restored the previous version of a rule", "规则已自动恢复到上一版本"),
-	"rules_replaced": Say("another rule set is active now", "现已启用另一规则集"),
+	"rule_off":       Textf("the hub has turned a rule off", "清算机构已停用规则"),
+	"rule_braked":    Textf("the brake has restored the previous version of a rule", "规则已自动恢复到上一版本"),
+	"rules_replaced": Textf("another rule set is active now", "现已启用另一规则集"),
 }
 
 // ReleasedPayment lists the rules that stopped a payment and explains why it may now proceed.
 func ReleasedPayment(a *apiv1.Alert) Text {
-	return Say("%[3]s %[1]s had stopped it, and %[2]s", "当时由规则 %[1]s 拦截，%[2]s", strings.Join(a.Rules, ", "), causeText(a.Cause), pluralize(len(a.Rules), "rule", "rules"))
+	return Textf("%[3]s %[1]s had stopped it, and %[2]s", "当时由规则 %[1]s 拦截，%[2]s", strings.Join(a.Rules, ", "), causeText(a.Cause), pluralize(len(a.Rules), "rule", "rules"))
 }
 
 // ReleasedPayments explains which rule change released a group of payments, and what to do next.
 func ReleasedPayments(cause string) Text {
-	return Say("%[1]s, and nothing else stops these payments; check each of them again, then release the held ones, and let the payers of the refused ones pay again",
+	return Textf("%[1]s, and nothing else stops these payments; check each of them again, then release the held ones, and let the payers of the refused ones pay again",
 		"%[1]s，且这些交易已不受其他拦截；请逐笔重新查询，再放行已冻结的交易，并请被拒交易的付款方重新支付", causeText(cause))
 }
 
@@ -29,5 +29,5 @@ func causeText(cause string) Text {
 	if text, ok := causeTexts[cause]; ok {
 		return text
 	}
-	return Say("the rules have changed", "规则已变更") // a cause from a newer node
+	return Textf("the rules have changed", "规则已变更") // a cause from a newer node
 }

@@ -22,7 +22,7 @@ type Node interface {
 	Policy(ctx context.Context) (*risk.Policy, error)
 	// Lives returns the maximum lifetime of listings in days, by risk code. The limit in others
 	// applies to all remaining codes.
-	Lives(ctx context.Context) (lives []risk.LongestLife, others uint32, err error)
+	Lives(ctx context.Context) (lives []risk.MaxLifetime, others uint32, err error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 	Protections(ctx context.Context) ([]*apiv1.Protection, error)
 	RuleSets(ctx context.Context) (*apiv1.RuleSetsResponse, error)
@@ -30,9 +30,9 @@ type Node interface {
 	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
 }
 
-// Deed describes the effect of a command on the network. The command is usually a draft that still
+// Effect describes the effect of a command on the network. The command is usually a draft that still
 // needs signatures.
-type Deed struct {
+type Effect struct {
 	ID       string // command id; empty until the command is signed
 	Kind     string
 	Does     []Text // the effect, then its details
@@ -46,8 +46,8 @@ type Deed struct {
 	Trial string
 }
 
-func (deed *Deed) addEffect(english, chinese string, args ...any) {
-	deed.Does = append(deed.Does, Say(english, chinese, args...))
+func (deed *Effect) addEffect(english, chinese string, args ...any) {
+	deed.Does = append(deed.Does, Textf(english, chinese, args...))
 }
 
 // overrideHintPattern matches the part of an error message that suggests flags to override the
@@ -57,7 +57,7 @@ var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+(
 // addWarning adds err as a warning, unless err is nil. The same error would stop the command if it
 // were sent directly rather than drafted. The Chinese warning consists of the chinese argument
 // followed by the English error message.
-func (deed *Deed) addWarning(chinese string, err error) {
+func (deed *Effect) addWarning(chinese string, err error) {
 	if err == nil {
 		return
 	}
@@ -66,14 +66,14 @@ func (deed *Deed) addWarning(chinese string, err error) {
 		text = rest
 	}
 	text = overrideHintPattern.ReplaceAllString(text, "")
-	deed.Warnings = append(deed.Warnings, Say("%s", chinese+"：%s", text))
+	deed.Warnings = append(deed.Warnings, Textf("%s", chinese+"：%s", text))
 }
 
 // Explainer describes the effects of commands, from their bytes and the state of the network.
 type Explainer struct {
 	// Note is no longer used. Failures to read the network's state are reported as warnings.
 	//
-	// Deprecated: see [Deed.Warnings].
+	// Deprecated: see [Effect.Warnings].
 	Note func(string)
 	// ReaderProfile holds the keys that decrypt the texts in a draft. If it is nil, encrypted texts
 	// are omitted.
@@ -90,7 +90,7 @@ type Explainer struct {
 // Subject is an identifier that the signer expects to find in a draft.
 type Subject struct {
 	Text  string // as the signer typed it
-	Asked risk.Asked
+	Asked risk.TokenLookup
 	// isFound is set once a command in the draft refers to the identifier.
 	isFound bool
 }
@@ -111,7 +111,7 @@ func New(ctx context.Context, node Node, openings []client.NamedOpening, subject
 
 // Draft verifies a draft against the network and its author's keys, and explains each command in
 // it. If Draft returns an error, the draft must not be signed.
-func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Deed, error) {
+func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Effect, error) {
 	id, err := risk.ParseHash(fmt.Sprintf("%x", e.network.NetworkId))
 	if err != nil {
 		return nil, err
@@ -120,10 +120,10 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]De
 		return nil, err
 	}
 	e.trial = draft.Trial
-	draftOpenings, _ := client.OpeningsIn(draft.Comment) // untrusted; admittedName and Who verify them
+	draftOpenings, _ := client.ParseOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
 	e.openings = slices.Concat(e.openings, draftOpenings)
 	commands, signed := draft.Commands()
-	deeds := make([]Deed, len(commands))
+	deeds := make([]Effect, len(commands))
 	for i, command := range commands {
 		if deeds[i], err = e.Command(ctx, command, signed[i].Bodies); err != nil {
 			return nil, err
@@ -133,8 +133,8 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]De
 	return deeds, nil
 }
 
-// AllMet returns an error if one of the subjects passed to [New] does not appear in the draft.
-func (e *Explainer) AllMet() error {
+// VerifyExpectedSubjects returns an error if one of the subjects passed to [New] does not appear in the draft.
+func (e *Explainer) VerifyExpectedSubjects() error {
 	for _, s := range e.subjects {
 		if !s.isFound {
 			return fmt.Errorf("subject: the draft is not about %s; do not sign it, and ask its author", s.Text)
@@ -148,34 +148,34 @@ func (e *Explainer) AllMet() error {
 func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk.Token) Text {
 	description := kindText(kind)
 	if scope != (risk.Scope{}) {
-		description = Say("%s of scope %s", "%s（范围 %s）", description, scope)
+		description = Textf("%s of scope %s", "%s（范围 %s）", description, scope)
 	}
 	for _, s := range e.subjects {
 		if s.Asked.Kind == kind && s.Asked.Scope == scope && s.Asked.Token == token {
 			s.isFound = true
-			return Say("%s, which is %s", "%s（即 %s）", description, s.Text)
+			return Textf("%s, which is %s", "%s（即 %s）", description, s.Text)
 		}
 	}
-	return Say("%s with token %x (see --subject)", "%s（令牌 %x，请向起草人核对具体标识）", description, token[:])
+	return Textf("%s with token %x (see --subject)", "%s（令牌 %x，请向起草人核对具体标识）", description, token[:])
 }
 
 // Command explains a command. It returns an error if it cannot explain all of the command, because
 // nobody should sign such a command.
-func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Deed, error) {
-	deed := Deed{Kind: command.Params.Kind().String()}
+func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Effect, error) {
+	deed := Effect{Kind: command.Params.Kind().String()}
 	var err error
 	switch p := command.Params.(type) {
 	case *risk.Admit, *risk.Advance, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
 		e.explainInstitutions(&deed, p)
 	case *risk.SetPurposes:
 		e.explainPurposes(&deed, p)
-	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetLives, *risk.SetInstitutionCodes:
+	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetMaxLifetimes, *risk.SetInstitutionCodes:
 		err = e.explainSettings(ctx, &deed, p)
 	case *risk.ActivateRules:
 		err = e.explainActivateCommand(ctx, &deed, p.Version)
 	case *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
 		err = e.explainRules(ctx, &deed, p)
-	case *risk.SetClosedDays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
+	case *risk.SetHolidays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
 		err = e.explainComplaints(ctx, &deed, p, bodies)
 	case *risk.SetProducts, *risk.Permits:
 		e.explainProducts(&deed, p)
@@ -189,19 +189,19 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 
 // Kind describes the purpose of a kind of command.
 func Kind(kind risk.CommandKind) Text {
-	return Say("%[1]s", "%[2]s", kind.Deed(), kind.DeedInChinese())
+	return Textf("%[1]s", "%[2]s", kind.Description(), kind.DescriptionInChinese())
 }
 
-// Who returns the name and reporting id of an institution. The reporting id is the pseudonym under
-// which the institution reports. If the name is unknown, Who returns only the id.
-func (e *Explainer) Who(reporter risk.ID) Text {
+// NameInstitution returns the name and reporting id of an institution. The reporting id is the pseudonym under
+// which the institution reports. If the name is unknown, NameInstitution returns only the id.
+func (e *Explainer) NameInstitution(reporter risk.ID) Text {
 	if reporter.String() == e.network.Hub {
-		return Say("the hub", "清算机构")
+		return Textf("the hub", "清算机构")
 	}
 	if institution := e.institution(reporter); institution != nil {
-		return WhoIs(client.NameOf(e.openings, institution), institution.Reporter)
+		return InstitutionText(client.InstitutionName(e.openings, institution), institution.Reporter)
 	}
-	return WhoIs("", reporter.String())
+	return InstitutionText("", reporter.String())
 }
 
 func (e *Explainer) institution(reporter risk.ID) *apiv1.Institution {
@@ -212,24 +212,24 @@ func (e *Explainer) institution(reporter risk.ID) *apiv1.Institution {
 	return e.institutions[index]
 }
 
-// WhoIs formats an institution's name and reporting id. The name may be empty.
-func WhoIs(name, reporter string) Text {
+// InstitutionText formats an institution's name and reporting id. The name may be empty.
+func InstitutionText(name, reporter string) Text {
 	if name == "" {
-		return Say("institution %s", "机构 %s", reporter)
+		return Textf("institution %s", "机构 %s", reporter)
 	}
-	return Say("%s (%s)", "%s（%s）", name, reporter)
+	return Textf("%s (%s)", "%s（%s）", name, reporter)
 }
 
-func (e *Explainer) explainInstitutions(deed *Deed, params risk.Params) {
+func (e *Explainer) explainInstitutions(deed *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		deed.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.Who(p.Reporter))
+		deed.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
 	case *risk.RetireKey:
-		end := Say("at once", "立即")
+		end := Textf("at once", "立即")
 		if p.At != 0 {
-			end = Say("at %s", "于 %s ", formatUTC(p.At))
+			end = Textf("at %s", "于 %s ", formatUTC(p.At))
 		}
-		deed.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.Who(p.Reporter), end)
+		deed.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
 		deed.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
@@ -250,18 +250,18 @@ func (e *Explainer) explainInstitutions(deed *Deed, params risk.Params) {
 func (e *Explainer) admittedName(p *risk.Admit) Text {
 	for _, o := range e.openings {
 		if o.Reporter == p.Reporter && risk.CommitInstitution(o.Salt, o.Reporter, o.Name) == p.Commitment {
-			return Say("%s", " %s ", o.Name)
+			return Textf("%s", " %s ", o.Name)
 		}
 	}
-	return Say("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
+	return Textf("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
-func (e *Explainer) explainAdvance(deed *Deed, p *risk.Advance) {
-	stage := Say("its stage", "当前阶段")
+func (e *Explainer) explainAdvance(deed *Effect, p *risk.Advance) {
+	stage := Textf("its stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
-		stage = Say("%s", "“%s”", Word(institution.Stage))
+		stage = Textf("%s", "“%s”", Word(institution.Stage))
 	}
-	deed.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.Who(p.Reporter), stage, Word(p.To.String()))
+	deed.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Word(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
 		deed.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
@@ -279,6 +279,6 @@ func (e *Explainer) explainAdvance(deed *Deed, p *risk.Advance) {
 }
 
 // formatUTC formats Unix milliseconds as a time in UTC. It returns "" for zero.
-func formatUTC(millis int64) string { return apiv1.Moment(millis) }
+func formatUTC(millis int64) string { return apiv1.FormatMillis(millis) }
 
-func kindText(kind risk.Kind) Text { return Say("%[1]s", "%[2]s", kind, rules.KindInChinese(kind)) }
+func kindText(kind risk.Kind) Text { return Textf("%[1]s", "%[2]s", kind, rules.KindInChinese(kind)) }

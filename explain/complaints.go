@@ -17,9 +17,9 @@ type complaintNode interface {
 
 // explainComplaints explains commands that answer complaints, pause complaint deadlines, erase
 // texts, or undo changes to listings.
-func (e *Explainer) explainComplaints(ctx context.Context, deed *Deed, params risk.Params, bodies []risk.Body) error {
+func (e *Explainer) explainComplaints(ctx context.Context, deed *Effect, params risk.Params, bodies []risk.Body) error {
 	switch p := params.(type) {
-	case *risk.SetClosedDays:
+	case *risk.SetHolidays:
 		deed.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
 		for _, period := range p.Periods {
 			deed.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
@@ -34,7 +34,7 @@ func (e *Explainer) explainComplaints(ctx context.Context, deed *Deed, params ri
 		}
 	case *risk.Undo:
 		deed.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
-			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.Who(p.Reporter), p.From, p.To-1, len(p.Listings))
+			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.NameInstitution(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
 			deed.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
 		}
@@ -52,8 +52,8 @@ func (e *Explainer) explainComplaints(ctx context.Context, deed *Deed, params ri
 	return nil
 }
 
-func (e *Explainer) explainAnswer(ctx context.Context, deed *Deed, answer risk.ComplaintAnswer) error {
-	complaint := Say("complaint %s", "申诉 %s", answer.Complaint)
+func (e *Explainer) explainAnswer(ctx context.Context, deed *Effect, answer risk.ComplaintAnswer) error {
+	complaint := Textf("complaint %s", "申诉 %s", answer.Complaint)
 	if node, ok := e.node.(complaintNode); ok {
 		c, err := node.Complaint(ctx, answer.Complaint.String(), 0)
 		if err != nil {
@@ -63,7 +63,7 @@ func (e *Explainer) explainAnswer(ctx context.Context, deed *Deed, answer risk.C
 		if err != nil {
 			return err
 		}
-		complaint = Say("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.Who(reporter), Word(c.Ground))
+		complaint = Textf("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Word(c.Ground))
 		if err := e.markExpectedSubjects(ctx, node, c.Listing); err != nil {
 			return err
 		}
@@ -81,13 +81,13 @@ func (e *Explainer) explainAnswer(ctx context.Context, deed *Deed, answer risk.C
 
 // explainText decrypts an answer and adds its text and the names of its attachments to the deed, so
 // that the signer can read them.
-func (e *Explainer) explainText(deed *Deed, sealed []byte) {
+func (e *Explainer) explainText(deed *Effect, sealed []byte) {
 	if e.ReaderProfile == nil || len(sealed) == 0 {
 		return
 	}
-	content, err := e.ReaderProfile.OpenWords(sealed)
+	content, err := e.ReaderProfile.DecryptContent(sealed)
 	if err != nil {
-		deed.Warnings = append(deed.Warnings, Say("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
+		deed.Warnings = append(deed.Warnings, Textf("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
 		return
 	}
 	if content.Text != "" {

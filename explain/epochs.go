@@ -14,10 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UnlikeKeys returns an error if opening an epoch now would stop any node. An epoch is the period
+// VerifyNodesHaveKey returns an error if opening an epoch now would stop any node. An epoch is the period
 // during which one token key is in use. A node stops if it lacks the key, or if its key does not
 // match the commitment.
-func UnlikeKeys(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash) error {
+func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash) error {
 	var withoutKey, withOtherKey []string
 	for _, n := range nodes {
 		nodeCommitment, ok := EpochCommitment(n, epoch)
@@ -60,10 +60,10 @@ func EpochCommitment(n *apiv1.StatusRow, epoch risk.Epoch) (commitment []byte, o
 // release do not report their protocol.
 const firstReleaseProtocol = 2
 
-// EveryNodeApplies returns an error if raising the network to the given protocol version would stop
+// VerifyNodesSupportProtocol returns an error if raising the network to the given protocol version would stop
 // nodes that do not support it. Nodes that are down also cause an error, because their version is
 // unknown.
-func EveryNodeApplies(ctx context.Context, node Node, version uint32) error {
+func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) error {
 	if version > risk.ProtocolVersion {
 		return nil // the node rejects an unknown version itself
 	}
@@ -117,14 +117,14 @@ func (l *lostListings) String() string {
 	if l.count > maxExampleListings {
 		ellipsis = ", …"
 	}
-	return fmt.Sprintf("%s (%s%s)", Counted(l.count, "listing"), strings.Join(l.examples, ", "), ellipsis)
+	return fmt.Sprintf("%s (%s%s)", FormatCount(l.count, "listing"), strings.Join(l.examples, ", "), ellipsis)
 }
 
-// NothingLeftBehind returns an error if any listing in force still uses a token of the given epoch.
+// VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given epoch.
 //
 // The same subject may already be listed under the newer epoch, but only the reporter can match the
 // two tokens. The older listings end when the reporter imports its lists again.
-func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
+func VerifyNoListingInEpoch(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
 		switch {
@@ -159,9 +159,9 @@ func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOp
 
 // describe summarizes the listings of one reporter and explains how to keep them in force.
 func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, openings []client.NamedOpening) string {
-	institution, stage := WhoIs("", reporter), ""
+	institution, stage := InstitutionText("", reporter), ""
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
-		institution, stage = WhoIs(client.NameOf(openings, institutions[index]), reporter), institutions[index].Stage
+		institution, stage = InstitutionText(client.InstitutionName(openings, institutions[index]), reporter), institutions[index].Stage
 	}
 	if obstacle := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; obstacle != "" {
 		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, obstacle, formatUTC(l.lastExpiry))

@@ -32,7 +32,7 @@ func TestProtocolRaiseIsRefusedIfNodesWouldStop(t *testing.T) {
 		"half of the voters is old, and a node is down": {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 7), newStatus("down", 0)}, "the whole network"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := explain.EveryNodeApplies(t.Context(), &statusNetwork{rows: c.nodes}, 8)
+			err := explain.VerifyNodesSupportProtocol(t.Context(), &statusNetwork{rows: c.nodes}, 8)
 			if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
 				t.Errorf("got error %v, want %q", err, c.wantError)
 			}

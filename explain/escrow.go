@@ -6,14 +6,14 @@ import (
 )
 
 var escrowEnds = map[string]Text{
-	escrow.ListingWithdrawn: Say("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
-	escrow.ListingExpired:   Say("a listing of the merchant has expired", "该商户的名单记录已到期"),
-	escrow.ListingUndone:    Say("a report about the merchant was undone", "关于该商户的报送已被撤回"),
-	escrow.ListingLifted:    Say("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
-	escrow.ListingSuspended: Say("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
-	escrow.Complaint:        Say("a listing of the merchant does not count any more after a complaint", "经申诉，该商户的名单记录已不再有效"),
-	escrow.TooFewOrigins:    Say("two origins or an authority do not report the merchant any more", "已不再有两个独立来源或有权机关报送该商户"),
-	escrow.ByDecision:       Say("a person has ended it", "已由人工结束"),
+	escrow.ListingWithdrawn: Textf("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
+	escrow.ListingExpired:   Textf("a listing of the merchant has expired", "该商户的名单记录已到期"),
+	escrow.ListingUndone:    Textf("a report about the merchant was undone", "关于该商户的报送已被撤回"),
+	escrow.ListingLifted:    Textf("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
+	escrow.ListingSuspended: Textf("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
+	escrow.Complaint:        Textf("a listing of the merchant does not count any more after a complaint", "经申诉，该商户的名单记录已不再有效"),
+	escrow.TooFewOrigins:    Textf("two origins or an authority do not report the merchant any more", "已不再有两个独立来源或有权机关报送该商户"),
+	escrow.ByDecision:       Textf("a person has ended it", "已由人工结束"),
 }
 
 // EscrowEnd explains why an escrow has ended.
@@ -21,7 +21,7 @@ func EscrowEnd(reason string) Text {
 	if text, isKnown := escrowEnds[reason]; isKnown {
 		return text
 	}
-	return Say("%[1]s", "%[1]s", Word(reason)) // a reason from a newer node
+	return Textf("%[1]s", "%[1]s", Word(reason)) // a reason from a newer node
 }
 
 // explainEscrow explains an entry about an escrow, and names the command for the next step.
@@ -29,27 +29,27 @@ func explainEscrow(e *apiv1.InboxEntry) []Text {
 	orders := countText(int(e.Count), "order", "笔订单")
 	switch {
 	case e.What == "escrow_ended":
-		return []Text{Say("the escrow has ended, because %[1]s; its open orders are due to the merchant, so inform the merchant: risknet escrow notice %[2]s",
+		return []Text{Textf("the escrow has ended, because %[1]s; its open orders are due to the merchant, so inform the merchant: risknet escrow notice %[2]s",
 			"资金监管已结束：%[1]s。未结订单应结算给商户；请通知商户：risknet escrow notice %[2]s", EscrowEnd(e.Reason), e.Escrow)}
 	case e.State == "done" && e.Escrow != "":
-		return []Text{Say("escrow %[1]s", "资金监管 %[1]s", e.Escrow)}
+		return []Text{Textf("escrow %[1]s", "资金监管 %[1]s", e.Escrow)}
 	case e.State == "done":
 	case e.What == "escrow_possible":
-		return []Text{Say("two origins or an authority report that prepaid money is at risk; if this is your merchant, you can keep the money of its orders until they are delivered: risknet escrow start MERCHANT --clause CLAUSE",
+		return []Text{Textf("two origins or an authority report that prepaid money is at risk; if this is your merchant, you can keep the money of its orders until they are delivered: risknet escrow start MERCHANT --clause CLAUSE",
 			"两个独立来源或有权机关报送该商户的预付资金存在风险；如为本机构商户，可依据收单协议监管其订单资金，送达后再结算：risknet escrow start 商户号 --clause 协议条款")}
 	case e.What == "escrow_decide":
-		return []Text{Say("decide by %[2]s about %[1]s without a delivery: pay out, return to the buyers, or keep with a reason and a new date: risknet escrow decide %[3]s pay|return|keep",
+		return []Text{Textf("decide by %[2]s about %[1]s without a delivery: pay out, return to the buyers, or keep with a reason and a new date: risknet escrow decide %[3]s pay|return|keep",
 			"%[1]s仍未确认送达，请于 %[2]s 前决定：结算给商户、退回付款人，或说明理由后继续监管：risknet escrow decide %[3]s pay|return|keep", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_expiring":
-		return []Text{Say("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports",
+		return []Text{Textf("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports",
 			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 届时结束，未确认送达的 %[1]s将结算给商户。如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_due":
-		return []Text{Say("pay out or return the money of %[1]s: risknet escrow orders %[2]s --to-do", "%[1]s待结算或退回：risknet escrow orders %[2]s --to-do", orders, e.Escrow)}
+		return []Text{Textf("pay out or return the money of %[1]s: risknet escrow orders %[2]s --to-do", "%[1]s待结算或退回：risknet escrow orders %[2]s --to-do", orders, e.Escrow)}
 	case e.What == "escrow_suspended":
-		return []Text{Say("the hub has suspended a listing of the merchant; settle new orders as usual. Escrow %[2]s ends at %[1]s, unless the listing is in force again",
+		return []Text{Textf("the hub has suspended a listing of the merchant; settle new orders as usual. Escrow %[2]s ends at %[1]s, unless the listing is in force again",
 			"清算机构已暂停该商户的名单记录，新订单请照常结算。如记录未恢复，资金监管 %[2]s 将于 %[1]s 结束", formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_needs_merchant":
-		return []Text{Say("the merchant's tokens have changed, so the node cannot see when its listings end; name it again: risknet escrow rekey %[1]s MERCHANT",
+		return []Text{Textf("the merchant's tokens have changed, so the node cannot see when its listings end; name it again: risknet escrow rekey %[1]s MERCHANT",
 			"商户的令牌已变更，节点无法得知其名单记录何时终止；请重新指定商户：risknet escrow rekey %[1]s 商户号", e.Escrow)}
 	}
 	return nil

@@ -11,17 +11,17 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// ExceptionsUnasked follows the name of a node in a warning. The warning is shown if the node is
+// NodeDownWarningSuffix follows the name of a node in a warning. The warning is shown if the node is
 // down when an epoch is closed.
-const ExceptionsUnasked = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
+const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
 
-// ExceptionsLost returns an error if closing the older epoch would end any exceptions. An epoch is
+// VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An epoch is
 // the period during which one token key is in use. An exception is an institution's local override
 // of the advice for an identifier.
 //
-// ExceptionsLost also returns the names of the nodes that are down. Unlike
+// VerifyExceptionsSurvive also returns the names of the nodes that are down. Unlike
 // [VerifyNoExceptionIsLost], it does not treat them as an error.
-func ExceptionsLost(ctx context.Context, node Node) (downNodes []string, err error) {
+func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string, err error) {
 	nodes, err := node.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func describeLostExceptions(nodes []*apiv1.StatusRow) string {
 	var affectedNodes []string
 	for _, n := range nodes {
 		if n.ExceptionsLeftBehind > 0 {
-			affectedNodes = append(affectedNodes, fmt.Sprintf("%s (%s) has %s", n.Name, n.Institution, Many(n.ExceptionsLeftBehind)))
+			affectedNodes = append(affectedNodes, fmt.Sprintf("%s (%s) has %s", n.Name, n.Institution, FormatNumber(n.ExceptionsLeftBehind)))
 		}
 	}
 	if len(affectedNodes) == 0 {

@@ -37,8 +37,8 @@ func (*testNetwork) Policy(context.Context) (*risk.Policy, error) {
 	return risk.DefaultPolicy(), nil
 }
 
-func (*testNetwork) Lives(context.Context) ([]risk.LongestLife, uint32, error) {
-	return []risk.LongestLife{{Code: 12, Days: 90}}, 30, nil
+func (*testNetwork) Lives(context.Context) ([]risk.MaxLifetime, uint32, error) {
+	return []risk.MaxLifetime{{Code: 12, Days: 90}}, 30, nil
 }
 
 func (*testNetwork) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
@@ -85,7 +85,7 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{&risk.CloseEpoch{Epoch: 1}, "n2 () does not answer; start or upgrade each and try again"},
 		{&risk.RaiseProtocol{Version: 5}, "raises the network from protocol 4 to 5"},
 		{&risk.SetPolicy{Policy: policy}, "the network will refuse it"},
-		{&risk.SetLives{Lives: []risk.LongestLife{{Code: 12, Days: 60}}}, "code 12: 60 days instead of 90"},
+		{&risk.SetMaxLifetimes{Lives: []risk.MaxLifetime{{Code: 12, Days: 60}}}, "code 12: 60 days instead of 90"},
 		{&risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Closed: true}}, "imports refuse codes"},
 		{risk.StopOlderPrograms(), "makes programs that know only protocols 1 and 2 refuse"},
 		{&risk.ActivateRules{Version: 2}, "rule payee-black-grave advises limit instead of deny"},
@@ -138,7 +138,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that pass today: few proved fraudulent, 0 good; would let few through"; !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got trial text %s", text)
 	}
-	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.Stopped(result), explain.Released(result), explain.Reach(result.Reach), explain.FewMeans)...)
+	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.NewlyStopped(result), explain.NewlyAllowed(result), explain.TrialCoverage(result.Reach), explain.FewMeans)...)
 
 	before, err := rules.Parse(industry.Source)
 	if err != nil {

@@ -18,12 +18,12 @@ func holdEntry(e *apiv1.InboxEntry) (list []Text) {
 	}
 	switch {
 	case e.Group != "" && e.Count < e.GroupSize:
-		list = append(list, Say("%[1]s of %[2]s orders of one merchant", "同一商户 %[2]s 笔订单中的 %[1]s 笔", Many(int(e.Count)), Many(int(e.GroupSize))))
+		list = append(list, Textf("%[1]s of %[2]s orders of one merchant", "同一商户 %[2]s 笔订单中的 %[1]s 笔", FormatNumber(int(e.Count)), FormatNumber(int(e.GroupSize))))
 	case e.Group != "":
-		list = append(list, Say("%[1]s of one merchant", "同一商户的 %[1]s", countText(int(e.Count), "order", "笔订单")))
+		list = append(list, Textf("%[1]s of one merchant", "同一商户的 %[1]s", countText(int(e.Count), "order", "笔订单")))
 	}
 	if e.What == "hold_ending" && e.State != "done" {
-		list = append(list, Say("the merchant gets the money when the hold ends, unless it is returned to the payer or police or a court want it held for longer",
+		list = append(list, Textf("the merchant gets the money when the hold ends, unless it is returned to the payer or police or a court want it held for longer",
 			"止付到期后资金将结算给商户，除非此前退回付款人，或公安机关、法院要求延长止付"))
 	}
 	return list
@@ -32,13 +32,13 @@ func holdEntry(e *apiv1.InboxEntry) (list []Text) {
 func complaintEnd(state string, isAnotherReporter bool) Text {
 	switch {
 	case state == risk.Lapsed.String():
-		return Say("a listing of this merchant has ended, because its reporter did not answer a complaint", "报送机构未答复异议申诉，该商户的一条名单记录已失效")
+		return Textf("a listing of this merchant has ended, because its reporter did not answer a complaint", "报送机构未答复异议申诉，该商户的一条名单记录已失效")
 	case isAnotherReporter:
-		return Say("a complaint has ended a listing of this merchant", "该商户的一条名单记录已因异议申诉解除")
+		return Textf("a complaint has ended a listing of this merchant", "该商户的一条名单记录已因异议申诉解除")
 	case state == risk.Overturned.String():
-		return Say("the hub has overturned your listing of this merchant", "清算机构已撤销贵机构对该商户的报送")
+		return Textf("the hub has overturned your listing of this merchant", "清算机构已撤销贵机构对该商户的报送")
 	}
-	return Say("you have conceded a complaint about this merchant", "贵机构已接受关于该商户的异议申诉")
+	return Textf("you have conceded a complaint about this merchant", "贵机构已接受关于该商户的异议申诉")
 }
 
 // ComplaintHolds explains what happened to count holds after the end of a complaint. kind is the kind of their entry
@@ -47,11 +47,11 @@ func ComplaintHolds(kind string, count int) Text {
 	holds := countText(count, "hold", "笔止付请求")
 	switch kind {
 	case "holds_conceded":
-		return Say("your node has withdrawn %[1]s on its orders", "节点已撤回针对其订单的 %[1]s", holds)
+		return Textf("your node has withdrawn %[1]s on its orders", "节点已撤回针对其订单的 %[1]s", holds)
 	case "holds_kept":
-		return Say("your node has kept %[1]s with a reference of police or a court; tell that authority", "有 %[1]s附有公安机关或法院文书，未予撤回；请告知相应机关", holds)
+		return Textf("your node has kept %[1]s with a reference of police or a court; tell that authority", "有 %[1]s附有公安机关或法院文书，未予撤回；请告知相应机关", holds)
 	case "holds_unmatched":
-		return Say("your node has kept %[1]s with the same risk type and an unknown merchant; withdraw any that are about this merchant", "有 %[1]s风险类型相同但商户不明，未予撤回；如涉及该商户，请手动撤回", holds)
+		return Textf("your node has kept %[1]s with the same risk type and an unknown merchant; withdraw any that are about this merchant", "有 %[1]s风险类型相同但商户不明，未予撤回；如涉及该商户，请手动撤回", holds)
 	}
-	return Say("you have asked for %[1]s on its orders, and nothing was withdrawn; withdraw any that you no longer need", "贵机构对其订单有 %[1]s，均未撤回；如不再需要，请手动撤回", holds)
+	return Textf("you have asked for %[1]s on its orders, and nothing was withdrawn; withdraw any that you no longer need", "贵机构对其订单有 %[1]s，均未撤回；如不再需要，请手动撤回", holds)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // explainItems explains every field of each report and protection.
-func (e *Explainer) explainItems(ctx context.Context, deed *Deed, items []risk.Item, bodies []risk.Body) error {
+func (e *Explainer) explainItems(ctx context.Context, deed *Effect, items []risk.Item, bodies []risk.Body) error {
 	var protections []*apiv1.Protection
 	if slices.ContainsFunc(items, func(item risk.Item) bool { return item.Op == risk.ItemUnprotect }) {
 		var err error
@@ -22,7 +22,7 @@ func (e *Explainer) explainItems(ctx context.Context, deed *Deed, items []risk.I
 	for i := range items {
 		item, text := &items[i], string(bodies[i].Data)
 		switch item.Op {
-		case risk.ItemPublish, risk.ItemAlso:
+		case risk.ItemPublish, risk.ItemAddIdentifier:
 			if err := e.explainReport(deed, item, bodies[i].Data); err != nil {
 				return err
 			}
@@ -52,29 +52,29 @@ func (e *Explainer) explainItems(ctx context.Context, deed *Deed, items []risk.I
 func describeProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
 	index := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
 	if index < 0 {
-		return Say(", which the network does not know", "（网络中没有该保护记录）")
+		return Textf(", which the network does not know", "（网络中没有该保护记录）")
 	}
 	kind, _ := risk.ParseKind(protections[index].Kind)
-	return Say(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[index].Kind, kindText(kind), protections[index].Covers)
+	return Textf(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[index].Kind, kindText(kind), protections[index].Covers)
 }
 
-func (e *Explainer) explainReport(deed *Deed, item *risk.Item, data []byte) error {
+func (e *Explainer) explainReport(deed *Effect, item *risk.Item, data []byte) error {
 	body, err := risk.DecodeListingBody(data)
 	if err != nil {
 		return fmt.Errorf("has a report that the network would refuse: %w", err)
 	}
 	subject := e.describeSubject(item.Kind, item.Scope, body.Token)
-	if item.Op == risk.ItemAlso {
+	if item.Op == risk.ItemAddIdentifier {
 		deed.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
 		return nil
 	}
-	note := Say("", "")
+	note := Textf("", "")
 	if body.Note != "" || body.NoteZH != "" {
-		note = Say("; note: %q", "；备注：%q", body.Note+body.NoteZH)
+		note = Textf("; note: %q", "；备注：%q", body.Note+body.NoteZH)
 	}
-	victimNote := Say("", "")
+	victimNote := Textf("", "")
 	if body.Part == risk.PartVictim {
-		victimNote = Say("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
+		victimNote = Textf("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
 	}
 	deed.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
 		"将%s列入%s名单，至 %s 止：风险类型代码 %02d，等级 %d，建议措施 %s，信息来源 %s%s%s",

@@ -31,8 +31,8 @@ func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) T
 	case risk.KindMerchant, risk.KindStore, risk.KindTerminal, risk.KindMiniProgram:
 		predicate = "paid"
 	}
-	return Say("%[1]s of these %[2]s %[3]s "+auxiliary+" "+predicate+" since %[5]s", "自%[5]s起，这 %[2]s 个%[4]s中有 %[1]s 个发生过交易",
-		Many(paid), Many(subjects), english, chinese, formatRecentTime(since, now))
+	return Textf("%[1]s of these %[2]s %[3]s "+auxiliary+" "+predicate+" since %[5]s", "自%[5]s起，这 %[2]s 个%[4]s中有 %[1]s 个发生过交易",
+		FormatNumber(paid), FormatNumber(subjects), english, chinese, formatRecentTime(since, now))
 }
 
 // formatRecentTime formats t using "today" or "yesterday" where possible, and the date otherwise.
@@ -41,9 +41,9 @@ func formatRecentTime(t, now time.Time) Text {
 	clock := t.Format("15:04")
 	switch t.Format(time.DateOnly) {
 	case now.Format(time.DateOnly):
-		return Say("%[1]s today", "今天 %[1]s", clock)
+		return Textf("%[1]s today", "今天 %[1]s", clock)
 	case now.AddDate(0, 0, -1).Format(time.DateOnly):
-		return Say("yesterday %[1]s", "昨天 %[1]s", clock)
+		return Textf("yesterday %[1]s", "昨天 %[1]s", clock)
 	}
-	return Say("%[1]s", "%[1]s", t.Format(time.DateOnly+" 15:04"))
+	return Textf("%[1]s", "%[1]s", t.Format(time.DateOnly+" 15:04"))
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // explainProducts explains commands that add products, or change which acquirers may use them.
-func (e *Explainer) explainProducts(d *Deed, params risk.Params) {
+func (e *Explainer) explainProducts(d *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.SetProducts:
 		d.addEffect("adds %d products, which the hub can then open to acquirers; they cannot be removed again", "登记 %d 个产品，之后清算机构可向收单机构开放；登记后不能删除", len(p.Products))
@@ -23,13 +23,13 @@ func (e *Explainer) explainProducts(d *Deed, params risk.Params) {
 
 // PermitChange explains one change of an acquirer's permit.
 func PermitChange(c *risk.PermitChange) Text {
-	english, chinese := c.Reason.WayOut()
+	english, chinese := c.Reason.NextStep()
 	switch c.Act {
 	case risk.GrantPermit:
-		return Say("opens %s to acquirer %s until %s", "向收单机构 %[2]s 开放 %[1]s，有效期至 %[3]s", c.Product, c.Acquirer, client.LastDay(c.Until))
+		return Textf("opens %s to acquirer %s until %s", "向收单机构 %[2]s 开放 %[1]s，有效期至 %[3]s", c.Product, c.Acquirer, client.LastDay(c.Until))
 	case risk.RefusePermit:
-		return Say("refuses %[1]s to acquirer %[2]s; a permission that it has stays valid until its date. Next step: %[3]s", "不向收单机构 %[2]s 开放 %[1]s；已开放的到期前仍有效。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
+		return Textf("refuses %[1]s to acquirer %[2]s; a permission that it has stays valid until its date. Next step: %[3]s", "不向收单机构 %[2]s 开放 %[1]s；已开放的到期前仍有效。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	default:
-		return Say("takes %[1]s from acquirer %[2]s at once. Next step: %[3]s", "立即收回收单机构 %[2]s 的 %[1]s。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
+		return Textf("takes %[1]s from acquirer %[2]s at once. Next step: %[3]s", "立即收回收单机构 %[2]s 的 %[1]s。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	}
 }

@@ -13,8 +13,8 @@ func purposeList(purposes risk.Purpose) commaList {
 }
 
 // explainPurposes explains a change of the purposes for which an institution may use the shared data.
-func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
-	d.addEffect("lets %s use shared data for %s", "将%s的数据用途变更为：%s", e.Who(p.Reporter), purposeList(p.To))
+func (e *Explainer) explainPurposes(d *Effect, p *risk.SetPurposes) {
+	d.addEffect("lets %s use shared data for %s", "将%s的数据用途变更为：%s", e.NameInstitution(p.Reporter), purposeList(p.To))
 	if added := p.To &^ p.From; added != 0 {
 		d.addEffect("new: %s", "新增用途：%s", purposeList(added))
 	}
@@ -25,7 +25,7 @@ func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
 		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
 	}
 	if p.From&^p.To&risk.PurposeScreening != 0 {
-		d.Warnings = append(d.Warnings, Say("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
+		d.Warnings = append(d.Warnings, Textf("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
 	}
 	if institution := e.institution(p.Reporter); institution != nil {
 		d.addWarning("网络将拒绝该指令", client.ValidatePurposes(p, institution))
@@ -35,9 +35,9 @@ func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
 // explainPurposesEntry explains the inbox entry that an institution receives when its purposes
 // change.
 func explainPurposesEntry(e *apiv1.InboxEntry) Text {
-	text := Say("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", wordList(e.Purposes))
+	text := Textf("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", wordList(e.Purposes))
 	if len(e.EndedPurposes) == 0 {
 		return text
 	}
-	return Say("%s; your nodes refuse checks for %s", "%s；贵机构节点将拒绝以下用途的查询：%s", text, wordList(e.EndedPurposes))
+	return Textf("%s; your nodes refuse checks for %s", "%s；贵机构节点将拒绝以下用途的查询：%s", text, wordList(e.EndedPurposes))
 }

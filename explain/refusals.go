@@ -5,26 +5,26 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // Refusals describes the outcomes of a group of refused payments. A group shares one rule or one
 // listing code.
 func Refusals(r *apiv1.Refusals) Text {
-	total := Say("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
+	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
-		total = Say("1 refusal like this", "同类拦截 1 笔")
+		total = Textf("1 refusal like this", "同类拦截 1 笔")
 	}
 	minPercent, maxPercent, ok := r.FraudPercent()
-	switch knownOutcomes := r.Known(); {
+	switch knownOutcomes := r.WithKnownOutcome(); {
 	case ok:
-		return Say("of %[1]s the end of %[2]s is known; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, Many(knownOutcomes), minPercent, maxPercent)
+		return Textf("of %[1]s the end of %[2]s is known; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
 	case knownOutcomes > 0:
-		return Say("of %[1]s the end of %[2]s is known, which is too few for a share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, Many(knownOutcomes))
+		return Textf("of %[1]s the end of %[2]s is known, which is too few for a share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
 	}
-	return Say("of %[1]s no end is known", "%[1]s，结果均未知", total)
+	return Textf("of %[1]s no end is known", "%[1]s，结果均未知", total)
 }
 
 // RefusalGroup returns the rule or listing code that a group of refusals shares.
 func RefusalGroup(r *apiv1.Refusals) Text {
 	if r.Rule != "" {
-		return Say("rule %[1]s", "规则 %[1]s", r.Rule)
+		return Textf("rule %[1]s", "规则 %[1]s", r.Rule)
 	}
-	return Say("listings with code %02[1]d", "类型 %02[1]d 的名单记录", r.Code)
+	return Textf("listings with code %02[1]d", "类型 %02[1]d 的名单记录", r.Code)
 }
 
 // RefusalLines describes the outcomes of refused payments, one line per rule or listing code. Rules
@@ -39,7 +39,7 @@ func RefusalLines(rows []*apiv1.Refusals) (lines []Text) {
 		}
 	}
 	if rarelyHitRules > 0 {
-		lines = append(lines, Say("%[1]s: few refusals or none", "%[1]s：拦截很少或没有", countText(rarelyHitRules, "rule", "条规则")))
+		lines = append(lines, Textf("%[1]s: few refusals or none", "%[1]s：拦截很少或没有", countText(rarelyHitRules, "rule", "条规则")))
 	}
 	return lines
 }
@@ -50,12 +50,12 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 	if r == nil {
 		return nil
 	}
-	lines := append([]Text{Say("refused at the members: %[1]s", "各成员机构的拦截：%[1]s", Reach(r.Reach))}, Gaps(r.Reach)...)
+	lines := append([]Text{Textf("refused at the members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }
 
 func refusalLine(r *apiv1.Refusals) Text {
-	return Say("%[1]s: %[2]s", "%[1]s：%[2]s", RefusalGroup(r), Refusals(r))
+	return Textf("%[1]s: %[2]s", "%[1]s：%[2]s", RefusalGroup(r), Refusals(r))
 }
 
 // explainGoodCustomersRefused explains a "rule_refuses_good_customers" inbox entry.
@@ -65,6 +65,6 @@ func explainGoodCustomersRefused(e *apiv1.InboxEntry) []Text {
 	}
 	ruleID := e.Refusals.Rule
 	return []Text{refusalLine(e.Refusals),
-		Say("most of these payers were good customers. Look at the rule with risknet rules hits, or turn it off with risknet rules off %[1]s",
+		Textf("most of these payers were good customers. Look at the rule with risknet rules hits, or turn it off with risknet rules off %[1]s",
 			"其中多数为正常客户。请用 risknet rules hits 查看该规则，或用 risknet rules off %[1]s 停用", ruleID)}
 }

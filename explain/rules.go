@@ -14,16 +14,16 @@ import (
 
 const maxRulesShown = 30
 
-// Named formats a list of rule ids, truncated after maxRulesShown.
-func Named(ids []string) Text {
+// RuleList formats a list of rule ids, truncated after maxRulesShown.
+func RuleList(ids []string) Text {
 	var texts commaList
 	for _, id := range ids[:min(len(ids), maxRulesShown)] {
 		texts = append(texts, id)
 	}
 	if omitted := len(ids) - maxRulesShown; omitted > 0 {
-		return Say("%s and %d more", "%s 等，另有 %d 条", texts, omitted)
+		return Textf("%s and %d more", "%s 等，另有 %d 条", texts, omitted)
 	}
-	return Say("%s", "%s", texts)
+	return Textf("%s", "%s", texts)
 }
 
 // FieldChange is a changed field of a rule.
@@ -73,16 +73,16 @@ func ruleFields(r *rules.Rule) []ruleField {
 
 // Summary explains the changes when one rule set replaces another.
 func Summary(before, after *rules.Set) (texts []Text) {
-	add := func(english, chinese string, args ...any) { texts = append(texts, Say(english, chinese, args...)) }
+	add := func(english, chinese string, args ...any) { texts = append(texts, Textf(english, chinese, args...)) }
 	oldRules, difference := map[string]*rules.Rule{}, Compare(before, after)
 	for _, r := range before.Rules {
 		oldRules[r.ID] = r
 	}
 	if n := len(difference.Removed); n > 0 {
-		add("%[1]s %[3]s: %[2]s", "停用 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Removed), pluralize(n, "ends", "end"))
+		add("%[1]s %[3]s: %[2]s", "停用 %[1]s：%[2]s", countText(n, "rule", "条规则"), RuleList(difference.Removed), pluralize(n, "ends", "end"))
 	}
 	if n := len(difference.Added); n > 0 {
-		add("%[1]s %[3]s new: %[2]s", "新增 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Added), pluralize(n, "is", "are"))
+		add("%[1]s %[3]s new: %[2]s", "新增 %[1]s：%[2]s", countText(n, "rule", "条规则"), RuleList(difference.Added), pluralize(n, "is", "are"))
 	}
 	for _, rule := range after.Rules {
 		if oldRule := oldRules[rule.ID]; oldRule != nil {
@@ -120,7 +120,7 @@ func formatOffset(offset time.Duration) string {
 func ruleChanges(before, after *rules.Rule) (changes commaList) {
 	add := func(differs bool, english, chinese string, args ...any) {
 		if differs {
-			changes = append(changes, Say(english, chinese, args...))
+			changes = append(changes, Textf(english, chinese, args...))
 		}
 	}
 	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Word(after.Advice.String()), Word(before.Advice.String()))
@@ -133,7 +133,7 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 	return changes
 }
 
-// NotTried is the text of [Deed.Trial] if nobody has tried a rule set or policy on past payments.
+// NotTried is the text of [Effect.Trial] if nobody has tried a rule set or policy on past payments.
 const NotTried = "not tried"
 
 // trialResult returns the trial result attached to the draft. A trial replays past payments against
@@ -147,7 +147,7 @@ func (e *Explainer) trialResult(program *rules.Program) string {
 }
 
 // explainActivateCommand explains a command that activates a rule set on every node at once.
-func (e *Explainer) explainActivateCommand(ctx context.Context, deed *Deed, version uint32) error {
+func (e *Explainer) explainActivateCommand(ctx context.Context, deed *Effect, version uint32) error {
 	sets, err := e.node.RuleSets(ctx)
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (e *Explainer) explainActivateCommand(ctx context.Context, deed *Deed, vers
 }
 
 // explainActivation explains the activation of a rule set and how it differs from the current set.
-func (e *Explainer) explainActivation(ctx context.Context, deed *Deed, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
+func (e *Explainer) explainActivation(ctx context.Context, deed *Effect, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
 	version := params.Version
 	source, err := e.node.RuleSource(ctx, version)
 	if err != nil {
@@ -169,9 +169,9 @@ func (e *Explainer) explainActivation(ctx context.Context, deed *Deed, sets *api
 	deed.Set, deed.Trial = version, e.trialResult(program)
 	deed.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
-		deed.Warnings = append(deed.Warnings, Say("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
+		deed.Warnings = append(deed.Warnings, Textf("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
 	}
-	deed.Warnings = append(deed.Warnings, ComeBack(sets, version, program.Rules())...)
+	deed.Warnings = append(deed.Warnings, ReenabledRuleWarnings(sets, version, program.Rules())...)
 	if sets.Active == 0 {
 		return nil
 	}
@@ -183,7 +183,7 @@ func (e *Explainer) explainActivation(ctx context.Context, deed *Deed, sets *api
 }
 
 // explainChanges explains the differences between the source of a rule set and the active rule set.
-func (e *Explainer) explainChanges(ctx context.Context, deed *Deed, source []byte, active uint32) error {
+func (e *Explainer) explainChanges(ctx context.Context, deed *Effect, source []byte, active uint32) error {
 	after, err := rules.Parse(source)
 	if err != nil {
 		return err
@@ -198,7 +198,7 @@ func (e *Explainer) explainChanges(ctx context.Context, deed *Deed, source []byt
 	}
 	changes := Summary(before, after)
 	if len(changes) == 0 {
-		changes = []Text{Say("the rules are the same", "规则没有变化")}
+		changes = []Text{Textf("the rules are the same", "规则没有变化")}
 	}
 	deed.Does = append(deed.Does, changes...)
 	oldConditions := map[string]string{}
@@ -213,9 +213,9 @@ func (e *Explainer) explainChanges(ctx context.Context, deed *Deed, source []byt
 	return nil
 }
 
-// ComeBack warns about rules that are switched off now but would run again if the given version
+// ReenabledRuleWarnings warns about rules that are switched off now but would run again if the given version
 // were activated.
-func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (texts []Text) {
+func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (texts []Text) {
 	hashes := map[uint32]string{}
 	for _, set := range sets.RuleSets {
 		hashes[set.Version] = string(set.Hash)
@@ -225,7 +225,7 @@ func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule)
 	}
 	for _, off := range sets.Off {
 		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == off.Rule }) {
-			texts = append(texts, Say("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", off.Rule, formatUTC(off.UntilMs)))
+			texts = append(texts, Textf("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", off.Rule, formatUTC(off.UntilMs)))
 		}
 	}
 	return texts
@@ -262,7 +262,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 
 // explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
 // change the rollout stage of a rule set.
-func (e *Explainer) explainRules(ctx context.Context, deed *Deed, params risk.Params) error {
+func (e *Explainer) explainRules(ctx context.Context, deed *Effect, params risk.Params) error {
 	if p, ok := params.(*risk.StageRules); ok {
 		return e.explainStage(ctx, deed, p)
 	}

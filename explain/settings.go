@@ -15,7 +15,7 @@ import (
 )
 
 // explainSettings explains commands that change network-wide settings.
-func (e *Explainer) explainSettings(ctx context.Context, deed *Deed, params risk.Params) error {
+func (e *Explainer) explainSettings(ctx context.Context, deed *Effect, params risk.Params) error {
 	switch p := params.(type) {
 	case *risk.OpenEpoch:
 		deed.addEffect("puts token key %d in use on every node, beside the older one: a node without exactly this key stops", "在所有节点启用第 %d 号令牌密钥，与旧密钥并用：没有该密钥的节点将停止运行", p.Epoch)
@@ -23,18 +23,18 @@ func (e *Explainer) explainSettings(ctx context.Context, deed *Deed, params risk
 		if err != nil {
 			return err
 		}
-		deed.addWarning("部分节点会停止运行", UnlikeKeys(nodes, p.Epoch, p.Commitment))
+		deed.addWarning("部分节点会停止运行", VerifyNodesHaveKey(nodes, p.Epoch, p.Commitment))
 	case *risk.CloseEpoch:
 		deed.addEffect("ends the use of token key %d: listings that were made only with it are no longer found", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		deed.addWarning("部分机构的自定义例外会失效", err)
-		deed.addWarning("部分名单记录将无法再查到", NothingLeftBehind(ctx, e.node, e.openings, uint32(p.Epoch)))
+		deed.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch)))
 	case *risk.RaiseProtocol:
 		deed.addEffect("raises the network from protocol %d to %d: nodes with an older program stop, and there is no way back", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
-		deed.addWarning("部分节点会停止运行", EveryNodeApplies(ctx, e.node, p.Version))
+		deed.addWarning("部分节点会停止运行", VerifyNodesSupportProtocol(ctx, e.node, p.Version))
 	case *risk.SetPolicy:
 		return e.explainPolicy(ctx, deed, &p.Policy)
-	case *risk.SetLives:
+	case *risk.SetMaxLifetimes:
 		return e.explainLifetimes(ctx, deed, p.Lives)
 	case *risk.SetInstitutionCodes:
 		return e.explainCodes(ctx, deed, p)
@@ -42,7 +42,7 @@ func (e *Explainer) explainSettings(ctx context.Context, deed *Deed, params risk
 	return nil
 }
 
-func (e *Explainer) explainPolicy(ctx context.Context, deed *Deed, after *risk.Policy) error {
+func (e *Explainer) explainPolicy(ctx context.Context, deed *Effect, after *risk.Policy) error {
 	before, err := e.node.Policy(ctx)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (e *Explainer) explainPolicy(ctx context.Context, deed *Deed, after *risk.P
 		deed.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {
-		deed.Warnings = append(deed.Warnings, Say("the network will refuse it, because policy %d has come into force since it was written; ask its author to write it again",
+		deed.Warnings = append(deed.Warnings, Textf("the network will refuse it, because policy %d has come into force since it was written; ask its author to write it again",
 			"网络将拒绝该命令：起草之后第 %d 版共享策略已生效，请重新起草", before.Version))
 	}
 	return nil
@@ -68,7 +68,7 @@ func PolicyChanges(before, after *risk.Policy) (changes []Text) {
 	oldFields, newFields := policyFields(before), policyFields(after)
 	for _, name := range slices.Sorted(maps.Keys(newFields)) {
 		if name != "version" && oldFields[name] != newFields[name] {
-			changes = append(changes, Say("%s: %s instead of %s", "%s：%s，原为 %s", name, newFields[name], oldFields[name]))
+			changes = append(changes, Textf("%s: %s instead of %s", "%s：%s，原为 %s", name, newFields[name], oldFields[name]))
 		}
 	}
 	return changes
@@ -97,14 +97,14 @@ func policyFields(p *risk.Policy) map[string]string {
 	return texts
 }
 
-func (e *Explainer) explainLifetimes(ctx context.Context, deed *Deed, after []risk.LongestLife) error {
+func (e *Explainer) explainLifetimes(ctx context.Context, deed *Effect, after []risk.MaxLifetime) error {
 	before, defaultDays, err := e.node.Lives(ctx)
 	if err != nil {
 		return err
 	}
 	deed.addEffect("sets how long listings may live; new reports that would live longer are refused on every node", "设定名单记录的最长有效期；超过期限的新报送在所有节点都会被拒绝")
-	maxDays := func(limits []risk.LongestLife, code uint16) uint32 {
-		if index := slices.IndexFunc(limits, func(l risk.LongestLife) bool { return l.Code == code }); index >= 0 {
+	maxDays := func(limits []risk.MaxLifetime, code uint16) uint32 {
+		if index := slices.IndexFunc(limits, func(l risk.MaxLifetime) bool { return l.Code == code }); index >= 0 {
 			return uint32(limits[index].Days)
 		}
 		return defaultDays
@@ -122,7 +122,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, deed *Deed, after []ri
 	return nil
 }
 
-func (e *Explainer) explainCodes(ctx context.Context, deed *Deed, p *risk.SetInstitutionCodes) error {
+func (e *Explainer) explainCodes(ctx context.Context, deed *Effect, p *risk.SetInstitutionCodes) error {
 	if p.StopsOlderPrograms() {
 		deed.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: the directory of institution codes gets an empty record, and no code",
 			"使只支持协议 1 和 2 的旧程序拒绝读取本网络的数据：仅在机构代码目录中写入一条空记录，不增加任何代码")
@@ -141,9 +141,9 @@ func (e *Explainer) explainCodes(ctx context.Context, deed *Deed, p *risk.SetIns
 			continue
 		}
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCode) bool { return o.Code() == code.Code() })
-		previous := Say("; it is new", "；为新增")
+		previous := Textf("; it is new", "；为新增")
 		if index >= 0 {
-			previous = Say("; before, %s", "；原为 %s", codeText(&before.List[index]))
+			previous = Textf("; before, %s", "；原为 %s", codeText(&before.List[index]))
 		}
 		deed.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), codeText(code), previous)
 	}
@@ -171,5 +171,5 @@ func codeText(code *risk.InstitutionCode) Text {
 			kinds, kindsZH = append(kinds, kind.String()), append(kindsZH, rules.KindInChinese(kind))
 		}
 	}
-	return Say("%[1]s for %[2]s", "%[3]s（用于%[4]s）", strings.Join(names, " = "), strings.Join(kinds, ", "), strings.Join(namesZH, " = "), strings.Join(kindsZH, "、"))
+	return Textf("%[1]s for %[2]s", "%[3]s（用于%[4]s）", strings.Join(names, " = "), strings.Join(kinds, ", "), strings.Join(namesZH, " = "), strings.Join(kindsZH, "、"))
 }

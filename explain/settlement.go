@@ -10,13 +10,13 @@ import (
 func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():
-		return Say("hold the payee's money until the case is decided", "请冻结收款方资金，待调查结束后处理")
+		return Textf("hold the payee's money until the case is decided", "请冻结收款方资金，待调查结束后处理")
 	case settlement != risk.DelaySettlement.String(): // unknown advice from a newer node
-		return Say("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Word(settlement))
+		return Textf("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Word(settlement))
 	case until == "":
-		return Say("settle with the payee later", "请延迟向收款方结算")
+		return Textf("settle with the payee later", "请延迟向收款方结算")
 	}
-	return Say("do not settle with the payee before %[1]s; the delay ends then, unless a second origin confirms the report",
+	return Textf("do not settle with the payee before %[1]s; the delay ends then, unless a second origin confirms the report",
 		"请延迟向收款方结算至 %[1]s；届时若无第二个独立来源证实，即恢复结算", until)
 }
 
@@ -27,8 +27,8 @@ func explainSettlement(e *apiv1.InboxEntry) Text {
 		until = formatUTC(e.SettlementUntilMs)
 	}
 	if e.UndoTo > 0 {
-		return Say("prepaid money may be in danger at some of these merchants, and a check of each says whether: %[1]s",
+		return Textf("prepaid money may be in danger at some of these merchants, and a check of each says whether: %[1]s",
 			"其中部分商户的预付款可能存在风险，请逐一查询确认：%[1]s", Settlement(e.Settlement, until))
 	}
-	return Say("prepaid money may be in danger: %[1]s", "预付款可能存在风险：%[1]s", Settlement(e.Settlement, until))
+	return Textf("prepaid money may be in danger: %[1]s", "预付款可能存在风险：%[1]s", Settlement(e.Settlement, until))
 }

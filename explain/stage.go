@@ -32,9 +32,9 @@ func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 // Rules in shadow are evaluated but do not affect answers.
 func Stage(s *apiv1.StagedRules) Text {
 	if s.GetStage() == risk.RulesAtSomeInstitutions.String() {
-		return Say("in force at %s, in shadow elsewhere", "已在%s启用，其他节点影子运行", institutionList(s.GetInstitutions()))
+		return Textf("in force at %s, in shadow elsewhere", "已在%s启用，其他节点影子运行", institutionList(s.GetInstitutions()))
 	}
-	return Say("in shadow", "影子运行")
+	return Textf("in shadow", "影子运行")
 }
 
 func institutionList(names []string) (list commaList) {
@@ -45,7 +45,7 @@ func institutionList(names []string) (list commaList) {
 }
 
 // explainStage explains a command that changes the rollout stage of a rule set.
-func (e *Explainer) explainStage(ctx context.Context, d *Deed, p *risk.StageRules) error {
+func (e *Explainer) explainStage(ctx context.Context, d *Effect, p *risk.StageRules) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
 		d.addEffect("ends the trial of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
@@ -63,7 +63,7 @@ func (e *Explainer) explainStage(ctx context.Context, d *Deed, p *risk.StageRule
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
-		d.Warnings = append(d.Warnings, Say("no node belongs to %s", "%s没有节点", institutionList(missing)))
+		d.Warnings = append(d.Warnings, Textf("no node belongs to %s", "%s没有节点", institutionList(missing)))
 	}
 	return e.explainActivation(ctx, d, sets, p)
 }
@@ -87,14 +87,14 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 }
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
-func (d *Deed) addStopLimit(p *risk.StageRules, previousVersion uint32) {
+func (d *Effect) addStopLimit(p *risk.StageRules, previousVersion uint32) {
 	d.addEffect("it is allowed to stop %s more of all payments than rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimit), previousVersion)
 }
 
 // addReplacement explains which rule set becomes active, and which one it replaces.
-func (d *Deed) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
-	set := Say("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
+func (d *Effect) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
+	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
 		d.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)
 		return

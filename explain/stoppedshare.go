@@ -8,8 +8,8 @@ import (
 
 // fractionTexts describes a fraction, indexed by tenths.
 var fractionTexts = [...]Text{
-	1: Say("one of ten", "约一成"), 2: Say("two of ten", "约两成"), 3: Say("three of ten", "约三成"), 4: Say("four of ten", "约四成"), 5: Say("half", "约一半"),
-	6: Say("six of ten", "约六成"), 7: Say("seven of ten", "约七成"), 8: Say("eight of ten", "约八成"), 9: Say("nine of ten", "约九成"), 10: Say("nearly all", "几乎全部"),
+	1: Textf("one of ten", "约一成"), 2: Textf("two of ten", "约两成"), 3: Textf("three of ten", "约三成"), 4: Textf("four of ten", "约四成"), 5: Textf("half", "约一半"),
+	6: Textf("six of ten", "约六成"), 7: Textf("seven of ten", "约七成"), 8: Textf("eight of ten", "约八成"), 9: Textf("nine of ten", "约九成"), 10: Textf("nearly all", "几乎全部"),
 }
 
 // explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
@@ -18,22 +18,22 @@ var fractionTexts = [...]Text{
 func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	since := time.UnixMilli(entry.SinceMs).Format("15:04")
 	if entry.AtMs-entry.SinceMs >= 24*time.Hour.Milliseconds() {
-		since = apiv1.Moment(entry.SinceMs)
+		since = apiv1.FormatMillis(entry.SinceMs)
 	}
 	fraction, listings := fractionTexts[min(max(entry.Tenths, 1), 10)], countText(int(entry.Count), "new listing", "条新增名单记录")
-	texts := []Text{Say("%[1]s → %[2]s since %[3]s", "自 %[3]s 起，被拦截交易的占比由 %[1]s 升至 %[2]s", formatShare(entry.UsualShare), formatShare(entry.Share), since)}
+	texts := []Text{Textf("%[1]s → %[2]s since %[3]s", "自 %[3]s 起，被拦截交易的占比由 %[1]s 升至 %[2]s", formatShare(entry.UsualShare), formatShare(entry.Share), since)}
 	switch entry.Reason {
 	case "listings":
 		if entry.Reporter == "" {
-			return append(texts, Say("%[1]s by %[2]s of your own", "其中%[1]s源于本机构的 %[2]s", fraction, listings))
+			return append(texts, Textf("%[1]s by %[2]s of your own", "其中%[1]s源于本机构的 %[2]s", fraction, listings))
 		}
-		return append(texts, Say("%[1]s by %[2]s of one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", fraction, listings))
+		return append(texts, Textf("%[1]s by %[2]s of one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", fraction, listings))
 	case "rules":
-		return append(texts, Say("%[1]s since rules have changed", "其中%[1]s发生在规则变更之后", fraction))
+		return append(texts, Textf("%[1]s since rules have changed", "其中%[1]s发生在规则变更之后", fraction))
 	case "exceptions":
-		return append(texts, Say("%[1]s by exceptions of your own", "其中%[1]s源于本机构的例外设置", fraction))
+		return append(texts, Textf("%[1]s by exceptions of your own", "其中%[1]s源于本机构的例外设置", fraction))
 	}
-	return append(texts, Say("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
+	return append(texts, Textf("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
 
 // explainListingHint explains a member's claim that some listings stop too many payments. The claim
@@ -41,7 +41,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 func explainListingHint(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {
-		return Say("%[1]s of yours stop unusually many payments of others; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
+		return Textf("%[1]s of yours stop unusually many payments of others; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
 	}
-	return Say("%[1]s of this reporter stop unusually many payments; members have reported this, and it is not verified", "成员机构反映，该报送机构的 %[1]s 拦截了异常多的交易；该情况尚未核实", listings)
+	return Textf("%[1]s of this reporter stop unusually many payments; members have reported this, and it is not verified", "成员机构反映，该报送机构的 %[1]s 拦截了异常多的交易；该情况尚未核实", listings)
 }

@@ -21,9 +21,9 @@ type Word string
 // commaList is a list of values that is printed with commas between them.
 type commaList []any
 
-// Say returns a text from an English and a Chinese format. Arguments of type [Text] or [Word] are
+// Textf returns a text from an English and a Chinese format. Arguments of type [Text] or [Word] are
 // printed in the language of the whole text.
-func Say(english, chinese string, args ...any) Text { return Text{english, chinese, args} }
+func Textf(english, chinese string, args ...any) Text { return Text{english, chinese, args} }
 
 // String returns the English text.
 func (t Text) String() string { return t.In(false, func(w string) string { return w }) }
@@ -79,8 +79,8 @@ func Strings(texts []Text) []string {
 	return out
 }
 
-// Many formats a number with separators, as in 120,430.
-func Many[N ~int | ~int64 | ~uint64](n N) string {
+// FormatNumber formats a number with separators, as in 120,430.
+func FormatNumber[N ~int | ~int64 | ~uint64](n N) string {
 	digits := fmt.Sprint(n)
 	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
 		digits = digits[:i] + "," + digits[i:]
@@ -88,18 +88,18 @@ func Many[N ~int | ~int64 | ~uint64](n N) string {
 	return digits
 }
 
-// Counted formats a number with its noun, as in 1 rule or 23 rules.
-func Counted(n int, noun string) string {
+// FormatCount formats a number with its noun, as in 1 rule or 23 rules.
+func FormatCount(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return Many(n) + " " + noun
+	return FormatNumber(n) + " " + noun
 }
 
 // countText returns a number with its noun in both languages. The Chinese noun includes its measure
 // word, as in 条规则.
 func countText(n int, english, chinese string) Text {
-	return Say("%[1]s", "%[2]s", Counted(n, english), Many(n)+" "+chinese)
+	return Textf("%[1]s", "%[2]s", FormatCount(n, english), FormatNumber(n)+" "+chinese)
 }
 
 // oneLine removes line breaks from untrusted text, so that it cannot pose as a line of this

@@ -9,52 +9,52 @@ import (
 
 // Payments formats a payment count. Members report small counts only as "few".
 func Payments(c *apiv1.Count) Text {
-	total := Many(c.GetPayments())
+	total := FormatNumber(c.GetPayments())
 	switch {
 	case c.GetFew() == 0:
-		return Say("%s", "%s", total)
+		return Textf("%s", "%s", total)
 	case c.GetPayments() == 0:
-		return Say("few", "少量")
+		return Textf("few", "少量")
 	}
-	return Say("%s+few", "%s+少量", total)
+	return Textf("%s+few", "%s+少量", total)
 }
 
-// Reach describes the scope of a trial: the number of payments, the institutions and the period. A
+// TrialCoverage describes the scope of a trial: the number of payments, the institutions and the period. A
 // trial replays past payments against a rule set or policy. Institutions with few or no payments
 // are called quiet.
-func Reach(reach *apiv1.Reach) Text {
-	institutionsText := Say("", "")
+func TrialCoverage(reach *apiv1.Reach) Text {
+	institutionsText := Textf("", "")
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
 	switch {
 	case institutions == 0 && quietInstitutions > 0:
-		return Say("few payments or none at %s", "%s仅有少量交易或没有交易", countText(quietInstitutions, "institution", "家机构"))
+		return Textf("few payments or none at %s", "%s仅有少量交易或没有交易", countText(quietInstitutions, "institution", "家机构"))
 	case institutions == 0:
-		return Say("no institution has answered", "没有机构应答")
+		return Textf("no institution has answered", "没有机构应答")
 	case institutions > 1 || quietInstitutions > 0:
-		institutionsText = Say(" at %s", "，涉及 %s", countText(institutions, "institution", "家机构"))
+		institutionsText = Textf(" at %s", "，涉及 %s", countText(institutions, "institution", "家机构"))
 	}
 	if quietInstitutions > 0 {
-		institutionsText = Say("%s (few or none at %d more)", "%s（另有 %d 家仅有少量交易或没有交易）", institutionsText, quietInstitutions)
+		institutionsText = Textf("%s (few or none at %d more)", "%s（另有 %d 家仅有少量交易或没有交易）", institutionsText, quietInstitutions)
 	}
-	return Say("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), coverageText(reach))
+	return Textf("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), coverageText(reach))
 }
 
 // coverageText describes the percentage of all checks that a trial covers. It is empty if the trial
 // covers them all.
 func coverageText(r *apiv1.Reach) Text {
 	if r.GetLeftOut() == 0 {
-		return Say("", "")
+		return Textf("", "")
 	}
 	covered := r.GetPayments().GetPayments()
 	percent := 100 * float64(covered) / float64(covered+r.GetLeftOut())
-	return Say("; about %.1f%% of all checks, because %s answers were not kept", "；约占全部查询的 %.1f%%，另有 %s 条应答未保存", percent, Many(r.GetLeftOut()))
+	return Textf("; about %.1f%% of all checks, because %s answers were not kept", "；约占全部查询的 %.1f%%，另有 %s 条应答未保存", percent, FormatNumber(r.GetLeftOut()))
 }
 
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
-	"kept": Say("older answers are not kept any more", "更早的应答已不再保存"),
-	"time": Say("there was no time for older answers; give more with --within", "时间不足，未统计更早的应答"),
-	"room": Say("the trial has reached its largest number of payments; for older ones, give their time with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
+	"kept": Textf("older answers are not kept any more", "更早的应答已不再保存"),
+	"time": Textf("there was no time for older answers; give more with --within", "时间不足，未统计更早的应答"),
+	"room": Textf("the trial has reached its largest number of payments; for older ones, give their time with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
 }
 
 // Gaps lists the data that is missing from a result.
@@ -63,22 +63,22 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, reason)
 	}
 	if r.GetOutcomesCut() {
-		gaps = append(gaps, Say("there was no time to read how all payments ended; give more with --within", "时间不足，未能读取全部交易结果"))
+		gaps = append(gaps, Textf("there was no time to read how all payments ended; give more with --within", "时间不足，未能读取全部交易结果"))
 	}
 	for _, m := range r.GetMissing() {
-		gaps = append(gaps, Say("missing: %s (%s)", "缺少：%s（%s）", oneLine(m.Name), oneLine(m.Why)))
+		gaps = append(gaps, Textf("missing: %s (%s)", "缺少：%s（%s）", oneLine(m.Name), oneLine(m.Why)))
 	}
 	return gaps
 }
 
-// Ended describes how many payments proved fraudulent and how many proved good.
-func Ended(t *apiv1.Tally) Text {
-	return Say("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
+// PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
+func PaymentOutcomes(t *apiv1.Tally) Text {
+	return Textf("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
 // FewMeans explains the word "few". A result can consist of this word alone, for example if a rule
 // stops only the payments of one large merchant.
-var FewMeans = Say("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
+var FewMeans = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
 
 // passingToday returns the number of payments that pass today, capped at the total. The cap is
@@ -91,50 +91,50 @@ func passingToday(result *apiv1.TrialResult) *apiv1.Count {
 	return &apiv1.Count{Payments: total.GetPayments(), Few: passing.GetFew()}
 }
 
-// Stopped describes how many currently passing payments a rule set or policy would stop.
-func Stopped(result *apiv1.TrialResult) Text {
+// NewlyStopped describes how many currently passing payments a rule set or policy would stop.
+func NewlyStopped(result *apiv1.TrialResult) Text {
 	passing, stopped := passingToday(result), result.GetStopped().GetAll()
-	share := Say("", "")
+	share := Textf("", "")
 	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
-		return Say("too few payments to say what it would stop", "交易过少，无法判断会拦截多少")
+		return Textf("too few payments to say what it would stop", "交易过少，无法判断会拦截多少")
 	}
 	if n := stopped.GetAll().GetPayments(); passing.GetPayments() > 0 && n > 0 {
 		percent := 100 * float64(n) / float64(passing.GetPayments())
-		share = Say(" (%.1f%%)", "（%.1f%%）", percent)
+		share = Textf(" (%.1f%%)", "（%.1f%%）", percent)
 	}
-	return Say("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", "现在放行的 %[3]s 笔交易中，将拦截 %[1]s 笔%[2]s，%[4]s", Payments(stopped.GetAll()), share, Payments(passing), Ended(stopped))
+	return Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", "现在放行的 %[3]s 笔交易中，将拦截 %[1]s 笔%[2]s，%[4]s", Payments(stopped.GetAll()), share, Payments(passing), PaymentOutcomes(stopped))
 }
 
-// Released describes how many currently stopped payments a rule set or policy would let through.
-func Released(result *apiv1.TrialResult) Text {
+// NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
+func NewlyAllowed(result *apiv1.TrialResult) Text {
 	released := result.GetReleased().GetAll()
-	return Say("would let %s through that are stopped today: %s", "将放行现在拦截的 %s 笔交易，%s", Payments(released.GetAll()), Ended(released))
+	return Textf("would let %s through that are stopped today: %s", "将放行现在拦截的 %s 笔交易，%s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
 // UnknownPayments describes how many payments a policy trial could not evaluate. It is empty if
 // there are few or none.
 func UnknownPayments(result *apiv1.TrialResult) Text {
 	if result.GetUnknown().GetPayments() == 0 {
-		return Say("", "")
+		return Textf("", "")
 	}
-	return Say("not known for %s payments, because their listings, the precision of the reporters or the policy have changed since",
+	return Textf("not known for %s payments, because their listings, the precision of the reporters or the policy have changed since",
 		"%s 笔交易无法判断，因为相关名单记录、报送机构的准确率或共享策略此后已变化", Payments(result.GetUnknown()))
 }
 
 // Trial describes the result of a trial in one line.
 func Trial(result *apiv1.TrialResult) Text {
-	remarks := Say("", "")
+	remarks := Textf("", "")
 	if unknown := UnknownPayments(result); unknown.String() != "" {
-		remarks = Say("; %s", "；%s", unknown)
+		remarks = Textf("; %s", "；%s", unknown)
 	}
 	if result.GetStopped().GetAll().GetAll().GetFew() > 0 {
-		remarks = Say("%s; %s", "%s；%s", remarks, FewMeans)
+		remarks = Textf("%s; %s", "%s；%s", remarks, FewMeans)
 	}
-	released := Say("would let %s through that are stopped today", "将放行现在拦截的 %s 笔", Payments(result.GetReleased().GetAll().GetAll()))
+	released := Textf("would let %s through that are stopped today", "将放行现在拦截的 %s 笔", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
-		released = Released(result)
+		released = NewlyAllowed(result)
 	}
-	return Say("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", Stopped(result), released, Reach(result.GetReach()), missingText(result.GetReach()), remarks)
+	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), missingText(result.GetReach()), remarks)
 }
 
 // maxMissingShown limits how many missing nodes or members one line lists.
@@ -147,12 +147,12 @@ func missingText(reach *apiv1.Reach) Text {
 		names = append(names, oneLine(fmt.Sprintf("%s (%s)", m.Name, m.Why)))
 	}
 	if omitted := len(missing) - maxMissingShown; omitted > 0 {
-		names = append(names, Say("%d more", "另有 %d 个", omitted))
+		names = append(names, Textf("%d more", "另有 %d 个", omitted))
 	}
 	if len(names) == 0 {
-		return Say("", "")
+		return Textf("", "")
 	}
-	return Say("; missing: %s", "；缺少：%s", names)
+	return Textf("; missing: %s", "；缺少：%s", names)
 }
 
 // formatTime formats Unix milliseconds in local time.

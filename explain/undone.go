@@ -10,31 +10,31 @@ import (
 // open, it also asks the reader to review any measure taken because of the reports, such as holding
 // money.
 func explainUndone(entry *apiv1.InboxEntry) Text {
-	noun := Say("report", "报送")
+	noun := Textf("report", "报送")
 	if entry.UndoTo > 0 {
-		noun = Say("import", "批量导入")
+		noun = Textf("import", "批量导入")
 	}
-	text := Say("this %[1]s was a mistake and was undone", "该%[1]s有误，已撤回", noun)
+	text := Textf("this %[1]s was a mistake and was undone", "该%[1]s有误，已撤回", noun)
 	switch {
 	case entry.UndoneBy == "hub":
-		text = Say("the hub has undone this %[1]s as a mistake", "清算机构已将该%[1]s作为误报撤回", noun)
+		text = Textf("the hub has undone this %[1]s as a mistake", "清算机构已将该%[1]s作为误报撤回", noun)
 	case entry.UndoneBy == "reporter" && entry.Reporter == "":
-		text = Say("you have undone this %[1]s as a mistake", "贵机构已将该%[1]s作为误报撤回", noun)
+		text = Textf("you have undone this %[1]s as a mistake", "贵机构已将该%[1]s作为误报撤回", noun)
 	case entry.UndoneBy == "reporter":
-		text = Say("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
+		text = Textf("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
 	}
 	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
 	switch measure := Word(entry.Action); {
 	case entry.State == "done":
 		return text
 	case isStillListed && measure != "":
-		return Say("%[1]s, but other reports are still in force; review your measure: %[2]s", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施：%[2]s", text, measure)
+		return Textf("%[1]s, but other reports are still in force; review your measure: %[2]s", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施：%[2]s", text, measure)
 	case isStillListed:
-		return Say("%[1]s, but other reports are still in force; review your measure", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施", text)
+		return Textf("%[1]s, but other reports are still in force; review your measure", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施", text)
 	case measure != "":
-		return Say("%[1]s; end your measure: %[2]s", "%[1]s；请解除贵机构采取的措施：%[2]s", text, measure)
+		return Textf("%[1]s; end your measure: %[2]s", "%[1]s；请解除贵机构采取的措施：%[2]s", text, measure)
 	}
-	return Say("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
+	return Textf("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
 // explainImport describes how many of the institution's customers a single import listed.
@@ -45,8 +45,8 @@ func explainImport(e *apiv1.InboxEntry) Text {
 		english, chinese = "customers", "客户"
 	}
 	if e.Reporter == "" {
-		return Say("%[1]s %[2]s of yours, all listed by one import of your own", "本机构自行批量导入的名单涉及本机构 %[1]s 个%[3]s", Many(uint64(e.Count)), english, chinese)
+		return Textf("%[1]s %[2]s of yours, all listed by one import of your own", "本机构自行批量导入的名单涉及本机构 %[1]s 个%[3]s", FormatNumber(uint64(e.Count)), english, chinese)
 	}
-	return Say("%[1]s %[2]s of yours, all listed by one import of %[4]s, which may be a mistake; ask that institution before you act",
-		"涉及本机构 %[1]s 个%[3]s，均来自 %[4]s 的同一次批量导入，可能有误；采取措施前请先向该机构核实", Many(uint64(e.Count)), english, chinese, e.Reporter)
+	return Textf("%[1]s %[2]s of yours, all listed by one import of %[4]s, which may be a mistake; ask that institution before you act",
+		"涉及本机构 %[1]s 个%[3]s，均来自 %[4]s 的同一次批量导入，可能有误；采取措施前请先向该机构核实", FormatNumber(uint64(e.Count)), english, chinese, e.Reporter)
 }

@@ -98,7 +98,7 @@ func (t Table[M]) Sheet(messages []M, translate func(explain.Text) string, names
 	for _, name := range names {
 		for _, f := range t {
 			if f.Name == name {
-				sheet[0] = append(sheet[0], translate(explain.Say(f.English, f.Chinese)))
+				sheet[0] = append(sheet[0], translate(explain.Textf(f.English, f.Chinese)))
 			}
 		}
 		for i, m := range messages {
@@ -119,7 +119,7 @@ func (t Table[M]) Labels() map[string]string {
 	return labels
 }
 
-func untranslated(text string) explain.Text { return explain.Say(text, text) }
+func untranslated(text string) explain.Text { return explain.Textf(text, text) }
 
 // plainValue returns a Field.Value that needs no special formatting.
 func plainValue[M, V any](get func(M) V) func(M) Value {
@@ -129,13 +129,13 @@ func plainValue[M, V any](get func(M) V) func(M) Value {
 // bilingualValue returns a Field.Value for text that exists in both languages. It falls back to
 // English, because older nodes send no Chinese.
 func bilingualValue[M any](english, chinese func(M) string) func(M) Value {
-	return func(m M) Value { return Value{english(m), explain.Say(english(m), cmp.Or(chinese(m), english(m)))} }
+	return func(m M) Value { return Value{english(m), explain.Textf(english(m), cmp.Or(chinese(m), english(m)))} }
 }
 
 // timeValue returns a Field.Value for Unix milliseconds. The time is displayed in the local time
 // zone.
 func timeValue[M any](get func(M) int64) func(M) Value {
-	return func(m M) Value { return Value{apiv1.Moment(get(m)), untranslated(timeText(get(m)))} }
+	return func(m M) Value { return Value{apiv1.FormatMillis(get(m)), untranslated(timeText(get(m)))} }
 }
 
 func timeText(millis int64) string {
@@ -157,7 +157,7 @@ func riskTypeValue[M any](get func(M) uint32) func(M) Value {
 	return func(m M) Value {
 		v := plainValue(get)(m)
 		if name, ok := risk.RiskTypeOf(uint16(min(get(m), 0xffff))); ok {
-			v.Text = explain.Say(name.English, name.Chinese)
+			v.Text = explain.Textf(name.English, name.Chinese)
 		}
 		return v
 	}
@@ -173,7 +173,7 @@ func directionValue[M any](isReceived func(M) bool) func(M) Value {
 		if !isReceived(m) {
 			label = Directions[1]
 		}
-		return Value{label.Name, explain.Say(label.English, label.Chinese)}
+		return Value{label.Name, explain.Textf(label.English, label.Chinese)}
 	}
 }
 
@@ -188,8 +188,8 @@ type Words []Word
 func (w Words) Text(name string) explain.Text {
 	for _, word := range w {
 		if word.Name == name {
-			return explain.Say(word.English, word.Chinese)
+			return explain.Textf(word.English, word.Chinese)
 		}
 	}
-	return explain.Say("%s", "%s", explain.Word(name))
+	return explain.Textf("%s", "%s", explain.Word(name))
 }

@@ -49,7 +49,7 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 			if _, isPage := texts.(url.Values); isPage {
 				name = cmp.Or(input.English, name)
 			}
-			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Say(name, input.Chinese), cmp.Or(input.Advice, "fill it in"))
+			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Textf(name, input.Chinese), cmp.Or(input.Advice, "fill it in"))
 		}
 	}
 	return nil
@@ -92,9 +92,9 @@ func setNote[M any](field func(M) *string) func(M, string) error {
 
 // ValidNote returns an error if a note is too long to send to a partner.
 func ValidNote(text string) error {
-	if size := len(strings.TrimSpace(text)); size > partner.MaxWords {
+	if size := len(strings.TrimSpace(text)); size > partner.MaxNoteBytes {
 		return bilingual.Errorf("说明共 %d 个字符（%d 字节），最多 %d 字节，即 %d 个汉字", "note: has %d characters, which are %d bytes; at most %d bytes are allowed: %d Chinese characters, or %d Latin letters",
-			utf8.RuneCountInString(text), size, partner.MaxWords, partner.MaxWords/3, partner.MaxWords)
+			utf8.RuneCountInString(text), size, partner.MaxNoteBytes, partner.MaxNoteBytes/3, partner.MaxNoteBytes)
 	}
 	return nil
 }

@@ -79,8 +79,8 @@ func ValidHoldRequest(req *apiv1.AskHoldRequest) error {
 	if _, ok := risk.RiskTypeOf(uint16(req.Code)); !ok {
 		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", req.Code)
 	}
-	if err := partner.Valid(message); err != nil {
+	if err := partner.Validate(message); err != nil {
 		return err
 	}
-	return client.PersonalOrder(req.Order)
+	return client.RefusePersonalOrderNumber(req.Order)
 }

@@ -59,7 +59,7 @@ var (
 )
 
 // AllowedHoldState is the label for a hold that this institution approved but has not placed yet.
-var AllowedHoldState = explain.Say("Allowed, not held yet", "已批准，尚未止付")
+var AllowedHoldState = explain.Textf("Allowed, not held yet", "已批准，尚未止付")
 
 // merchantToken returns the newest token of the merchant in hex, or "" if the merchant is unknown.
 func merchantToken(h hold) string {
@@ -71,13 +71,13 @@ func merchantToken(h hold) string {
 
 func holdState(h hold) Value {
 	if h.ReturnedAtMs != 0 {
-		return Value{h.State, explain.Say("Returned to the payer after the end of the hold", "止付结束后已退回付款人")}
+		return Value{h.State, explain.Textf("Returned to the payer after the end of the hold", "止付结束后已退回付款人")}
 	}
 	if h.State == partner.Asked && h.ToDo == partner.ToHold {
 		return Value{h.State, AllowedHoldState}
 	}
 	if h.State == partner.Lapsed && h.Withdrawn {
-		return Value{h.State, explain.Say("Withdrawn by the institution that asked", "请求机构已撤回")}
+		return Value{h.State, explain.Textf("Withdrawn by the institution that asked", "请求机构已撤回")}
 	}
 	return Value{h.State, HoldStates.Text(h.State)}
 }
@@ -107,25 +107,25 @@ func NextStep(h *apiv1.Hold) (step explain.Text, untilMS int64) {
 	wantedUntil := timeText(h.WantedUntilMs)
 	switch {
 	case WaitsForPerson(h) && h.State == partner.Asked:
-		return explain.Say("Decide whether the money is held", "请决定是否止付"), h.AnswerByMs
+		return explain.Textf("Decide whether the money is held", "请决定是否止付"), h.AnswerByMs
 	case WaitsForPerson(h):
-		return explain.Say("Decide whether it is held until %s", "请决定是否延长止付至 %s", wantedUntil), h.HeldUntilMs
+		return explain.Textf("Decide whether it is held until %s", "请决定是否延长止付至 %s", wantedUntil), h.HeldUntilMs
 	case h.ToDo == partner.ToHold:
-		return explain.Say("Allowed: hold the money, then confirm it", "已批准：请止付资金并答复"), h.AnswerByMs
+		return explain.Textf("Allowed: hold the money, then confirm it", "已批准：请止付资金并答复"), h.AnswerByMs
 	case h.ToDo == partner.ToExtend:
-		return explain.Say("Allowed: hold the money for longer, then confirm it", "已批准延期：请延长止付并答复"), h.HeldUntilMs
+		return explain.Textf("Allowed: hold the money for longer, then confirm it", "已批准延期：请延长止付并答复"), h.HeldUntilMs
 	case h.ToDo == partner.ToRelease:
-		return explain.Say("Release the money: the partner does not need the hold any more", "请求机构已不再需要：请解除止付"), h.HeldUntilMs
+		return explain.Textf("Release the money: the partner does not need the hold any more", "请求机构已不再需要：请解除止付"), h.HeldUntilMs
 	case h.State == partner.Asked:
-		return explain.Say("The partner answers", "等待合作机构答复"), h.AnswerByMs
+		return explain.Textf("The partner answers", "等待合作机构答复"), h.AnswerByMs
 	case IsHeld(h) && h.Withdrawn:
-		return explain.Say("The partner releases the money", "等待对方解除止付"), h.HeldUntilMs
+		return explain.Textf("The partner releases the money", "等待对方解除止付"), h.HeldUntilMs
 	case WantsLaterEnd(h):
-		return explain.Say("The partner decides whether it is held until %s", "等待对方决定是否延长至 %s", wantedUntil), h.HeldUntilMs
+		return explain.Textf("The partner decides whether it is held until %s", "等待对方决定是否延长至 %s", wantedUntil), h.HeldUntilMs
 	case IsHeld(h) && h.Longer == partner.Refused:
-		return explain.Say("The hold ends, because a later end was refused", "延长请求被拒绝，止付到期"), h.HeldUntilMs
+		return explain.Textf("The hold ends, because a later end was refused", "延长请求被拒绝，止付到期"), h.HeldUntilMs
 	case IsHeld(h):
-		return explain.Say("The hold ends", "止付到期"), h.HeldUntilMs
+		return explain.Textf("The hold ends", "止付到期"), h.HeldUntilMs
 	}
 	return explain.Text{}, 0
 }

@@ -40,9 +40,9 @@ func warningState(w warning) Value {
 	text := WarningStates.Text(w.State)
 	switch {
 	case WaitsForAnswer(w) && w.State == partner.Delivered:
-		text = explain.Say("Waits for your answer", "待本机构答复")
+		text = explain.Textf("Waits for your answer", "待本机构答复")
 	case w.EndedAtMs != 0 && w.State != partner.Done && w.State != partner.NotConfirmed:
-		text = explain.Say("Ended without an answer", "逾期未答复，已结束")
+		text = explain.Textf("Ended without an answer", "逾期未答复，已结束")
 	}
 	return Value{w.State, text}
 }
@@ -51,7 +51,7 @@ func handlingResult(w warning) Value {
 	v := plainValue(warning.GetResult)(w)
 	for _, r := range risk.HandlingResults() {
 		if uint32(r.Code) == w.Result {
-			v.Text = explain.Say(r.English, r.Chinese)
+			v.Text = explain.Textf(r.English, r.Chinese)
 		}
 	}
 	return v

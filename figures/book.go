@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// Figure is the count and total amount of the payments that share the same [Words], such as channel
+// Figure is the count and total amount of the payments that share the same [Dimensions], such as channel
 // and currency.
 type Figure struct {
-	Words
+	Words        // Dimensions under their released name
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
@@ -28,17 +28,17 @@ type Day struct {
 	FirstClosed int64    `json:"first_closed_at_ms"` // when version 1 was closed, in Unix milliseconds
 	ClosedAt    int64    `json:"closed_at_ms"`
 	Institution string   `json:"institution"`
-	Salt        []byte   `json:"salt"` // random for each version; see Commits
+	Salt        []byte   `json:"salt"` // random for each version; see CommitmentText
 	Figures     []Figure `json:"figures"`
 }
 
-// Commits returns the text that the institution hashes and publishes in the ledger when it closes
+// CommitmentText returns the text that the institution hashes and publishes in the ledger when it closes
 // the day. The random salt keeps others from recovering the figures by hashing guesses.
 //
 // There are two formats, and neither may ever change. A day without wallet names uses the first, so
 // its hash is the same in all releases. The second adds a header line and a wallet field. Older
 // releases do not know the second format, and would report a hash mismatch.
-func (d *Day) Commits() (text []byte) {
+func (d *Day) CommitmentText() (text []byte) {
 	hasWallets := d.HasWallets()
 	if hasWallets {
 		text = []byte("closed day 2\n")
@@ -66,9 +66,9 @@ const (
 	maxFigures = 5_000
 )
 
-// Valid validates a day received from another institution. It also replaces unknown rails and
+// Validate validates a day received from another institution. It also replaces unknown rails and
 // channels with "other".
-func (d *Day) Valid() error {
+func (d *Day) Validate() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
 		return fmt.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
 	}
@@ -141,7 +141,7 @@ func addCapped(a, b int64) int64 {
 // once.
 type Book struct {
 	Twice    int // number of duplicates ignored
-	days     map[string]map[Words]*Figure
+	days     map[string]map[Dimensions]*Figure
 	payments map[[16]byte]countedPayment
 }
 
@@ -153,18 +153,18 @@ type countedPayment struct {
 }
 
 // Add is like [Book.AddWithParties], for a payment whose payee and payer are unknown.
-func (b *Book) Add(transactionID string, paidAt time.Time, words Words, amount int64) error {
+func (b *Book) Add(transactionID string, paidAt time.Time, words Dimensions, amount int64) error {
 	return b.AddWithParties(Parties{}, transactionID, paidAt, words, amount)
 }
 
 // AddWithParties counts a payment unless it is a duplicate. A payment without a transaction ID is
 // never a duplicate.
-func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, words Words, amount int64) error {
+func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, words Dimensions, amount int64) error {
 	if amount < 0 {
 		return errors.New("amount: is negative; leave out refunds")
 	}
 	if b.days == nil {
-		b.days, b.payments = map[string]map[Words]*Figure{}, map[[16]byte]countedPayment{}
+		b.days, b.payments = map[string]map[Dimensions]*Figure{}, map[[16]byte]countedPayment{}
 	}
 	date := paidAt.Format(time.DateOnly)
 	id, earlier, isDuplicate := b.findPayment(transactionID, parties)
@@ -198,7 +198,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 // mergeWallet reconciles two rows for the same payment when only one of them specifies a wallet.
 // The payment is then counted under that wallet. mergeWallet returns the updated words of the new
 // row.
-func (b *Book) mergeWallet(earlier *countedPayment, date string, words Words) Words {
+func (b *Book) mergeWallet(earlier *countedPayment, date string, words Dimensions) Dimensions {
 	withoutWallet := words
 	withoutWallet.Wallet = ""
 	switch {
@@ -218,7 +218,7 @@ func (b *Book) mergeWallet(earlier *countedPayment, date string, words Words) Wo
 
 // describeDifferences lists the fields in which a payment differs from an earlier payment with the
 // same transaction ID.
-func (b *Book) describeDifferences(earlier countedPayment, date string, words Words, amount int64) string {
+func (b *Book) describeDifferences(earlier countedPayment, date string, words Dimensions, amount int64) string {
 	earlierWords, differences := earlier.figure.Words, []string{}
 	if earlier.amount != amount && earlierWords.Currency == words.Currency {
 		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, earlierWords.Currency), Money(amount, words.Currency)))
@@ -242,9 +242,9 @@ func shortHash(transactionID string) [16]byte {
 	return [16]byte(hash[:])
 }
 
-func (b *Book) newFigure(date string, words Words) *Figure {
+func (b *Book) newFigure(date string, words Dimensions) *Figure {
 	if b.days[date] == nil {
-		b.days[date] = map[Words]*Figure{}
+		b.days[date] = map[Dimensions]*Figure{}
 	}
 	figure := &Figure{Words: words}
 	b.days[date][words] = figure
@@ -264,7 +264,7 @@ func (b *Book) Days() (days []Day) {
 	return days
 }
 
-func (w *Words) compare(other *Words) int {
+func (w *Dimensions) compare(other *Dimensions) int {
 	return cmp.Or(cmp.Compare(w.Rail, other.Rail), cmp.Compare(w.Channel, other.Channel), cmp.Compare(w.Scene, other.Scene), cmp.Compare(w.Country, other.Country),
 		cmp.Compare(w.Currency, other.Currency), cmp.Compare(w.Wallet, other.Wallet))
 }

@@ -19,7 +19,7 @@ var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}
 
 // chapterChannel returns the channel under which a payment is shown. Static and dynamic QR codes
 // are combined.
-func (w *Words) chapterChannel() string {
+func (w *Dimensions) chapterChannel() string {
 	switch w.Channel {
 	case "qr_static", "qr_dynamic":
 		return "code"

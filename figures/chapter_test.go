@@ -7,11 +7,11 @@ import (
 )
 
 func domesticFigure(rail, channel string, count, amount int64) Figure {
-	return Figure{Words{Rail: rail, Channel: channel, Scene: "domestic", Currency: "CNY"}, count, amount}
+	return Figure{Dimensions{Rail: rail, Channel: channel, Scene: "domestic", Currency: "CNY"}, count, amount}
 }
 
 func walletFigure(wallet, country string, count, amount int64) Figure {
-	return Figure{Words{Rail: "cross_border", Channel: "qr_static", Scene: "inbound", Country: country, Currency: "CNY", Wallet: wallet}, count, amount}
+	return Figure{Dimensions{Rail: "cross_border", Channel: "qr_static", Scene: "inbound", Country: country, Currency: "CNY", Wallet: wallet}, count, amount}
 }
 
 func newDay(date string, figures ...Figure) Day {
@@ -39,15 +39,15 @@ func TestTextsOfHashesAreFrozen(t *testing.T) {
 	earlier := EarlierTotals{Launched: "2023-09-01", Until: "2026-09-30", Version: 2, Salt: []byte{3}, Figures: dayWithWallets.Figures}
 	const withWallets = `"cross_border" "qr_static" "inbound" "TH" "CNY" [6b706c7573] 2 300` + "\n" + `"unionpay" "app" "domestic" "" "CNY" [] 1 5` + "\n"
 	for want, got := range map[string][]byte{
-		"2026-12-03\n1\n0102\n" + `"cross_border" "qr_static" "inbound" "TH" "CNY" 2 300` + "\n" + `"unionpay" "app" "domestic" "" "CNY" 1 5` + "\n": day.Commits(),
-		"closed day 2\n2026-12-03\n1\n0102\n" + withWallets:             dayWithWallets.Commits(),
-		"earlier totals\n2023-09-01\n2026-09-30\n2\n03\n" + withWallets: earlier.Commits(),
+		"2026-12-03\n1\n0102\n" + `"cross_border" "qr_static" "inbound" "TH" "CNY" 2 300` + "\n" + `"unionpay" "app" "domestic" "" "CNY" 1 5` + "\n": day.CommitmentText(),
+		"closed day 2\n2026-12-03\n1\n0102\n" + withWallets:             dayWithWallets.CommitmentText(),
+		"earlier totals\n2023-09-01\n2026-09-30\n2\n03\n" + withWallets: earlier.CommitmentText(),
 	} {
 		if string(got) != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
 	}
-	if string(dayWithWallets.WithoutWallets().Commits()) != string(day.Commits()) {
+	if string(dayWithWallets.WithoutWallets().CommitmentText()) != string(day.CommitmentText()) {
 		t.Error("WithoutWallets did not restore the first format")
 	}
 }

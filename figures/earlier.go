@@ -21,21 +21,21 @@ type EarlierTotals struct {
 // totals cover years.
 const maxEarlierSum = 100 * maxSum
 
-// Commits returns the text that the hub hashes and publishes in the ledger; see [Day.Commits].
-func (e *EarlierTotals) Commits() []byte {
+// CommitmentText returns the text that the hub hashes and publishes in the ledger; see [Day.CommitmentText].
+func (e *EarlierTotals) CommitmentText() []byte {
 	return appendFigures(fmt.Appendf(nil, "earlier totals\n%s\n%s\n%d\n%x\n", e.Launched, e.Until, e.Version, e.Salt), e.Figures, true)
 }
 
-// Valid validates the totals. Like [Day.Valid], it replaces unknown rails and channels.
-func (e *EarlierTotals) Valid() error {
-	if err := e.ValidDates(); err != nil {
+// Validate validates the totals. Like [Day.Validate], it replaces unknown rails and channels.
+func (e *EarlierTotals) Validate() error {
+	if err := e.ValidateDates(); err != nil {
 		return err
 	}
 	return validateFigures(e.Figures, maxEarlierSum)
 }
 
-// ValidDates validates the first and the last day of the totals.
-func (e *EarlierTotals) ValidDates() error {
+// ValidateDates validates the first and the last day of the totals.
+func (e *EarlierTotals) ValidateDates() error {
 	for _, field := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
 		if _, err := time.Parse(time.DateOnly, field[1]); err != nil {
 			return fmt.Errorf("%s: %q is not a date; write it like 2026-09-30", field[0], field[1])

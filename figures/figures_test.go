@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-var domesticWords = Words{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
+var domesticWords = Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
 
 func noonOn(date string) time.Time {
 	t, err := time.ParseInLocation(time.DateOnly, date, time.Local)
@@ -41,7 +41,7 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 		name          string
 		transactionID string
 		date          string
-		words         Words
+		words         Dimensions
 		amount        int64
 		wantError     string
 	}{
@@ -49,7 +49,7 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 		{"the same id with another amount", "T-1", "2026-12-03", app, 101, "with another amount (1.00, and here 1.01); correct"},
 		{"the same id on another day", "T-1", "2026-12-04", app, 100, "with another day; correct"},
 		{"the same id in another channel", "T-1", "2026-12-03", card, 100, "with another channel (app, and here pos); correct"},
-		{"the same id with another rail and no channel", "T-1", "2026-12-03", Words{Rail: "other", Scene: "domestic", Currency: "CNY"}, 100, "with another rail (unionpay, and here other), channel (app, and here none); correct"},
+		{"the same id with another rail and no channel", "T-1", "2026-12-03", Dimensions{Rail: "other", Scene: "domestic", Currency: "CNY"}, 100, "with another rail (unionpay, and here other), channel (app, and here none); correct"},
 		{"a negative amount", "T-2", "2026-12-03", app, -1, "amount: is negative"},
 		{"an amount in the wrong unit", "T-2", "2026-12-03", app, maxSum, "too large"},
 	} {
@@ -84,10 +84,10 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type payment struct {
 			day, amount int
-			words       Words
+			words       Dimensions
 		}
 		payments := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) payment {
-			w := Words{Rail: rapid.SampledFrom(Rails).Draw(t, "rail"), Channel: rapid.SampledFrom(Channels()).Draw(t, "channel"), Scene: rapid.SampledFrom([]string{"domestic", "inbound", "outbound"}).Draw(t, "scene"),
+			w := Dimensions{Rail: rapid.SampledFrom(Rails).Draw(t, "rail"), Channel: rapid.SampledFrom(Channels()).Draw(t, "channel"), Scene: rapid.SampledFrom([]string{"domestic", "inbound", "outbound"}).Draw(t, "scene"),
 				Currency: rapid.SampledFrom([]string{"CNY", "JPY", "THB"}).Draw(t, "currency")}
 			if w.Scene != "domestic" {
 				w.Country = rapid.SampledFrom([]string{"", "TH", "HK"}).Draw(t, "country")
@@ -113,7 +113,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 		days := book.Days()
 		for i := range days {
 			days[i].Institution = fmt.Sprint("member-", i%3)
-			if err := days[i].Valid(); err != nil {
+			if err := days[i].Validate(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -206,7 +206,7 @@ func TestInstitutionWithoutClosedDayIsMissing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.Expect([]string{"a", "b"}, noonOn("2026-12-03")); fmt.Sprint(m.Missing) != "[{b 2026-12-01 2026-12-02 0}]" {
+	if m.AddMissingInstitutions([]string{"a", "b"}, noonOn("2026-12-03")); fmt.Sprint(m.Missing) != "[{b 2026-12-01 2026-12-02 0}]" {
 		t.Errorf("got missing days %v, want both days of b", m.Missing)
 	}
 }
@@ -252,20 +252,20 @@ func TestBogusDayDoesNotAffectOtherFigures(t *testing.T) {
 		"a negative sum":     {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, -700}}},
 		"no payments":        {Date: "2026-12-01", Figures: []Figure{{domesticWords, 0, 700}}},
 		"a huge amount":      {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, math.MaxInt64}}},
-		"a made-up currency": {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "domestic", Currency: "<b>"}, 1, 1}}},
-		"a made-up country":  {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "inbound", Currency: "CNY", Country: "=1"}, 1, 1}}},
-		"a made-up scene":    {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "13800138000", Currency: "CNY"}, 1, 1}}},
+		"a made-up currency": {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "domestic", Currency: "<b>"}, 1, 1}}},
+		"a made-up country":  {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "inbound", Currency: "CNY", Country: "=1"}, 1, 1}}},
+		"a made-up scene":    {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "13800138000", Currency: "CNY"}, 1, 1}}},
 		"no date":            {Date: "", Figures: []Figure{{domesticWords, 1, 1}}},
 		"too many figures":   {Date: "2026-12-01", Figures: make([]Figure, maxFigures+1)},
 	} {
-		if err := d.Valid(); err == nil {
+		if err := d.Validate(); err == nil {
 			t.Errorf("%s: got no error", name)
 		}
 	}
 
-	hostileDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Words{"<script>", "13800138000", "domestic", "TH", "CNY", "K"}, 1, 1},
-		{Words{Scene: "inbound", Currency: "CNY", Wallet: "13800138000"}, 1, 1}, {Words{Scene: "inbound", Currency: "CNY", Wallet: "<script>"}, 1, 1}}}
-	if err := hostileDay.Valid(); err != nil {
+	hostileDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Dimensions{"<script>", "13800138000", "domestic", "TH", "CNY", "K"}, 1, 1},
+		{Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "13800138000"}, 1, 1}, {Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "<script>"}, 1, 1}}}
+	if err := hostileDay.Validate(); err != nil {
 		t.Fatal(err) // unknown rails may come from a newer release
 	}
 	hugeDays := make([]Day, 0, 1200)
@@ -298,18 +298,18 @@ func TestBogusDayDoesNotAffectOtherFigures(t *testing.T) {
 func TestFillDerivesMissingFields(t *testing.T) {
 	for _, c := range []struct {
 		name             string
-		words            Words
+		words            Dimensions
 		wallet, merchant string
 		want             string
 	}{
-		{"no country, rail or scene", Words{}, "", "", "other  domestic  CNY"},
-		{"a foreign wallet", Words{}, "TH", "CN", "cross_border  inbound TH CNY"},
-		{"a merchant abroad", Words{Channel: "app"}, "", "HK", "cross_border app outbound HK CNY"},
-		{"digital yuan", Words{Channel: "ecny"}, "CN", "CN", "ecny ecny domestic  CNY"},
-		{"a given rail", Words{Rail: "unionpay"}, "TH", "", "unionpay  inbound TH CNY"},
-		{"a wallet and a merchant abroad", Words{}, "TH", "HK", "scene: is missing"},
-		{"a wallet and a merchant abroad, and a given scene", Words{Scene: "outbound"}, "TH", "HK", "cross_border  outbound HK CNY"},
-		{"an inbound payment with a Chinese wallet", Words{Scene: "inbound"}, "CN", "CN", "scene: is inbound"},
+		{"no country, rail or scene", Dimensions{}, "", "", "other  domestic  CNY"},
+		{"a foreign wallet", Dimensions{}, "TH", "CN", "cross_border  inbound TH CNY"},
+		{"a merchant abroad", Dimensions{Channel: "app"}, "", "HK", "cross_border app outbound HK CNY"},
+		{"digital yuan", Dimensions{Channel: "ecny"}, "CN", "CN", "ecny ecny domestic  CNY"},
+		{"a given rail", Dimensions{Rail: "unionpay"}, "TH", "", "unionpay  inbound TH CNY"},
+		{"a wallet and a merchant abroad", Dimensions{}, "TH", "HK", "scene: is missing"},
+		{"a wallet and a merchant abroad, and a given scene", Dimensions{Scene: "outbound"}, "TH", "HK", "cross_border  outbound HK CNY"},
+		{"an inbound payment with a Chinese wallet", Dimensions{Scene: "inbound"}, "CN", "CN", "scene: is inbound"},
 	} {
 		w := c.words
 		w.Currency = "CNY"
@@ -352,7 +352,7 @@ func TestNumbersHaveSeparatorsUnitsAndNames(t *testing.T) {
 
 func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
 	m := mustReport(t, "2026-12", closedDay("a", "2026-12-01", 1, 1), Day{Date: "2026-12-02", Institution: "a"}, Day{Date: "2026-12-03", Institution: "a"})
-	m.Known = []Known{{What: Checked, Count: 7}}
+	m.Known = []RiskStatistic{{What: Checked, Count: 7}}
 	var page strings.Builder
 	if err := m.WriteHTML(&page, English, noonOn("2027-01-02")); err != nil {
 		t.Fatal(err)

@@ -1,14 +1,14 @@
 package figures
 
-// Known is a risk statistic that the network computes from its own data, as opposed to a payment
+// RiskStatistic is a risk statistic that the network computes from its own data, as opposed to a payment
 // figure reported by an institution.
-type Known struct {
+type RiskStatistic struct {
 	What  string `json:"what"` // one of the constants below
 	Count int64  `json:"count"`
 	Least bool   `json:"at_least"` // counting timed out, so Count is a lower bound
 }
 
-// Values of [Known.What]. All but the first three count blacklist entries (listings) or complaints
+// Values of [RiskStatistic.What]. All but the first three count blacklist entries (listings) or complaints
 // about them.
 const (
 	Checked     = "checked"
@@ -26,8 +26,8 @@ var knownNames = map[string]localizedName{Checked: {"Payments checked", "风险�
 	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredDue: {"Complaints answered in time", "按期答复的申诉"}}
 
-// KnownTable returns the table of the figures in Month.Known. It returns nil if there are none.
-func (m *Month) KnownTable(l Language) *Table {
+// RiskTable returns the table of the figures in Month.Known. It returns nil if there are none.
+func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil
 	}

@@ -12,23 +12,23 @@ import (
 // Month is a monthly payment report for one or more institutions. A day is "closed" once an
 // institution has submitted its figures for that day.
 type Month struct {
-	Name         string   `json:"month"`        // such as 2026-12
-	Institutions []string `json:"institutions"` // institutions that closed a day this month
-	Days         int      `json:"days"`         // calendar days in the month
-	Closed       int      `json:"closed_days"`  // days closed by at least one institution
-	Missing      []Remark `json:"missing"`      // past days that are not closed
-	Corrected    []Remark `json:"corrected"`    // days with more than one version
-	Late         []Remark `json:"late"`         // days first closed after the LateAfter deadline
-	Unread       []Remark `json:"unread"`       // unreadable days, excluded from all totals
-	Joined       []Remark `json:"joined"`       // institutions that are new this month
-	Uncommitted  []Remark `json:"uncommitted"`  // days that do not match their hash in the ledger
-	Known        []Known  `json:"known"`        // risk statistics
-	All          []Line   `json:"all"`          // a line for each currency
-	By           []Line   `json:"by_institution"`
-	Rails        []Line   `json:"rails"`
-	Scenes       []Line   `json:"scenes"`
-	Wallets      []Line   `json:"wallets"` // cross-border payments, by country
-	Daily        []DaySum `json:"daily"`
+	Name         string          `json:"month"`        // such as 2026-12
+	Institutions []string        `json:"institutions"` // institutions that closed a day this month
+	Days         int             `json:"days"`         // calendar days in the month
+	Closed       int             `json:"closed_days"`  // days closed by at least one institution
+	Missing      []Remark        `json:"missing"`      // past days that are not closed
+	Corrected    []Remark        `json:"corrected"`    // days with more than one version
+	Late         []Remark        `json:"late"`         // days first closed after the LateAfter deadline
+	Unread       []Remark        `json:"unread"`       // unreadable days, excluded from all totals
+	Joined       []Remark        `json:"joined"`       // institutions that are new this month
+	Uncommitted  []Remark        `json:"uncommitted"`  // days that do not match their hash in the ledger
+	Known        []RiskStatistic `json:"known"`        // risk statistics
+	All          []Line          `json:"all"`          // a line for each currency
+	By           []Line          `json:"by_institution"`
+	Rails        []Line          `json:"rails"`
+	Scenes       []Line          `json:"scenes"`
+	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
+	Daily        []DaySum        `json:"daily"`
 
 	// The following tables form the report's first chapter. Their lines include totals since
 	// launch.
@@ -125,7 +125,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread 
 	if err != nil {
 		return nil, err
 	}
-	m := &Month{Name: month, Institutions: []string{}, Daily: []DaySum{}, Joined: []Remark{}, Uncommitted: []Remark{}, Known: []Known{}, start: start, Days: start.AddDate(0, 1, -1).Day()}
+	m := &Month{Name: month, Institutions: []string{}, Daily: []DaySum{}, Joined: []Remark{}, Uncommitted: []Remark{}, Known: []RiskStatistic{}, start: start, Days: start.AddDate(0, 1, -1).Day()}
 	counter := newMonthCounter(start, earlier)
 	unread = slices.Clone(unread)
 	for i := range unread {
@@ -164,7 +164,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread 
 			closedByInstitution[r.Institution][r.From] = true
 		}
 	}
-	m.Unread = Join(unread)
+	m.Unread = MergeRemarks(unread)
 	slices.Sort(m.Institutions)
 	m.findMissing(closedByInstitution, now.Format(time.DateOnly))
 	for _, date := range slices.Sorted(maps.Keys(daily)) {
@@ -200,7 +200,7 @@ func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]ma
 		c.isComparable = c.isComparable && days.month > 0 && days.prevMonth > 0
 	}
 	if len(joined) < len(closedByInstitution) { // in the very first month, nobody counts as new
-		m.Joined = Join(joined)
+		m.Joined = MergeRemarks(joined)
 	}
 }
 

@@ -15,8 +15,8 @@ type Remark struct {
 	Version     int    `json:"version,omitempty"`
 }
 
-// Join sorts remarks and merges adjacent ranges.
-func Join(remarks []Remark) []Remark {
+// MergeRemarks sorts remarks and merges adjacent ranges.
+func MergeRemarks(remarks []Remark) []Remark {
 	slices.SortFunc(remarks, func(a, b Remark) int {
 		return cmp.Or(cmp.Compare(a.Institution, b.Institution), cmp.Compare(a.From, b.From))
 	})
@@ -60,12 +60,12 @@ func (m *Month) findMissing(closedByInstitution map[string]map[string]bool, toda
 			}
 		}
 	}
-	m.Missing, m.Late, m.Corrected = Join(m.Missing), Join(m.Late), Join(m.Corrected)
+	m.Missing, m.Late, m.Corrected = MergeRemarks(m.Missing), MergeRemarks(m.Late), MergeRemarks(m.Corrected)
 }
 
-// Expect takes the institutions that should have reported. If one of them has closed no day, all
+// AddMissingInstitutions takes the institutions that should have reported. If one of them has closed no day, all
 // past days of the month are marked as missing for that institution.
-func (m *Month) Expect(institutions []string, now time.Time) {
+func (m *Month) AddMissingInstitutions(institutions []string, now time.Time) {
 	closedByInstitution := map[string]map[string]bool{}
 	for _, name := range institutions {
 		closedByInstitution[sanitizeName(name)] = map[string]bool{}
@@ -81,12 +81,12 @@ func (m *Month) Expect(institutions []string, now time.Time) {
 	m.findMissing(closedByInstitution, now.Format(time.DateOnly))
 }
 
-// Sealed reports whether the month has closed days but none of them could be decrypted.
-func (m *Month) Sealed() bool {
+// IsUnreadable reports whether the month has closed days but none of them could be decrypted.
+func (m *Month) IsUnreadable() bool {
 	return m.Closed == 0 && slices.ContainsFunc(m.Unread, func(r Remark) bool { return r.From <= m.Name+"-31" && r.To >= m.Name+"-01" })
 }
 
-// Differs records that a day does not match the hash that its institution published in the ledger.
-func (m *Month) Differs(d *Day) {
-	m.Uncommitted = Join(append(m.Uncommitted, Remark{Institution: sanitizeName(d.Institution), From: d.Date, To: d.Date}))
+// AddLedgerMismatch records that a day does not match the hash that its institution published in the ledger.
+func (m *Month) AddLedgerMismatch(d *Day) {
+	m.Uncommitted = MergeRemarks(append(m.Uncommitted, Remark{Institution: sanitizeName(d.Institution), From: d.Date, To: d.Date}))
 }

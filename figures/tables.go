@@ -37,7 +37,7 @@ func (t Table) Grouped() bool { return len(t.Head) == t.Texts+len(numberColumns)
 
 // Tables returns the report's non-empty tables.
 func (m *Month) Tables(l Language) []Table {
-	return slices.Concat(nonNilTables(m.RailTable(l), m.WalletTable(l)), m.FurtherTables(l), nonNilTables(m.KnownTable(l)))
+	return slices.Concat(nonNilTables(m.RailTable(l), m.WalletTable(l)), m.FurtherTables(l), nonNilTables(m.RiskTable(l)))
 }
 
 func nonNilTables(candidates ...*Table) (tables []Table) {

@@ -62,7 +62,7 @@ func IsWalletName(text string) bool {
 }
 
 // HasWallets reports whether any of the day's figures specifies a wallet. Such a day requires
-// protocol [risk.FirstProtocolWithWalletNames]; see [Day.Commits].
+// protocol [risk.FirstProtocolWithWalletNames]; see [Day.CommitmentText].
 func (d *Day) HasWallets() bool {
 	return slices.ContainsFunc(d.Figures, func(f Figure) bool { return f.Wallet != "" })
 }
@@ -86,7 +86,7 @@ func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure
 	return Merge(figures)
 }
 
-// Merge sorts figures and sums the figures with equal [Words]. It modifies the slice in place.
+// Merge sorts figures and sums the figures with equal [Dimensions]. It modifies the slice in place.
 func Merge(figures []Figure) []Figure {
 	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) })
 	merged := figures[:0]

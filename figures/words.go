@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words are the attributes by which payments are grouped. Payments with equal Words are summed in
+// Dimensions are the attributes by which payments are grouped. Payments with equal Dimensions are summed in
 // one [Figure].
-type Words struct {
+type Dimensions struct {
 	Rail     string `json:"rail"`              // clearing network; see [Rails]
 	Channel  string `json:"channel"`           // how the payer pays; see [Channels]; may be empty
 	Scene    string `json:"scene"`             // "domestic", "inbound" or "outbound"
@@ -38,7 +38,7 @@ var railNames = map[string]localizedName{"unionpay": {"UnionPay", "银联"}, "ne
 func Channels() []string { return append(risk.Channels.Words(), "offline") }
 
 // reportScenes maps each channel to the payment scenario (支付场景) shown in the report. Despite the
-// name, it is unrelated to Words.Scene.
+// name, it is unrelated to Dimensions.Scene.
 var reportScenes = map[string]string{"qr_static": "offline", "qr_dynamic": "offline", "pos": "offline", "offline": "offline", "mini_program": "mini_program", "app": "app", "web": "web",
 	"transfer": "transfer", "ecny": "ecny", "netsunion": "", "": ""}
 
@@ -82,7 +82,7 @@ func ParseRail(text string) (string, error) {
 
 // ParseChannel parses the name of a payment channel. It accepts common synonyms.
 func ParseChannel(text string) (string, error) {
-	if word, ok := risk.Channels.Named(strings.TrimSpace(norm.NFKC.String(text))); ok {
+	if word, ok := risk.Channels.Canonical(strings.TrimSpace(norm.NFKC.String(text))); ok {
 		return word, nil
 	}
 	word, ok := normalizeWord(text, reportScenes, channelSynonyms)
@@ -95,7 +95,7 @@ func ParseChannel(text string) (string, error) {
 // ParseScene parses "domestic", "inbound" or "outbound". An empty string is returned unchanged.
 func ParseScene(text string) (string, error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
-	word, ok := risk.Scenes.Named(text)
+	word, ok := risk.Scenes.Canonical(text)
 	if text != "" && !ok {
 		return "", fmt.Errorf("scene: %q is not known; use %s", text, strings.Join(risk.Scenes.Words(), ", "))
 	}
@@ -107,7 +107,7 @@ func ParseScene(text string) (string, error) {
 // The scene is derived from the two countries. If walletCountry is empty, a known foreign wallet at
 // a domestic merchant implies an inbound payment. The rail is derived from the channel and the
 // scene, and defaults to "other". The wallet name is kept only for inbound payments.
-func (w *Words) Fill(walletCountry, merchantCountry string) error {
+func (w *Dimensions) Fill(walletCountry, merchantCountry string) error {
 	isAbroad := func(country string) bool { return country != "" && country != "CN" }
 	if w.Scene == "" {
 		switch {
@@ -141,7 +141,7 @@ func (w *Words) Fill(walletCountry, merchantCountry string) error {
 	return w.validate()
 }
 
-func (w *Words) impliedRail() string {
+func (w *Dimensions) impliedRail() string {
 	switch {
 	case w.Scene != "domestic":
 		return "cross_border"
@@ -152,7 +152,7 @@ func (w *Words) impliedRail() string {
 }
 
 // validate checks the scene, the currency and the country.
-func (w *Words) validate() error {
+func (w *Dimensions) validate() error {
 	switch {
 	case !risk.Scenes.Has(w.Scene):
 		return fmt.Errorf("scene: %q is not known; use %s", w.Scene, strings.Join(risk.Scenes.Words(), ", "))
@@ -167,7 +167,7 @@ func (w *Words) validate() error {
 // replaceUnknown replaces unknown rails and channels with "other". Their payments still count, but
 // an institution cannot inject arbitrary text into a shared report. Any well-formed wallet name is
 // kept, because new wallets can be registered at run time.
-func (w *Words) replaceUnknown() {
+func (w *Dimensions) replaceUnknown() {
 	if _, ok := railNames[w.Rail]; !ok {
 		w.Rail = otherWord
 	}
@@ -186,7 +186,7 @@ func (w *Words) replaceUnknown() {
 }
 
 // reportScene returns the payment scenario shown in the report; see reportScenes.
-func (w *Words) reportScene() string {
+func (w *Dimensions) reportScene() string {
 	if scene, ok := reportScenes[w.Channel]; ok {
 		return scene
 	}

@@ -68,21 +68,21 @@ func ParseAnchor(data []byte) (Anchor, error) {
 	return a, nil
 }
 
-// Standing is the result of comparing a node's present head with its anchor.
-type Standing uint8
+// AnchorRelation is the result of comparing a node's present head with its anchor.
+type AnchorRelation uint8
 
 // The results of [Anchor.Compare]. Only with the first two may a node continue under its identity.
 const (
-	Unmoved Standing = iota // the same head
-	Ahead                   // a larger tree; the caller must still compare the root at the anchor's size
-	Behind                  // a smaller tree, an older log or an older term, so the data is older
-	Forked                  // the same size with another root, so the history differs
-	Foreign                 // the anchor of another network or another node
+	Unmoved AnchorRelation = iota // the same head
+	Ahead                         // a larger tree; the caller must still compare the root at the anchor's size
+	Behind                        // a smaller tree, an older log or an older term, so the data is older
+	Forked                        // the same size with another root, so the history differs
+	Foreign                       // the anchor of another network or another node
 )
 
 var standingNames = [...]string{"unmoved", "ahead", "behind", "forked", "foreign"}
 
-func (s Standing) String() string {
+func (s AnchorRelation) String() string {
 	if int(s) < len(standingNames) {
 		return standingNames[s]
 	}
@@ -92,7 +92,7 @@ func (s Standing) String() string {
 // Compare compares the node's present head with its anchor. If the result is Ahead, the caller must
 // also compare the anchor's root with [RootAt] the anchor's size, if it has the stored hashes,
 // because the longer tree may have another history.
-func (a Anchor) Compare(head Anchor) Standing {
+func (a Anchor) Compare(head Anchor) AnchorRelation {
 	switch {
 	case head.Network != a.Network || head.Node != a.Node:
 		return Foreign

@@ -65,7 +65,7 @@ func TestAnchorCompare(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(head *Anchor)
-		want   Standing
+		want   AnchorRelation
 	}{
 		{"the same head", func(*Anchor) {}, Unmoved},
 		{"grown tree", func(h *Anchor) { h.Size, h.Root, h.LogIndex = 6, Hash{6}, 78 }, Ahead},
@@ -89,7 +89,7 @@ func TestAnchorCompare(t *testing.T) {
 			}
 		})
 	}
-	if Foreign.String() != "foreign" || Standing(9).String() != "standing(9)" {
+	if Foreign.String() != "foreign" || AnchorRelation(9).String() != "standing(9)" {
 		t.Error("a standing has a wrong name")
 	}
 }

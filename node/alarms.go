@@ -40,7 +40,7 @@ func (n *Node) allAlarms() []string {
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
 		list = append(list, noNetwork+problem.Error())
 	}
-	errs := []error{loadError(&n.checkpoints.diverged), n.features.exceptions.OutdatedAlarm(), loadError(&n.recovery.wrongAddress), n.keys.Missing()}
+	errs := []error{loadError(&n.checkpoints.diverged), n.features.exceptions.OutdatedAlarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
 	if record := n.access.ownRecord(); record != nil {
 		errs = append(errs, n.creds.CheckHosts(hostsOf(record)))
 	}

@@ -17,7 +17,7 @@ const benchBatch = 64
 
 // newNodeWithRules returns a desk with a hundred typical rules, and the rules in more. It counts
 // payments if dynamics is not nil.
-func newNodeWithRules(b *testing.B, dynamics *check.Dynamics, more string) *testNode {
+func newNodeWithRules(b *testing.B, dynamics *check.VelocityCounters, more string) *testNode {
 	d := newTestNode(b)
 	var text strings.Builder
 	text.WriteString("name: bench\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" + more)
@@ -94,9 +94,9 @@ func (d *testNode) batches(raw bool) (messages [][]byte) {
 // transport. It does so with tokens and with raw identifiers, and with and without the journal and the
 // dynamics, which should not slow checks down. Times are for one check.
 func BenchmarkBatch(b *testing.B) {
-	dynamics := func() *check.Dynamics {
-		d := check.NewDynamics(32_768)
-		d.Track() // as in a node that keeps them on disk
+	dynamics := func() *check.VelocityCounters {
+		d := check.NewVelocityCounters(32_768)
+		d.TrackChanges() // as in a node that keeps them on disk
 		return d
 	}
 	moves := "- {id: m, phase: in, when: 'payer.count_1h > 100000', advice: observe, reason: {en: m, zh: m}}\n"
@@ -104,7 +104,7 @@ func BenchmarkBatch(b *testing.B) {
 		name         string
 		raw, journal bool
 		decisions    bool
-		dynamics     *check.Dynamics
+		dynamics     *check.VelocityCounters
 		more         string
 	}{
 		{name: "tokens"},

@@ -35,7 +35,7 @@ func (n *Node) newChecks() *serving.Service {
 func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
-			payers.LearnPayer(q)
+			payers.RecordPayer(q)
 		}
 		if q.Payment.Purpose == risk.PurposeOnboarding {
 			merchants.RecordOnboarding(caller, q)

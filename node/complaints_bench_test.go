@@ -17,7 +17,7 @@ func BenchmarkDisputed(b *testing.B) {
 			id := risk.ID{1}
 			binary.BigEndian.PutUint64(id[8:], uint64(n*risk.MaxItems+i))
 			params.Filings = append(params.Filings, risk.Filing{Listing: risk.ListingID{Leaf: first.Leaf, Item: uint16(i)}, Complaint: id, Ground: risk.WrongFacts})
-			items, bodies = append(items, risk.Item{Op: risk.ItemWords, Commitment: empty.Commit()}), append(bodies, empty)
+			items, bodies = append(items, risk.Item{Op: risk.ItemSealedText, Commitment: empty.Commit()}), append(bodies, empty)
 		}
 		node.command(node.hub, params, items, bodies)
 	}

@@ -28,7 +28,7 @@ func TestAnswerHasItsIDAndResponseCode(t *testing.T) {
 	}
 	answer := check("acme")
 	id, err := decisions.ParseID(answer.DecisionId)
-	if err != nil || id.Time() != node.at.UnixMilli() || id.Node() != decisions.PartOf(node.id) {
+	if err != nil || id.Time() != node.at.UnixMilli() || id.Node() != decisions.NodePartOf(node.id) {
 		t.Errorf("id %q of %s: %v", answer.DecisionId, time.UnixMilli(id.Time()), err)
 	}
 	if answer.Advice != "allow" || answer.ResponseCode != "00" {

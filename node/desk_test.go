@@ -55,7 +55,7 @@ func newTestNode(t testing.TB) *testNode {
 	d.now = func() time.Time { return d.at }
 	d.openState()
 	t.Cleanup(d.closeState)
-	d.net = d.command(d.hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+	d.net = d.command(d.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{d.hub.publicKey(0), d.hub.publicKey(1)}, EpochKey: risk.CommitEpochKey(secret.Secret)}, nil, nil)
 	for _, r := range []reporter{d.acq, d.bank} {
 		d.command(d.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
@@ -74,7 +74,7 @@ func (d *testNode) openState() {
 	var err error
 	d.disk, err = openDisk(&d.cfg, func(string) (uint64, error) { return 1 << 40, nil })
 	must(err)
-	d.checker, err = check.New(check.Config{Now: d.now, Nobody: d.keys.Nobody, Products: d.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { d.rules.brake.CountPayment(j) }})
+	d.checker, err = check.New(check.Config{Now: d.now, Nobody: d.keys.NonIdentifyingNote, Products: d.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { d.rules.brake.CountPayment(j) }})
 	must(err)
 	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.absorb, Lacks: d.lacks, OnRestore: d.reloadState})
 	must(err)

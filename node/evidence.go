@@ -132,7 +132,7 @@ type logPosition struct{ index, term uint64 }
 // logPosition returns the last position in the raft log or in the store, whichever is later. It
 // must be called before raft starts.
 func (r *recovery) logPosition() (logPosition, error) {
-	stored, err := consensus.Glance(filepath.Join(r.cfg.Data, "raft"))
+	stored, err := consensus.InspectEnds(filepath.Join(r.cfg.Data, "raft"))
 	if err != nil {
 		return logPosition{}, err
 	}

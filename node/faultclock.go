@@ -32,18 +32,18 @@ func readClockOffset(faultControl string) (time.Duration, error) {
 	return ahead, nil
 }
 
-// SetAhead advances the clock of a test node by duration, starting with the node's next start.
+// AdvanceClock advances the clock of a test node by duration, starting with the node's next start.
 // faultControl is the path of the node's fault injection socket.
-func SetAhead(faultControl string, duration time.Duration) error {
+func AdvanceClock(faultControl string, duration time.Duration) error {
 	ahead, err := readClockOffset(faultControl)
 	if err != nil {
 		return err
 	}
-	return ResetAhead(faultControl, ahead+duration)
+	return SetClockOffset(faultControl, ahead+duration)
 }
 
-// ResetAhead is like [SetAhead], but replaces the current offset instead of adding to it.
-func ResetAhead(faultControl string, ahead time.Duration) error {
+// SetClockOffset is like [AdvanceClock], but replaces the current offset instead of adding to it.
+func SetClockOffset(faultControl string, ahead time.Duration) error {
 	return os.WriteFile(clockOffsetFile(faultControl), []byte(ahead.String()+"\n"), 0o600)
 }
 

@@ -135,8 +135,8 @@ func (c lazyCheckService) Payer(caller Identity, subjects []*apiv1.Subject) ([]c
 	return c().Payer(caller, subjects)
 }
 
-func (c lazyCheckService) Bears(ctx context.Context, req *apiv1.CheckRequest, caller Identity) (risk.Advice, uint64, error) {
-	return c().Bears(ctx, req, caller)
+func (c lazyCheckService) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller Identity) (risk.Advice, uint64, error) {
+	return c().StrictestListingAdvice(ctx, req, caller)
 }
 
 // openPartners opens the service that exchanges messages with other institutions. The service uses
@@ -150,8 +150,10 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		return n.replication.clocks.correctedNow()
 	}
 	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, HasLeft: n.institution.hasLeft,
-		Answers: n.features.answers, Tokenize: n.keys.Itself, Complaints: n.store, ReporterID: n.institution.reportingID,
-		Listing: func(id risk.ListingID) (*risk.Standing, error) { return n.store.Reader().ByID(n.store.Version(), id) },
+		Answers: n.features.answers, Tokenize: n.keys.ExactTokens, Complaints: n.store, ReporterID: n.institution.reportingID,
+		Listing: func(id risk.ListingID) (*risk.ListingDetail, error) {
+			return n.store.Reader().ByID(n.store.Version(), id)
+		},
 		Signer: func(origin string) (ledger.Signer, error) {
 			s, err := n.checkpoints.signersFor(origin)
 			if err != nil {

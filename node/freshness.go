@@ -53,7 +53,7 @@ func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 // freshen keeps the view's age up to date until ctx is done.
 func (n *Node) freshen(ctx context.Context) error {
 	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
-		if err := n.keys.Missing(); err != nil {
+		if err := n.keys.Err(); err != nil {
 			if hasCaughtUp {
 				n.stop(err) // a token key that is still in use is missing
 			}

@@ -94,7 +94,7 @@ func (n *Node) ready() error {
 	if !n.recovery.founding.done.Load() {
 		return errors.New("not ready: the ledger does not have all founding commands yet")
 	}
-	if err := n.keys.Missing(); err != nil {
+	if err := n.keys.Err(); err != nil {
 		return fmt.Errorf("not ready: %w", err)
 	}
 	if problem := loadError(&n.recovery.ahead); problem != nil {

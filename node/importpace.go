@@ -73,7 +73,7 @@ func isImportCommand(signed *risk.Signed) bool {
 	case *risk.Listings:
 		reports := 0
 		for i := range command.Items {
-			if op := command.Items[i].Op; op == risk.ItemPublish || op == risk.ItemAlso {
+			if op := command.Items[i].Op; op == risk.ItemPublish || op == risk.ItemAddIdentifier {
 				reports++
 			}
 		}

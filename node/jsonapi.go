@@ -31,7 +31,7 @@ func (n *Node) jsonAPI() http.Handler {
 
 func (n *Node) jsonMethods() *connect.Handler {
 	checks := n.features.checkService()
-	handler := connect.New(connect.Config{Before: n.access.authorizeUnary, Arrive: checks.Arrive, Codec: wire.NewCodec(), MaxBytes: int64(n.cfg.Limits.Message),
+	handler := connect.New(connect.Config{Before: n.access.authorizeUnary, Arrive: checks.AdmitCall, Codec: wire.NewCodec(), MaxBytes: int64(n.cfg.Limits.Message),
 		AuthInfo: func(state tls.ConnectionState) credentials.AuthInfo { return newCallerInfo(n.creds, state) }})
 	n.registerInstitutionServices(handler, checks)
 	return handler

@@ -48,7 +48,7 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 		under, done := make(chan struct{}, 1), make(chan struct{})
 		go func() {
 			defer close(done)
-			for d.keys.Missing() == nil {
+			for d.keys.Err() == nil {
 				answer, err := s.Answer(t.Context(), request, d.creds.Identity)
 				if err == nil && answer.Size > before && !answer.Listed {
 					t.Errorf("the state of size %d lists the payee, and the answer is %s", answer.Size, answer.Advice)

@@ -17,10 +17,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// LackedData describes commands that another node has and this node does not. A network that has
+// MissingData describes commands that another node has and this node does not. A network that has
 // lost most of its voters can be recovered from the data of one surviving node. If it were
 // recovered from this node, these commands would be lost.
-type LackedData struct {
+type MissingData struct {
 	Node        string    // the other node; empty if no node has more data
 	Institution string    // institution that runs the other node
 	Size        uint64    // number of entries (leaves) in its ledger
@@ -32,9 +32,9 @@ type LackedData struct {
 	Forked bool
 }
 
-// LackedDataError returns an error if another node has proven that it has more data. In that case
+// MissingDataError returns an error if another node has proven that it has more data. In that case
 // the network must not be recovered from this node. The error says what to do instead.
-func (info *RecoverInfo) LackedDataError() error {
+func (info *RecoverInfo) MissingDataError() error {
 	lacked := &info.ProvenData
 	switch {
 	case lacked.Node == "":
@@ -47,7 +47,7 @@ func (info *RecoverInfo) LackedDataError() error {
 		lacked.Node, lacked.Institution, lacked.Size, lacked.Confirmed, lacked.Leaves, lacked.since(), lacked.Node)
 }
 
-func (lacked *LackedData) since() string {
+func (lacked *MissingData) since() string {
 	if lacked.Since.IsZero() {
 		return "an unknown time"
 	}
@@ -122,7 +122,7 @@ type loggedCommands map[risk.Hash]bool
 // many after a crash. They are not lost, because recovery applies them first.
 func commandsInLog(cfg *Config, s *store.Store) (loggedCommands, error) {
 	commands := loggedCommands{}
-	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.PositionOf(s.Position()), func(e consensus.Entry) error {
+	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()), func(e consensus.Entry) error {
 		if e.Kind == consensus.Command {
 			if entry, err := risk.DecodeEntry(e.Data); err == nil { // invalid entries never reach the ledger
 				commands[risk.Hash(ledger.LeafHash(entry.Signed.Header))] = true
@@ -139,16 +139,16 @@ func (logged loggedCommands) has(leaf *risk.Leaf) bool {
 
 // findExtraData describes the commands in the peer's ledger l that are in neither the local store
 // nor the local raft log.
-func findExtraData(ctx context.Context, l *peerledger.SignedLedger, s *store.Store, logged loggedCommands) LackedData {
+func findExtraData(ctx context.Context, l *peerledger.SignedLedger, s *store.Store, logged loggedCommands) MissingData {
 	localHead := s.Head()
-	lacked := LackedData{Node: l.Node.Name, Institution: l.Node.Institution, Size: l.Size, Confirmed: strings.Join(l.Cosigners, ", ")}
+	lacked := MissingData{Node: l.Node.Name, Institution: l.Node.Institution, Size: l.Size, Confirmed: strings.Join(l.Cosigners, ", ")}
 	from := localHead.Size
 	switch relation, err := l.Compare(ctx, localHead, s.Hashes); {
 	case err != nil && l.Size > localHead.Size:
 		lacked.Leaves = l.Size - localHead.Size // the peer stopped responding
 		return lacked
 	case err != nil, relation == peerledger.Equal, relation == peerledger.Shorter:
-		return LackedData{}
+		return MissingData{}
 	case relation == peerledger.Forked:
 		lacked.Forked = true
 		from = countCommonLeaves(ctx, l, localHead, s.Hashes)
@@ -159,7 +159,7 @@ func findExtraData(ctx context.Context, l *peerledger.SignedLedger, s *store.Sto
 		})
 	}
 	if lacked.Leaves = l.Size - from; lacked.Leaves == 0 {
-		return LackedData{} // all of them are in the raft log
+		return MissingData{} // all of them are in the raft log
 	}
 	if first, err := l.Leaf(ctx, from); err == nil {
 		lacked.Since = time.UnixMilli(first.At)

@@ -45,7 +45,7 @@ func TestForkedLedgerIsRecognised(t *testing.T) {
 	if !extra.Forked || extra.Leaves != peerLedger.Size-commonLeaves {
 		t.Errorf("peer has %d leaves, %d in common: got %+v, want a fork", peerLedger.Size, commonLeaves, extra)
 	}
-	if err := (&RecoverInfo{ProvenData: extra}).LackedDataError(); err == nil || !strings.Contains(err.Error(), "the histories differ") {
+	if err := (&RecoverInfo{ProvenData: extra}).MissingDataError(); err == nil || !strings.Contains(err.Error(), "the histories differ") {
 		t.Errorf("got %v, want an error about differing histories", err)
 	}
 }

@@ -41,7 +41,7 @@ func (n *Node) newMetrics() *metrics {
 	m.registerDecisions(&n.features)
 	m.registerPartners(&n.features)
 	m.gauge("risknet_stops_unusual", "1 while the nodes of this institution stop more payments than usual. The inbox says why.",
-		func() float64 { return boolValue(n.features.usual.IsRisen()) })
+		func() float64 { return boolValue(n.features.usual.HasUnusualStops()) })
 	return m
 }
 
@@ -143,7 +143,7 @@ func (m *metrics) registerVelocity(view *check.Checker) {
 	m.gauge("risknet_dynamics_lost_total", "Payments missing from velocity, because another payment of the same subject was being counted at the same time.",
 		func() float64 { return float64(view.Stats().Unlearnt) })
 	m.gauge("risknet_dynamics_reach_seconds", "About how long velocity remembers a subject after its last payment. Until the number of subjects reaches dynamics.subjects, it is the time since the first payments.",
-		func() float64 { return view.Remembers().Seconds() })
+		func() float64 { return view.VelocityRetention().Seconds() })
 }
 
 // registerJournal adds the metrics of the journal, from which alerts are made.

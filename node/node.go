@@ -154,10 +154,10 @@ func (n *Node) openState() error {
 	}
 	dynamics := n.openVelocity()
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: advice,
-		Dynamics: dynamics, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.Nobody, Products: n.keys.Products, Known: n.cfg.Words.Known,
+		Dynamics: dynamics, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(j *check.FirstDayPayment) { n.rules.brake.CountPayment(j) },
-		Noted:             func(field string) { n.metrics.checks.Noted(field) }})
+		Noted:             func(field string) { n.metrics.checks.CountNote(field) }})
 	if err != nil {
 		return err
 	}

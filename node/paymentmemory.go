@@ -28,7 +28,7 @@ type paymentMemory struct {
 }
 
 func (m *paymentMemory) run(ctx context.Context) error {
-	dynamics := m.checker.Dynamics()
+	dynamics := m.checker.VelocityCounters()
 	if dynamics == nil {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (m *paymentMemory) run(ctx context.Context) error {
 
 // compare raises the alarm if the memory is too small for the active rules.
 func (m *paymentMemory) compare() {
-	shortage := m.checker.FindShortMemory()
+	shortage := m.checker.FindMemoryShortage()
 	if shortage == nil {
 		m.tooSmall.Store(nil)
 		return

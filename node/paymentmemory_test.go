@@ -18,7 +18,7 @@ import (
 // payments.
 func TestNodeThatForgetsPaymentsTooEarlyRaisesAnAlarm(t *testing.T) {
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
-	checker, err := check.New(check.Config{Dynamics: check.NewDynamics(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
+	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,8 +34,8 @@ func TestNodeThatForgetsPaymentsTooEarlyRaisesAnAlarm(t *testing.T) {
 		t.Errorf("before the first payment: %v", *m.tooSmall.Load())
 	}
 	pay := func(phone byte) *risk.Verdict {
-		v, phoneToken := &risk.Verdict{}, risk.Asked{Kind: risk.KindPhone, Token: risk.Token{phone, 1}}
-		q := &check.Query{Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.Asked{phoneToken}}},
+		v, phoneToken := &risk.Verdict{}, risk.TokenLookup{Kind: risk.KindPhone, Token: risk.Token{phone, 1}}
+		q := &check.Query{Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.TokenLookup{phoneToken}}},
 			Payment: risk.Payment{TransactionID: string(rune('a' + phone)), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
 		if err := checker.Check(q, v); err != nil {
 			t.Fatal(err)

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AddPracticePayments seeds a stopped test node with synthetic hourly payment counts, so that the
+// AddDemoPayments seeds a stopped test node with synthetic hourly payment counts, so that the
 // node has a baseline of normal traffic.
-func AddPracticePayments(cfg Config, institution string, past []*apiv1.PaymentHour) error {
+func AddDemoPayments(cfg Config, institution string, past []*apiv1.PaymentHour) error {
 	id, err := risk.ParseID(cfg.ID)
 	if err != nil {
 		return fmt.Errorf("id: %w", err)

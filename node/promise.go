@@ -108,7 +108,7 @@ func (r *replication) absent(req *apiv1.AbsentRequest) (*apiv1.AbsentResponse, e
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "promise: %v", err)
 	}
-	found, head, err := r.store.Known(risk.Hash(promise.Command), promise.NotAfter)
+	found, head, err := r.store.LookupOutcome(risk.Hash(promise.Command), promise.NotAfter)
 	if err != nil {
 		return nil, refusalStatus(err)
 	}

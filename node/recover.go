@@ -23,9 +23,9 @@ type RecoverInfo struct {
 	Size        uint64
 	Root        risk.Hash
 	Listings    uint64
-	Asked       Asked
-	ProvenData  LackedData // data that another node proves to have beyond this one's
-	ClaimedData LackedData // the same, but no node of another institution confirms it
+	Asked       PeerSurvey
+	ProvenData  MissingData // data that another node proves to have beyond this one's
+	ClaimedData MissingData // the same, but no node of another institution confirms it
 	Record      Addresses
 	Listen      Addresses // where the node will listen, by its settings
 }
@@ -33,8 +33,8 @@ type RecoverInfo struct {
 // Addresses are the addresses of a node, by its record or by its settings.
 type Addresses struct{ Raft, API, HTTP string }
 
-// Asked says how many other nodes are known, and what they answered.
-type Asked struct {
+// PeerSurvey says how many other nodes are known, and what they answered.
+type PeerSurvey struct {
 	Nodes, Answered int
 	Refused         int    // how many of these have no record of this node
 	Live            bool   // a majority follows a node that answered
@@ -53,7 +53,7 @@ func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
 
 // inspect reads the log and asks the others.
 func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Store) (err error) {
-	if info.Prospect, err = consensus.Foresee(filepath.Join(cfg.Data, "raft"), statemachine.PositionOf(s.Position())); err != nil {
+	if info.Prospect, err = consensus.PreviewRecovery(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position())); err != nil {
 		return fmt.Errorf("data: %w", err)
 	}
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
@@ -82,7 +82,7 @@ func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {
 
 // askAllNodes asks all known nodes whether they have a majority. It finds their addresses in the state,
 // in the founding file and in the saved lists.
-func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (asked Asked, err error) {
+func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (asked PeerSurvey, err error) {
 	self, err := firstIncarnation(cfg)
 	if err != nil {
 		return asked, err
@@ -105,7 +105,7 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 	if ctx.Err() != nil {
 		return asked, ctx.Err() // a node that has not answered may lead the network
 	}
-	asked = Asked{Nodes: len(addresses), Answered: len(answers) + refused, Refused: refused}
+	asked = PeerSurvey{Nodes: len(addresses), Answered: len(answers) + refused, Refused: refused}
 	for _, seen := range answers {
 		if seen.Ready {
 			asked.Live, asked.Size = true, max(asked.Size, seen.Size)
@@ -149,7 +149,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 		if err := errors.Join(info.inspect(ctx, &cfg, s), info.Asked.refuseRecovery()); err != nil {
 			return err
 		}
-		if err := info.LackedDataError(); err != nil && !o.AcceptLoss {
+		if err := info.MissingDataError(); err != nil && !o.AcceptLoss {
 			return err
 		}
 		return recoverAlone(&cfg, self, s, log)
@@ -168,7 +168,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 }
 
 // refuseRecovery returns why this node must not continue alone, or nil.
-func (a *Asked) refuseRecovery() error {
+func (a *PeerSurvey) refuseRecovery() error {
 	if a.Live {
 		return fmt.Errorf("yes: a node with %d leaves is up, and a majority with it: the network lives, start this node instead. If it does not get ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
 	}

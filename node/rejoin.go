@@ -25,15 +25,15 @@ import (
 // join again with `risknet node rejoin`. The code in this file sets the node's data aside, and
 // lists the commands that must be submitted again.
 
-// LackedCommand is an accepted command of this node's institution that is missing from the network.
-type LackedCommand struct {
+// MissingCommand is an accepted command of this node's institution that is missing from the network.
+type MissingCommand struct {
 	Leaf   uint64    `json:"leaf"` // index in the old ledger
 	At     time.Time `json:"at"`
 	Signed []byte    `json:"signed"` // the signed command; see risk.DecodeSigned
 }
 
-// LackedCount counts another institution's commands that are missing from the network.
-type LackedCount struct {
+// MissingCount counts another institution's commands that are missing from the network.
+type MissingCount struct {
 	Reporter string    `json:"reporter"` // the institution's pseudonymous id
 	Commands int       `json:"commands"`
 	Since    time.Time `json:"since"` // time of the first missing command
@@ -42,13 +42,13 @@ type LackedCount struct {
 // RejoinInfo describes the commands that are missing from the network, and where the node's old
 // data was saved.
 type RejoinInfo struct {
-	Commands     int             // total for all institutions
-	OwnCommands  []LackedCommand // commands of this node's institution
-	Others       []LackedCount   // other institutions, ordered by first missing command
-	Server       string          // raft id for the next start; empty if nothing changed
-	SavedDir     string          // where the old data was moved
-	File         string          // file with OwnCommands, or ""; see ReadLacked
-	EarlierFiles []string        // the File of each earlier Rejoin
+	Commands     int              // total for all institutions
+	OwnCommands  []MissingCommand // commands of this node's institution
+	Others       []MissingCount   // other institutions, ordered by first missing command
+	Server       string           // raft id for the next start; empty if nothing changed
+	SavedDir     string           // where the old data was moved
+	File         string           // file with OwnCommands, or ""; see ReadMissingCommands
+	EarlierFiles []string         // the File of each earlier Rejoin
 }
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
@@ -195,16 +195,16 @@ func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.
 			return err
 		}
 		signed := risk.Signed{Header: leaf.Header, Signatures: leaf.Signatures, Bodies: bodies}
-		info.OwnCommands = append(info.OwnCommands, LackedCommand{Leaf: index, At: time.UnixMilli(leaf.At).UTC(), Signed: signed.Encode()})
+		info.OwnCommands = append(info.OwnCommands, MissingCommand{Leaf: index, At: time.UnixMilli(leaf.At).UTC(), Signed: signed.Encode()})
 		return nil
 	})
 }
 
 func (info *RejoinInfo) addOther(reporter string, at time.Time) {
-	i := slices.IndexFunc(info.Others, func(o LackedCount) bool { return o.Reporter == reporter })
+	i := slices.IndexFunc(info.Others, func(o MissingCount) bool { return o.Reporter == reporter })
 	if i < 0 {
 		i = len(info.Others)
-		info.Others = append(info.Others, LackedCount{Reporter: reporter, Since: at})
+		info.Others = append(info.Others, MissingCount{Reporter: reporter, Since: at})
 	}
 	info.Others[i].Commands++
 }
@@ -234,7 +234,7 @@ func (r *recovery) longestLedger(ctx context.Context) (*peerledger.KnownLedger, 
 	return longest, nil
 }
 
-func writeLacked(path string, commands []LackedCommand) error {
+func writeLacked(path string, commands []MissingCommand) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -249,15 +249,15 @@ func writeLacked(path string, commands []LackedCommand) error {
 	return errors.Join(out.Flush(), f.Sync(), f.Close())
 }
 
-// ReadLacked reads the file of missing commands that Rejoin wrote.
-func ReadLacked(path string) (commands []LackedCommand, err error) {
+// ReadMissingCommands reads the file of missing commands that Rejoin wrote.
+func ReadMissingCommands(path string) (commands []MissingCommand, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	for decoder := json.NewDecoder(bufio.NewReader(f)); ; {
-		var command LackedCommand
+		var command MissingCommand
 		if err := decoder.Decode(&command); errors.Is(err, io.EOF) {
 			return commands, nil
 		} else if err != nil {

@@ -18,10 +18,10 @@ import (
 // the record is the commit point: after a crash, the next node start or the next Rejoin completes
 // the remaining steps.
 type rejoinRecord struct {
-	Number   uint64        `json:"number"` // the node's next incarnation; see datacheck.go
-	Done     bool          `json:"done"`   // no steps remain
-	Commands int           `json:"commands"`
-	Others   []LackedCount `json:"others,omitempty"`
+	Number   uint64         `json:"number"` // the node's next incarnation; see datacheck.go
+	Done     bool           `json:"done"`   // no steps remain
+	Commands int            `json:"commands"`
+	Others   []MissingCount `json:"others,omitempty"`
 }
 
 const (
@@ -135,7 +135,7 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 	}
 	earlierFiles = slices.DeleteFunc(earlierFiles, func(path string) bool { return path == record.unreportedPath(cfg) })
 	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, Others: record.Others, Server: self.server(), SavedDir: record.savedDir(cfg)}
-	info.OwnCommands, err = ReadLacked(record.unreportedPath(cfg))
+	info.OwnCommands, err = ReadMissingCommands(record.unreportedPath(cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return info, nil
 	}

@@ -19,7 +19,7 @@ func newDecidedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 			t.Fatal(err)
 		}
 	}
-	record, err := decideRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []LackedCommand{{Leaf: 7}}, Others: []LackedCount{{Reporter: "other", Commands: 2}}})
+	record, err := decideRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []MissingCommand{{Leaf: 7}}, Others: []MissingCount{{Reporter: "other", Commands: 2}}})
 	if err != nil {
 		t.Fatal(err)
 	}

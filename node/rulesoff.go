@@ -41,7 +41,7 @@ func (r *rulesOff) logChanges() {
 	}
 	for _, rule := range current {
 		if isMissing(r.previous, rule) {
-			r.log.Warn("the hub has turned a rule off: checks ignore it", "rule", rule.Rule, "until", apiv1.Moment(rule.Until))
+			r.log.Warn("the hub has turned a rule off: checks ignore it", "rule", rule.Rule, "until", apiv1.FormatMillis(rule.Until))
 		}
 	}
 	r.previous = current
@@ -62,7 +62,7 @@ func (r *rulesOff) watch(ctx context.Context) error {
 // operators can tell that the alarms are duplicates.
 func (r *rulesOff) alarms() (list []string) {
 	for _, rule := range r.checker.RulesOff() {
-		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.Moment(rule.Until), rule.Rule))
+		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
 	}
 	return list
 }

@@ -15,7 +15,7 @@ import (
 // is justified by the node records, the network's replicated membership list. It evaluates the
 // records as they will be once the pending entries are applied.
 func (r *replication) permitStep(before, after []consensus.Server, pending []consensus.Entry) error {
-	nodes, err := r.store.ForeseeNodes(statemachine.Entries(pending))
+	nodes, err := r.store.PreviewNodes(statemachine.Entries(pending))
 	if err != nil {
 		r.stopIfTooOld(err)
 		return err

@@ -17,20 +17,20 @@ import (
 // fraud is also removed from the payer's usual amounts.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
-		dynamics := checker.Dynamics()
+		dynamics := checker.VelocityCounters()
 		if dynamics == nil {
 			return
 		}
-		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.Found().GetResult()), parseFinding(result)
-		isSign, isFraud := blame.IsSign(stop, newFinding), newFinding == blame.EndedAsFraud
+		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.LastFinding().GetResult()), parseFinding(result)
+		isSign, isFraud := blame.SuggestsStolenCard(stop, newFinding), newFinding == blame.OutcomeFraud
 		hasPassed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
 		subjects, _ := trials.AppendSubjects(nil, d)
 		for i := range subjects {
-			if isSign != blame.IsSign(stop, oldFinding) {
-				dynamics.ChangeSign(&subjects[i], d.AtMs, isSign)
+			if isSign != blame.SuggestsStolenCard(stop, oldFinding) {
+				dynamics.SetStolenCardSign(&subjects[i], d.AtMs, isSign)
 			}
-			if hasPassed && isFraud != (oldFinding == blame.EndedAsFraud) {
-				dynamics.ChangeFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
+			if hasPassed && isFraud != (oldFinding == blame.OutcomeFraud) {
+				dynamics.SetFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
 			}
 		}
 	}
@@ -53,12 +53,12 @@ func stopsPayment(adviceName string) bool {
 	return err == nil && advice > risk.Observe
 }
 
-func parseFinding(finding string) blame.End {
+func parseFinding(finding string) blame.Outcome {
 	switch finding {
 	case "confirmed_good":
-		return blame.EndedWell
+		return blame.OutcomeGood
 	case "confirmed_fraud":
-		return blame.EndedAsFraud
+		return blame.OutcomeFraud
 	}
-	return blame.EndUnknown
+	return blame.OutcomeUnknown
 }

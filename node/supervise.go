@@ -65,7 +65,7 @@ func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) er
 // watchStart waits for the store's startup verification, and returns an error if the data is
 // damaged. Meanwhile the node answers payment checks but applies no commands.
 func (r *recovery) watchStart(ctx context.Context) error {
-	err := r.store.Sound(ctx)
+	err := r.store.WaitForChecksums(ctx)
 	if err == nil || ctx.Err() != nil {
 		return nil
 	}

@@ -14,10 +14,10 @@ import (
 func (n *Node) openStore() (err error) {
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
 		Network: n.network, Logger: n.log, OnCut: n.absorb, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
-	if n.store, err = store.Open(dir, options); err != nil || !n.store.Unfounded() {
+	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
 		return err
 	}
-	raftLog, err := consensus.Glance(filepath.Join(n.cfg.Data, "raft"))
+	raftLog, err := consensus.InspectEnds(filepath.Join(n.cfg.Data, "raft"))
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (n *Node) openStore() (err error) {
 	n.log.Warn("an older program has ignored the founding of the network, so this node applies its log again", "entries", raftLog.Last)
 	emptyStore := n.store
 	n.store = nil
-	if err := emptyStore.CloseUnfounded(); err != nil {
+	if err := emptyStore.CloseAndDiscardEmpty(); err != nil {
 		return err
 	}
 	n.store, err = store.Open(dir, options)

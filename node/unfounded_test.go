@@ -18,7 +18,7 @@ func TestNodeStopsIfItsProgramIsTooOld(t *testing.T) {
 	public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 	founding, err := risk.Sign(&risk.Command{Author: risk.ID{1}, Time: now, NotAfter: now + 1000,
 		Signers: []risk.Signer{{Reporter: risk.ID{1}, Key: public.ID(), Algorithm: risk.Ed25519}},
-		Params:  &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 1, HubKeys: []risk.PublicKey{public}}}, nil, key)
+		Params:  &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 1, HubKeys: []risk.PublicKey{public}}}, nil, key)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,14 +27,14 @@ const (
 
 // openVelocity creates the velocity counters and opens their directory on disk. If the directory
 // cannot be opened, the counters are kept in memory only.
-func (n *Node) openVelocity() *check.Dynamics {
+func (n *Node) openVelocity() *check.VelocityCounters {
 	c := &n.cfg.Dynamics
 	if c.Subjects == 0 {
 		return nil
 	}
-	dynamics := check.NewDynamicsFor(c.Subjects, c.Payments)
-	habits := cmp.Or(c.Habits, dynamics.HabitsIn(n.env.Memory()/memoryShare))
-	dynamics.RememberHabits(habits)
+	dynamics := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
+	habits := cmp.Or(c.Habits, dynamics.HabitCapacity(n.env.Memory()/memoryShare))
+	dynamics.SetMaxHabits(habits)
 	if !c.Persist {
 		return dynamics
 	}

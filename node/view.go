@@ -15,7 +15,7 @@ func SourceOf(r *store.Reader) check.Source { return serving.Source(r) }
 // absorb brings the view and other parts of the node up to date after a transaction of the store. It runs
 // on the goroutine that applies entries, after the commit and before the receipts. So when a caller gets
 // a receipt, the view has its command.
-func (n *Node) absorb(cut store.Cut) {
+func (n *Node) absorb(cut store.TransactionChanges) {
 	if cut.ScopesChanged || cut.EpochsChanged {
 		// Before the view: see Service.answer in package serving.
 		n.refreshKeys()
@@ -87,7 +87,7 @@ func (n *Node) sum(version uint64, k store.Key) (uint16, bool) {
 }
 
 // BatchOf converts the changes of a transaction for package check, without rules and policy.
-func BatchOf(cut store.Cut) check.Batch { return serving.BatchOf(cut) }
+func BatchOf(cut store.TransactionChanges) check.Batch { return serving.BatchOf(cut) }
 
 // refreshKeys loads the token keys. It stops the node if the key of an open epoch is missing, because
 // checks would miss the listings of this epoch. A node that is still catching up may continue without the
@@ -111,7 +111,7 @@ func (n *Node) reloadState() error {
 func (n *Node) resetView() error {
 	n.refreshKeys()
 	if n.keys.Current() == nil { // it has never had any
-		return n.keys.Missing()
+		return n.keys.Err()
 	}
 	view, err := serving.StateAt(n.store, n.creds.Identity.Institution)
 	if err != nil {

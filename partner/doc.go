@@ -3,7 +3,7 @@
 // an order. With a warning, an institution informs another one about suspicious orders.
 //
 // The messages are signed, and both institutions keep them. The state of a hold or warning depends
-// only on its messages and the time ([Holding], [Warned]). So both institutions and an auditor
+// only on its messages and the time ([HoldState], [WarningState]). So both institutions and an auditor
 // compute the same state. A message that breaks the rules has no effect on this state.
 package partner
 
@@ -23,17 +23,17 @@ const (
 	// MaxReference is the longest hold by order of the police or a court. They can extend it later.
 	// For example, a bank's deposits are frozen for a year at a time.
 	MaxReference = 366 * 24 * time.Hour
-	// WarningOpen is how long a warning can be answered.
-	WarningOpen = 30 * 24 * time.Hour
-	// Keep is how long messages are kept after the end of their hold or warning.
-	Keep = 180 * 24 * time.Hour
-	// MaxMessages is the largest number of messages about one hold or warning; see [HasRoom].
+	// WarningAnswerPeriod is how long a warning can be answered.
+	WarningAnswerPeriod = 30 * 24 * time.Hour
+	// Retention is how long messages are kept after the end of their hold or warning.
+	Retention = 180 * 24 * time.Hour
+	// MaxMessages is the largest number of messages about one hold or warning; see [CanAddMessage].
 	MaxMessages = 100
 	// MaxOrders is the largest number of orders in one warning.
 	MaxOrders = 10
-	// MaxWords, MaxOrder and MaxBytes are the maximum sizes, in bytes, of a note, an order number and an encoded
+	// MaxNoteBytes, MaxOrderNumberBytes and MaxBytes are the maximum sizes, in bytes, of a note, an order number and an encoded
 	// message.
-	MaxWords, MaxOrder, MaxBytes = 500, 64, 4 << 10
+	MaxNoteBytes, MaxOrderNumberBytes, MaxBytes = 500, 64, 4 << 10
 )
 
 // Messages about a hold. The asker is the payer's institution. The holder is the merchant's
@@ -106,26 +106,26 @@ func Sort(list []Message) { slices.SortStableFunc(list, Compare) }
 // first, even if the clock of its sender was ahead. The others follow in the order of their times.
 func Compare(a, b Message) int {
 	switch {
-	case Opens(a.PartnerMessage) && !Opens(b.PartnerMessage):
+	case IsOpening(a.PartnerMessage) && !IsOpening(b.PartnerMessage):
 		return -1
-	case Opens(b.PartnerMessage) && !Opens(a.PartnerMessage):
+	case IsOpening(b.PartnerMessage) && !IsOpening(a.PartnerMessage):
 		return 1
 	}
 	return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), slices.Compare(a.Encoded, b.Encoded))
 }
 
-// Opens reports whether the message begins a hold or a warning.
-func Opens(m *apiv1.PartnerMessage) bool { return m.What == Ask || m.What == Warn }
+// IsOpening reports whether the message begins a hold or a warning.
+func IsOpening(m *apiv1.PartnerMessage) bool { return m.What == Ask || m.What == Warn }
 
-// Ends reports whether a message ends a hold or warning, or refuses it.
-func Ends(m *apiv1.PartnerMessage) bool {
+// IsClosing reports whether a message ends a hold or warning, or refuses it.
+func IsClosing(m *apiv1.PartnerMessage) bool {
 	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Done, NotConfirmed}, m.What)
 }
 
-// HasRoom reports whether m can be added to a hold or warning that already has count messages. The limit is
+// CanAddMessage reports whether m can be added to a hold or warning that already has count messages. The limit is
 // MaxMessages. It is doubled if m ends the hold or warning.
-func HasRoom(m *apiv1.PartnerMessage, count int) bool {
-	return count < MaxMessages || Ends(m) && count < 2*MaxMessages
+func CanAddMessage(m *apiv1.PartnerMessage, count int) bool {
+	return count < MaxMessages || IsClosing(m) && count < 2*MaxMessages
 }
 
 // WaitsForAnswer reports whether an entry of the inbox is about a hold or warning that needs an
@@ -134,7 +134,7 @@ func WaitsForAnswer(e *apiv1.InboxEntry) bool {
 	return slices.Contains([]string{"hold_asked", "hold_allowed", "hold_longer", "hold_withdrawn", "warning_received"}, e.GetWhat())
 }
 
-// SameTwo reports whether two messages are between the same two institutions, in either direction.
-func SameTwo(a, b *apiv1.PartnerMessage) bool {
+// HaveSameParties reports whether two messages are between the same two institutions, in either direction.
+func HaveSameParties(a, b *apiv1.PartnerMessage) bool {
 	return a.From == b.From && a.To == b.To || a.From == b.To && a.To == b.From
 }

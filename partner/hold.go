@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// Holding is the state of a hold (money that the merchant's institution does not pay out yet). It is computed from
+// HoldState is the state of a hold (money that the merchant's institution does not pay out yet). It is computed from
 // the messages about the hold and the time.
-type Holding struct {
+type HoldState struct {
 	apiv1.Hold
 	// Asker is the institution that wants the money held. Holder is the institution that has the
 	// money.
@@ -33,12 +33,12 @@ type terms struct {
 
 // HoldOf applies the messages about one hold, which must be sorted. It returns nil if the first
 // message is not a request for a hold.
-func HoldOf(list []Message, now int64) *Holding {
+func HoldOf(list []Message, now int64) *HoldState {
 	if len(list) == 0 || list[0].What != Ask {
 		return nil
 	}
 	request := list[0]
-	h := &Holding{Asker: request.From, Holder: request.To}
+	h := &HoldState{Asker: request.From, Holder: request.To}
 	h.Id, h.State, h.Order, h.Amount, h.Currency = request.About, Asked, request.Orders[0], request.Amount, request.Currency
 	h.Code, h.Words, h.Hours, h.Reference, h.WantedUntilMs = request.Code, request.Words, request.Hours, request.Reference, request.UntilMs
 	h.AskedAtMs, h.AnswerByMs = request.AtMs, request.AtMs+AnswerWithin.Milliseconds()
@@ -53,9 +53,9 @@ func HoldOf(list []Message, now int64) *Holding {
 	return h
 }
 
-// Counts returns nil if the encoded message takes effect on the hold, and otherwise an error that describes the
+// ValidateEffect returns nil if the encoded message takes effect on the hold, and otherwise an error that describes the
 // broken rule. list must contain all messages about the hold, sorted.
-func Counts(list []Message, encoded []byte) error {
+func ValidateEffect(list []Message, encoded []byte) error {
 	for i, m := range list {
 		if i > 0 && bytes.Equal(m.Encoded, encoded) {
 			return HoldOf(list[:i], m.AtMs).Apply(m.PartnerMessage)
@@ -64,12 +64,12 @@ func Counts(list []Message, encoded []byte) error {
 	return nil
 }
 
-// Open reports whether the money is held, or can still be held.
-func (h *Holding) Open() bool { return h.State == Asked || h.isHeld() }
+// IsOpen reports whether the money is held, or can still be held.
+func (h *HoldState) IsOpen() bool { return h.State == Asked || h.isHeld() }
 
 // OpenUntil returns the time at which the hold ends or lapses if there is no further message. It
 // returns 0 if the hold has ended already.
-func (h *Holding) OpenUntil() int64 {
+func (h *HoldState) OpenUntil() int64 {
 	switch {
 	case h.isHeld():
 		return h.HeldUntilMs
@@ -79,10 +79,10 @@ func (h *Holding) OpenUntil() int64 {
 	return 0
 }
 
-func (h *Holding) isHeld() bool { return h.State == Held || h.State == PartlyHeld }
+func (h *HoldState) isHeld() bool { return h.State == Held || h.State == PartlyHeld }
 
-// SeenBy returns the hold from the point of view of institution, which must be the asker or the holder.
-func (h *Holding) SeenBy(institution string) *apiv1.Hold {
+// ViewFor returns the hold from the point of view of institution, which must be the asker or the holder.
+func (h *HoldState) ViewFor(institution string) *apiv1.Hold {
 	out := &h.Hold
 	out.Received, out.Partner, out.ToDo = h.Holder == institution, h.Holder, ""
 	if out.Received {
@@ -101,7 +101,7 @@ func (h *Holding) SeenBy(institution string) *apiv1.Hold {
 
 // nextTask returns what the holder's settlement system has to do; see [ToLookUp]. It is empty if
 // there is nothing to do.
-func (h *Holding) nextTask() string {
+func (h *HoldState) nextTask() string {
 	switch {
 	case h.State == Asked && h.AllowedBy != "":
 		return ToHold
@@ -117,9 +117,9 @@ func (h *Holding) nextTask() string {
 	return ""
 }
 
-// MayHold returns an error unless the holder has permission to hold the money from now until the given time. Only the
+// ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now until the given time. Only the
 // holder can call it, because the permission is a message that the holder sends to itself.
-func (h *Holding) MayHold(now, until int64) error {
+func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 	if h.Withdrawn && !h.isHeld() {
 		return h.wrongState(h.Holder)
 	}
@@ -138,31 +138,31 @@ func (h *Holding) MayHold(now, until int64) error {
 	return nil
 }
 
-// Wanted returns the end that police or a court want for the hold, even if the holder has refused it. It returns 0 if
+// RequestedEnd returns the end that police or a court want for the hold, even if the holder has refused it. It returns 0 if
 // they want none.
-func (h *Holding) Wanted() int64 {
+func (h *HoldState) RequestedEnd() int64 {
 	if h.isHeld() && h.Longer == Refused {
 		return h.refusedTerms.until
 	}
 	return h.WantedUntilMs
 }
 
-// Allowed reports whether the holder's institution has allowed everything that the asker wants.
-func (h *Holding) Allowed() bool {
-	return h.Open() && h.AllowedBy != "" && (h.hoursWithoutPerson == 0 || h.hoursWithoutPerson >= h.Hours) && (!h.isHeld() || h.Longer != Refused || h.isAllowedAgain)
+// IsFullyAllowed reports whether the holder's institution has allowed everything that the asker wants.
+func (h *HoldState) IsFullyAllowed() bool {
+	return h.IsOpen() && h.AllowedBy != "" && (h.hoursWithoutPerson == 0 || h.hoursWithoutPerson >= h.Hours) && (!h.isHeld() || h.Longer != Refused || h.isAllowedAgain)
 }
 
 // WaitsForPerson reports whether a person of the holder's institution has to decide.
-func (h *Holding) WaitsForPerson() bool {
+func (h *HoldState) WaitsForPerson() bool {
 	return h.AllowedBy == "" && (h.State == Asked || h.WantsLonger() && !h.Withdrawn)
 }
 
 // WantsLonger reports whether police or a court want a later end, and the holder has neither accepted nor refused it
 // yet.
-func (h *Holding) WantsLonger() bool { return h.isHeld() && h.Longer == Asked }
+func (h *HoldState) WantsLonger() bool { return h.isHeld() && h.Longer == Asked }
 
-// Until returns the end of a hold that is placed at the given time, if the holder chooses no other end.
-func (h *Holding) Until(at int64) int64 {
+// DefaultEnd returns the end of a hold that is placed at the given time, if the holder chooses no other end.
+func (h *HoldState) DefaultEnd(at int64) int64 {
 	switch {
 	case h.isHeld() && h.nextTask() != ToExtend: // only the amount is corrected
 		return h.HeldUntilMs
@@ -176,7 +176,7 @@ func (h *Holding) Until(at int64) int64 {
 
 // latestPermittedEnd returns the latest end that a hold can have if it is placed at the given time.
 // It uses only facts that both institutions know, so that both compute the same end.
-func (h *Holding) latestPermittedEnd(at int64) int64 {
+func (h *HoldState) latestPermittedEnd(at int64) int64 {
 	switch {
 	case h.isHeld() && h.Longer == Refused && !h.Withdrawn: // the holder can still accept the later end
 		return max(h.latestEnd, h.refusedTerms.until)
@@ -189,7 +189,7 @@ func (h *Holding) latestPermittedEnd(at int64) int64 {
 }
 
 // advance changes the state if a deadline has passed.
-func (h *Holding) advance(now int64) {
+func (h *HoldState) advance(now int64) {
 	switch {
 	case h.State == Asked && now >= h.AnswerByMs:
 		h.State = Lapsed
@@ -206,7 +206,7 @@ func (h *Holding) advance(now int64) {
 // Apply applies a message. If the message breaks the rules, Apply returns an error for its sender. The hold then
 // changes only if a deadline has passed. If the money was held before a withdrawal arrived, the hold is valid, and
 // the holder has to release the money.
-func (h *Holding) Apply(m *apiv1.PartnerMessage) error {
+func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 	h.advance(m.AtMs)
 	switch m.What {
 	case Withdraw, Extend:
@@ -238,8 +238,8 @@ func (h *Holding) Apply(m *apiv1.PartnerMessage) error {
 	return h.recordEnd(m)
 }
 
-func (h *Holding) recordWithdrawn(m *apiv1.PartnerMessage) error {
-	if !h.Open() && !h.isReversible(m.AtMs) || h.Withdrawn {
+func (h *HoldState) recordWithdrawn(m *apiv1.PartnerMessage) error {
+	if !h.IsOpen() && !h.isReversible(m.AtMs) || h.Withdrawn {
 		return h.wrongState(m.From)
 	}
 	h.isAllowedAgain = false
@@ -250,7 +250,7 @@ func (h *Holding) recordWithdrawn(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-func (h *Holding) recordExtension(m *apiv1.PartnerMessage) error {
+func (h *HoldState) recordExtension(m *apiv1.PartnerMessage) error {
 	switch {
 	case !h.isHeld():
 		return h.wrongState(m.From)
@@ -269,14 +269,14 @@ func (h *Holding) recordExtension(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-func (h *Holding) recordAllowed(m *apiv1.PartnerMessage) error {
-	if !h.Open() && !h.isReversible(m.AtMs) || h.isHeld() && h.Withdrawn {
+func (h *HoldState) recordAllowed(m *apiv1.PartnerMessage) error {
+	if !h.IsOpen() && !h.isReversible(m.AtMs) || h.isHeld() && h.Withdrawn {
 		return h.wrongState(m.From)
 	}
 	if h.State == Refused && m.Hours != 0 {
 		return bilingual.Errorf("该请求已被拒绝，只能由人工重新批准", "id: the hold was refused, so only a person can allow it now")
 	}
-	if h.isHeld() && m.UntilMs < h.Wanted() { // the asker has changed its request since
+	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // the asker has changed its request since
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was allowed; look at the hold again")
 	}
 	if h.State == Refused || h.isHeld() && h.Longer == Refused {
@@ -288,10 +288,10 @@ func (h *Holding) recordAllowed(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-func (h *Holding) recordHeld(m *apiv1.PartnerMessage) error {
+func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	latest := h.latestPermittedEnd(m.AtMs)
 	switch {
-	case !h.Open() && (h.State != Refused || m.AtMs >= h.AnswerByMs):
+	case !h.IsOpen() && (h.State != Refused || m.AtMs >= h.AnswerByMs):
 		return h.wrongState(m.From)
 	case m.PaidBy == "":
 		return bilingual.Errorf("请填写订单由哪家机构的客户付款", "paid_by: is missing; name the institution whose customer paid the order")
@@ -326,11 +326,11 @@ func (h *Holding) recordHeld(m *apiv1.PartnerMessage) error {
 }
 
 // isReversible reports whether the holder has refused the hold, but can still place it.
-func (h *Holding) isReversible(now int64) bool {
+func (h *HoldState) isReversible(now int64) bool {
 	return h.State == Refused && !h.Withdrawn && now < h.AnswerByMs
 }
 
-func (h *Holding) recordRefused(m *apiv1.PartnerMessage) error {
+func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // the asker has changed its request since
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was refused; look at the hold again")
 	}
@@ -353,7 +353,7 @@ func (h *Holding) recordRefused(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-func (h *Holding) recordEnd(m *apiv1.PartnerMessage) error {
+func (h *HoldState) recordEnd(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.What == Returned && m.Late && WentToMerchant(&h.Hold):
 		h.recordLateReturn(m)
@@ -372,7 +372,7 @@ func (h *Holding) recordEnd(m *apiv1.PartnerMessage) error {
 
 // wrongState returns the error for a message that is too late or too early for the state of the hold. The text is
 // written for the sender of the message.
-func (h *Holding) wrongState(sender string) error {
+func (h *HoldState) wrongState(sender string) error {
 	isAsker := sender == h.Asker
 	switch {
 	case h.State == Asked && !h.Withdrawn && isAsker:

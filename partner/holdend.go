@@ -34,12 +34,12 @@ func IsPaidBack(h *apiv1.Hold) bool {
 
 // OrderAmount returns the whole amount of the order in minor units, as confirmed by the holder. It returns 0 if no
 // money was held.
-func (h *Holding) OrderAmount() int64 { return h.orderAmount }
+func (h *HoldState) OrderAmount() int64 { return h.orderAmount }
 
 // recordLateReturn records that the money was returned to the payer after the hold ended. It leaves the end time
 // unchanged, because older nodes ignore this message, and both institutions must delete the hold's messages on the
 // same day.
-func (h *Holding) recordLateReturn(m *apiv1.PartnerMessage) {
+func (h *HoldState) recordLateReturn(m *apiv1.PartnerMessage) {
 	h.State, h.EndedAs, h.Reason, h.AnswerWords, h.ReturnedAtMs = Returned, h.State, "", m.Words, m.AtMs
 }
 

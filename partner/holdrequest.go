@@ -10,7 +10,7 @@ import (
 // NewHoldRequest returns the message that requests a hold from a partner. If the request has neither a duration nor a
 // reference nor an end, the message requests MaxHours.
 func NewHoldRequest(in *apiv1.AskHoldRequest) *apiv1.PartnerMessage {
-	currency, _ := risk.Currencies.Named(in.Currency)
+	currency, _ := risk.Currencies.Canonical(in.Currency)
 	m := &apiv1.PartnerMessage{To: in.Partner, What: Ask, Orders: []string{in.Order}, Amount: in.Amount, Currency: cmp.Or(currency, in.Currency),
 		Code: in.Code, Words: in.Words, Hours: in.Hours, Reference: in.Reference, UntilMs: in.UntilMs}
 	if m.Hours == 0 && m.Reference == "" && m.UntilMs == 0 {

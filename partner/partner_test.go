@@ -78,7 +78,7 @@ func hoursOf(ms int64) float64 {
 }
 
 // describe summarizes the state of a hold and the acquirer's next task.
-func describe(h *Holding) string {
+func describe(h *HoldState) string {
 	s := strings.TrimSpace(h.State + " " + h.Reason)
 	if h.Held != 0 {
 		s += fmt.Sprintf(", %d held until %vh", h.Held, hoursOf(h.HeldUntilMs))
@@ -86,7 +86,7 @@ func describe(h *Holding) string {
 	if h.EndedAtMs != 0 {
 		s += fmt.Sprintf(", ended %vh", hoursOf(h.EndedAtMs))
 	}
-	if toDo := h.SeenBy(acquirer).ToDo; toDo != "" {
+	if toDo := h.ViewFor(acquirer).ToDo; toDo != "" {
 		s += ", to do: " + toDo
 	}
 	return s
@@ -209,10 +209,10 @@ func TestHoldNeedsPermission(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(1.5, &message{}).AtMs)
 			until := cmp.Or(h.WantedUntilMs, askedAt+72*3_600_000)
-			if err := h.MayHold(askedAt, until); (err == nil) != c.canHold || h.AllowedBy != c.allowedBy {
+			if err := h.ValidateHoldAllowed(askedAt, until); (err == nil) != c.canHold || h.AllowedBy != c.allowedBy {
 				t.Errorf("allowed by %q, %v", h.AllowedBy, err)
 			}
-			if seen := h.SeenBy(wallet); seen.AllowedBy != "" || seen.ToDo != "" {
+			if seen := h.ViewFor(wallet); seen.AllowedBy != "" || seen.ToDo != "" {
 				t.Errorf("the wallet sees the acquirer's internal fields: %v", seen)
 			}
 		})
@@ -298,7 +298,7 @@ func TestLaterEndNeedsSeparateAnswer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(6, &message{}).AtMs)
-			if got := fmt.Sprintf("%s, until %vh, to do: %s", h.Longer, hoursOf(h.HeldUntilMs), h.SeenBy(acquirer).ToDo); got != c.want {
+			if got := fmt.Sprintf("%s, until %vh, to do: %s", h.Longer, hoursOf(h.HeldUntilMs), h.ViewFor(acquirer).ToDo); got != c.want {
 				t.Errorf("%s; want %s", got, c.want)
 			}
 		})

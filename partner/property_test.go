@@ -52,11 +52,11 @@ func messagesSeenBy(t *rapid.T, own string, list []Message) []Message {
 }
 
 // sharedState describes the part of a hold that both institutions see.
-func sharedState(h *Holding) string {
+func sharedState(h *HoldState) string {
 	return fmt.Sprint(h.State, h.Reason, h.Held, h.HeldUntilMs, h.EndedAtMs, h.Withdrawn, h.Reference, h.WantedUntilMs, h.AnswerWords, h.Longer)
 }
 
-func hasEnded(h *Holding, now int64) bool {
+func hasEnded(h *HoldState, now int64) bool {
 	switch h.State {
 	case Released, Returned, Expired:
 		return true
@@ -72,7 +72,7 @@ func hasEnded(h *Holding, now int64) bool {
 func TestBothInstitutionsComputeSameHold(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		messages := rapid.SliceOfN(rapid.Custom(drawMessage), 0, 12).Draw(r, "messages")
-		messages = slices.DeleteFunc(messages, func(m *message) bool { return Valid(m) != nil })
+		messages = slices.DeleteFunc(messages, func(m *message) bool { return Validate(m) != nil })
 		list := encodeSorted(t, append(messages, askMessage())...)
 		now := list[len(list)-1].AtMs + rapid.SampledFrom([]int64{0, 1, 2, 74, 500}).Draw(r, "hours later")*3_600_000
 		walletHold, acquirerHold := HoldOf(messagesSeenBy(r, wallet, list), now), HoldOf(messagesSeenBy(r, acquirer, list), now)
@@ -126,7 +126,7 @@ func FuzzRead(f *testing.F) {
 				CountHold(&apiv1.PartnerRecord{}, &h.Hold)
 			}
 			if w := WarningOf(list, askedAt); w != nil {
-				CountWarning(&apiv1.PartnerRecord{}, w.SeenBy(wallet))
+				CountWarning(&apiv1.PartnerRecord{}, w.ViewFor(wallet))
 			}
 		}
 	})

@@ -8,13 +8,15 @@ func AcceptanceID(partner, currency string) string { return partner + " " + curr
 
 // Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. The message covers only
 // holds that were requested later. The money is then held for at most the hours in the message.
-func Accepts(accepted *apiv1.PartnerMessage, h *Holding) bool {
+func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }
 
-// NotTheirs reports whether a hold was refused because the requesting institution made a mistake: the payer is not
+// IsAskerError reports whether a hold was refused because the requesting institution made a mistake: the payer is not
 // its customer, or the order does not exist.
-func NotTheirs(reason string) bool { return reason == "unknown_order" || reason == "not_your_customer" }
+func IsAskerError(reason string) bool {
+	return reason == "unknown_order" || reason == "not_your_customer"
+}
 
 // CountHold adds a hold to the statistics about a partner.
 func CountHold(r *apiv1.PartnerRecord, h *apiv1.Hold) {
@@ -35,7 +37,7 @@ func CountHold(r *apiv1.PartnerRecord, h *apiv1.Hold) {
 			r.Wrong++
 		}
 	case Refused:
-		if NotTheirs(h.Reason) {
+		if IsAskerError(h.Reason) {
 			r.NotTheirs++
 		} else {
 			r.TooLate++

@@ -27,12 +27,12 @@ func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 	if err := m.UnmarshalVT(encoded); err != nil {
 		return nil, bilingual.Errorf("消息无法读取，双方程序版本可能不一致", "message: cannot be read; both institutions should use the same version of the program")
 	}
-	return m, Valid(m)
+	return m, Validate(m)
 }
 
-// Valid validates the form of a message. [Holding.Apply] and [Warned.Apply] validate whether the
+// Validate validates the form of a message. [HoldState.Apply] and [WarningState.Apply] validate whether the
 // message fits the state of its hold or warning.
-func Valid(m *apiv1.PartnerMessage) error {
+func Validate(m *apiv1.PartnerMessage) error {
 	if id, err := hex.DecodeString(m.About); m.What != Accept && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
 		return bilingual.Errorf("编号无效", "id: %q is not %d hex digits in small letters", m.About, 2*IDBytes)
 	}
@@ -45,7 +45,7 @@ func Valid(m *apiv1.PartnerMessage) error {
 	for _, field := range []struct {
 		name, text string
 		maxBytes   int
-	}{{"from", m.From, risk.MaxNameBytes}, {"to", m.To, risk.MaxNameBytes}, {"words", m.Words, MaxWords}, {"reference", m.Reference, risk.MaxNameBytes}, {"reason", m.Reason, risk.MaxNameBytes},
+	}{{"from", m.From, risk.MaxNameBytes}, {"to", m.To, risk.MaxNameBytes}, {"words", m.Words, MaxNoteBytes}, {"reference", m.Reference, risk.MaxNameBytes}, {"reason", m.Reason, risk.MaxNameBytes},
 		{"paid_by", m.PaidBy, risk.MaxNameBytes}, {"by", m.By, risk.MaxNameBytes}, {"partner", m.Partner, risk.MaxNameBytes}, {"group", m.Group, 2 * IDBytes}} {
 		if len(field.text) > field.maxBytes || !utf8.ValidString(field.text) {
 			return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）",
@@ -128,9 +128,9 @@ var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 
 func validateOrder(order string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`,;"'`, r) }
-	if order == "" || len(order) > MaxOrder || strings.ContainsFunc(order, isInvalid) {
+	if order == "" || len(order) > MaxOrderNumberBytes || strings.ContainsFunc(order, isInvalid) {
 		return bilingual.Errorf("%q 不是单笔订单的有效订单号（仅限字母、数字和符号，不含空格，最多 %d 字节）",
-			"order: %q must be the number of one order: letters, digits and signs without blanks, at most %d bytes", order, MaxOrder)
+			"order: %q must be the number of one order: letters, digits and signs without blanks, at most %d bytes", order, MaxOrderNumberBytes)
 	}
 	if roundedNumber.MatchString(order) {
 		return bilingual.Errorf("订单号 %q 已被电子表格四舍五入，请从原始交易记录复制完整订单号",

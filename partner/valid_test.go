@@ -11,7 +11,7 @@ import (
 )
 
 func TestInvalidMessagesAreRefused(t *testing.T) {
-	longText := strings.Repeat("风", MaxWords)
+	longText := strings.Repeat("风", MaxNoteBytes)
 	acceptMessage := func() *message {
 		return &message{About: AcceptanceID(wallet, "CNY"), AtMs: askedAt, From: acquirer, To: acquirer, What: Accept, Partner: wallet, Currency: "CNY", Amount: 500, Hours: 72}
 	}
@@ -49,13 +49,13 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		"partner: ":   {editMessage(acceptMessage(), func(m *message) { m.Partner = "" })},
 	} {
 		for _, m := range list {
-			if err := Valid(m); err == nil || !strings.HasPrefix(err.Error(), want) {
+			if err := Validate(m); err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%.200v\nthe error is %v; want %q", m, err, want)
 			}
 		}
 	}
 	for _, m := range []*message{askMessage(), warnMessage(), acceptMessage(), allowMessage(1, "Li"), extendMessage(1, 366*24)} {
-		if err := Valid(m); err != nil {
+		if err := Validate(m); err != nil {
 			t.Errorf("%v: %v", m, err)
 		}
 	}

@@ -8,21 +8,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Warned is the state of a warning (a message about suspicious orders). It is computed from the messages about the
+// WarningState is the state of a warning (a message about suspicious orders). It is computed from the messages about the
 // warning and the time.
-type Warned struct {
+type WarningState struct {
 	apiv1.OrderWarning
 	Sender, Receiver string
 }
 
 // WarningOf applies the messages about one warning, which must be sorted. It returns nil if the
 // first message is not a warning.
-func WarningOf(list []Message, now int64) *Warned {
+func WarningOf(list []Message, now int64) *WarningState {
 	if len(list) == 0 || list[0].What != Warn {
 		return nil
 	}
 	first := list[0]
-	w := &Warned{Sender: first.From, Receiver: first.To}
+	w := &WarningState{Sender: first.From, Receiver: first.To}
 	w.Id, w.State, w.Orders, w.Code, w.Words, w.SentAtMs = first.About, Delivered, first.Orders, first.Code, first.Words, first.AtMs
 	for _, m := range list[1:] {
 		_ = w.Apply(m.PartnerMessage) // ignores messages that break the rules
@@ -34,10 +34,10 @@ func WarningOf(list []Message, now int64) *Warned {
 }
 
 // OpenUntil returns the time up to which the warning can be answered.
-func (w *Warned) OpenUntil() int64 { return w.SentAtMs + WarningOpen.Milliseconds() }
+func (w *WarningState) OpenUntil() int64 { return w.SentAtMs + WarningAnswerPeriod.Milliseconds() }
 
-// SeenBy returns the warning from the point of view of institution, which must be the sender or the receiver.
-func (w *Warned) SeenBy(institution string) *apiv1.OrderWarning {
+// ViewFor returns the warning from the point of view of institution, which must be the sender or the receiver.
+func (w *WarningState) ViewFor(institution string) *apiv1.OrderWarning {
 	out := &w.OrderWarning
 	out.Received, out.Partner = w.Receiver == institution, w.Receiver
 	if out.Received {
@@ -48,7 +48,7 @@ func (w *Warned) SeenBy(institution string) *apiv1.OrderWarning {
 
 // Apply applies a message. If the message breaks the rules, Apply returns an error for its sender,
 // and the warning does not change.
-func (w *Warned) Apply(m *apiv1.PartnerMessage) error {
+func (w *WarningState) Apply(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.From != w.Receiver || m.To != w.Sender:
 		return bilingual.Errorf("只有收到通知的 %s 可以答复", "answer: only %s can answer, because it was warned", w.Receiver)

@@ -105,7 +105,7 @@ func TestHeapingListingsOnOneMerchantCostsLittle(t *testing.T) {
 	n.reports(t, 1, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
 	n.reports(t, 2, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
 	v := n.answer(t, 1)
-	if len(v.Reasons) > risk.MaxVoices+8 || v.Weights[0].Origins != 3 {
+	if len(v.Reasons) > risk.MaxListingsPerReporter+8 || v.Weights[0].Origins != 3 {
 		t.Errorf("%d reasons, %s", len(v.Reasons), v.Weights[0].String())
 	}
 	n.now++

@@ -151,7 +151,7 @@ func (s *mistakeScenario) fileComplaint(n *network, reported reportedTerminal) e
 	emptyBody := risk.Body{Data: []byte{}}
 	refusedBefore := s.refusedCount
 	err := s.countRefusal(n.send(&n.hub, &risk.Complain{Filings: []risk.Filing{{Listing: s.listings[reported], Complaint: id, Ground: risk.WrongFacts}}},
-		[]risk.Item{{Op: risk.ItemWords, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
+		[]risk.Item{{Op: risk.ItemSealedText, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
 	if err != nil || s.refusedCount > refusedBefore || s.isChosen(s.unansweredPerMille, uint64(s.filedCount)) {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *mistakeScenario) answerComplaint(n *network, complaint openComplaint) e
 	}
 	emptyBody := risk.Body{Data: []byte{}}
 	err := s.countRefusal(n.send(institution, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{a}},
-		[]risk.Item{{Op: risk.ItemWords, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
+		[]risk.Item{{Op: risk.ItemSealedText, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
 	if err == nil && a.Act == risk.Confirm {
 		s.scheduleStep(openComplaint{complaint.reportedTerminal, complaint.id, n.now + decideAfter, risk.Uphold})
 	}

@@ -60,7 +60,7 @@ func (r rival) payment() *risk.Verdict {
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: []risk.Asked{asked}})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: []risk.TokenLookup{asked}})
 	}
 	if err := r.members[9].checker.Check(q, v); err != nil {
 		r.t.Fatal(err)
@@ -108,7 +108,7 @@ var furtherReports = map[string]func(r rival, first, suspicion uint64){
 	},
 	"hides the first report behind others": func(r rival, first, _ uint64) {
 		r.lift(first, risk.LiftWithdrawn)
-		for code := range uint16(risk.MaxVoices) {
+		for code := range uint16(risk.MaxListingsPerReporter) {
 			r.report(studio, risk.Item{Code: 50 + code}, risk.ListingBody{})
 		}
 		r.report(studio, risk.Item{Code: 13}, risk.ListingBody{})

@@ -39,7 +39,7 @@ type network struct {
 	id      risk.Hash
 	now     int64 // of everybody
 	entries uint64
-	tokens  map[identifier]risk.Asked
+	tokens  map[identifier]risk.TokenLookup
 
 	customers int // room for so many in each institution's dynamics
 }
@@ -56,7 +56,7 @@ const currency = "EUR"
 
 // found begins a network of some institutions, with a rule set in force.
 func found(at int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
-	n = &network{now: at, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.Asked{}}
+	n = &network{now: at, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.TokenLookup{}}
 	if n.dir, err = os.MkdirTemp("", "risknet-replay-"); err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 		}
 	}()
 	n.store, err = store.Open(n.dir, store.Options{Logger: slog.New(slog.DiscardHandler), MemTableBytes: 16 << 20,
-		OnCut: func(cut store.Cut) {
+		OnCut: func(cut store.TransactionChanges) {
 			batch := n.batchOf(cut)
 			for _, m := range n.members {
 				m.checker.Absorb(batch)
@@ -80,7 +80,7 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 		return n, err
 	}
 	n.hub = newMember("hub", 0, 2) // what acts on a whole country takes two
-	err = n.send(&n.hub, &risk.Found{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+	err = n.send(&n.hub, &risk.FoundNetwork{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: n.hub.publics(), EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
 	if err != nil {
 		return n, err
@@ -97,14 +97,14 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 }
 
 // batchOf is what a node takes over from a cut.
-func (n *network) batchOf(cut store.Cut) check.Batch {
+func (n *network) batchOf(cut store.TransactionChanges) check.Batch {
 	batch := node.BatchOf(cut)
 	if cut.ProtectionsChanged {
 		list, _, err := n.store.Protections()
 		if err != nil {
 			panic(err) // a store of our own, a moment old
 		}
-		batch.Protected = append([]*risk.Protected{}, list...)
+		batch.Protected = append([]*risk.ProtectionDetail{}, list...)
 	}
 	if cut.PolicyChanged {
 		policy, err := n.store.Policy()
@@ -121,7 +121,7 @@ func (n *network) open(joining map[uint32]*member, rules []byte) error {
 	for i, m := range joining {
 		var alarm error // nothing of a replay may go wrong
 		checker, err := check.New(check.Config{Self: m.reporter, Alarm: func(err error) { alarm = err }, MaxAge: 100 * 366 * 24 * time.Hour,
-			Dynamics: check.NewDynamics(n.customers), Now: func() time.Time { return time.UnixMilli(n.now) }})
+			Dynamics: check.NewVelocityCounters(n.customers), Now: func() time.Time { return time.UnixMilli(n.now) }})
 		if err != nil {
 			return err
 		}
@@ -194,7 +194,7 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 			return &risk.Error{Kind: out.Refusal, Field: fmt.Sprintf("items[%d]", i), Text: "refused"}
 		}
 	}
-	if params.Kind() == risk.KindFound {
+	if params.Kind() == risk.KindFoundNetwork {
 		n.id = applied.Result.ID
 	}
 	return nil
@@ -222,7 +222,7 @@ func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.
 }
 
 // token gives the token of a numbered identifier.
-func (n *network) token(kind risk.Kind, number uint32) (risk.Asked, error) {
+func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error) {
 	id := identifier{kind, number}
 	asked, known := n.tokens[id]
 	if known {
@@ -235,20 +235,20 @@ func (n *network) token(kind risk.Kind, number uint32) (risk.Asked, error) {
 
 // recordEnd tells the node of the customer's institution how a payment has ended.
 func (n *network) recordEnd(m *member, l loss) error {
-	end := blame.EndedWell
+	end := blame.OutcomeGood
 	if l.Fraud {
-		end = blame.EndedAsFraud
+		end = blame.OutcomeFraud
 	}
 	customer, err := n.token(risk.KindAccount, l.Customer)
 	if err != nil {
 		return err
 	}
-	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.Asked{customer}}
-	if isSign := blame.IsSign(l.stop, end); isSign != blame.IsSign(l.stop, blame.EndUnknown) {
-		m.checker.Dynamics().ChangeSign(payer, l.At, isSign)
+	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{customer}}
+	if isSign := blame.SuggestsStolenCard(l.stop, end); isSign != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
+		m.checker.VelocityCounters().SetStolenCardSign(payer, l.At, isSign)
 	}
 	if l.Fraud && l.hasPassed {
-		m.checker.Dynamics().ChangeFraud(payer, check.PassedPayment{At: l.At, Amount: l.Amount, Currency: currency}, true)
+		m.checker.VelocityCounters().SetFraud(payer, check.PassedPayment{At: l.At, Amount: l.Amount, Currency: currency}, true)
 	}
 	return nil
 }
@@ -267,8 +267,8 @@ func (n *network) ask(m *member, p *Payment) (*risk.Verdict, error) {
 	q := &m.query
 	q.Payment = risk.Payment{Time: p.At, Amount: p.Amount, Currency: currency, Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
 	if cap(q.Subjects) == 0 {
-		q.Subjects = []check.Subject{{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: make([]risk.Asked, 1)},
-			{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: make([]risk.Asked, 1)}}
+		q.Subjects = []check.Subject{{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: make([]risk.TokenLookup, 1)},
+			{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: make([]risk.TokenLookup, 1)}}
 	}
 	q.Subjects[0].Asked[0], q.Subjects[1].Asked[0] = terminal, customer
 	return &m.verdict, m.checker.Check(q, &m.verdict)

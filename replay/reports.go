@@ -65,7 +65,7 @@ func newDesk(source []byte) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{caseLife: blame.CaseLife(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
+	d := &desk{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
 		frauds: map[reportedPlace][]loss{}, reported: map[reportedPlace]blame.Finding{},
 		stopped: map[reportedPlace][]stoppedAtPlace{}}
 	for _, r := range set.Rules {
@@ -153,7 +153,7 @@ func (n *network) isReportedByOthers(m *member, terminal uint32) (bool, error) {
 		return false, err
 	}
 	listings, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, asked.Token)
-	return slices.ContainsFunc(listings, func(s risk.Standing) bool {
+	return slices.ContainsFunc(listings, func(s risk.ListingDetail) bool {
 		return s.Listing.Reporter != m.reporter && s.ActiveAt(n.now) && blame.IsPlaceCode(s.Listing.Item.Code)
 	}), err
 }

@@ -108,13 +108,13 @@ func (d *desk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk
 }
 
 // placeListings returns the active listings that report the use of stolen cards at a terminal.
-func (n *network) placeListings(terminal uint32) ([]*risk.Standing, error) {
+func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) {
 	lookup, err := n.token(risk.KindTerminal, terminal)
 	if err != nil {
 		return nil, err
 	}
 	listings, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, lookup.Token)
-	var places []*risk.Standing
+	var places []*risk.ListingDetail
 	for i := range listings {
 		if s := &listings[i]; s.Listing.Item.Code == blame.PlaceCode && s.ActiveAt(n.now) {
 			places = append(places, s)
@@ -132,9 +132,9 @@ func (d *desk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment
 		switch {
 		case s.outcomeKnownAt > now:
 		case s.isFraud:
-			p.End = blame.EndedAsFraud
+			p.Outcome = blame.OutcomeFraud
 		default:
-			p.End = blame.EndedWell
+			p.Outcome = blame.OutcomeGood
 		}
 		payments = append(payments, p)
 	}

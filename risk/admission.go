@@ -6,11 +6,11 @@ import (
 	"unicode"
 )
 
-// Apply records the application of an institution. The hub sends it. One of the applicant's keys,
+// RecordApplication records the application of an institution. The hub sends it. One of the applicant's keys,
 // which are in the command, must sign it too, to prove that the applicant has this key.
 //
 //	reporter 16 | u8 role | commitment 32 | keys
-type Apply struct {
+type RecordApplication struct {
 	Reporter   ID
 	Role       InstitutionRole
 	Commitment Hash
@@ -42,17 +42,17 @@ type RevokeCertificate struct {
 	Reason      string
 }
 
-// Kind returns [KindApply].
-func (*Apply) Kind() CommandKind             { return KindApply }
+// Kind returns [KindRecordApplication].
+func (*RecordApplication) Kind() CommandKind { return KindRecordApplication }
 func (*Advance) Kind() CommandKind           { return KindAdvance }
 func (*RevokeCertificate) Kind() CommandKind { return KindRevokeCertificate }
 
-func (p *Apply) appendTo(dst []byte) []byte {
+func (p *RecordApplication) appendTo(dst []byte) []byte {
 	dst = append(append(dst, p.Reporter[:]...), uint8(p.Role))
 	return appendKeys(append(dst, p.Commitment[:]...), p.Keys)
 }
 
-func (p *Apply) read(r *reader) {
+func (p *RecordApplication) read(r *reader) {
 	p.Reporter, p.Role, p.Commitment, p.Keys = r.id(), InstitutionRole(r.u8()), r.hash(), r.keys()
 }
 
@@ -118,7 +118,7 @@ func joinStages(stages []Stage) string {
 	return strings.Join(names, " or ")
 }
 
-func (p *Apply) apply(s *step) error {
+func (p *RecordApplication) apply(s *step) error {
 	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
 	}

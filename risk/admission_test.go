@@ -12,7 +12,7 @@ func (network *testNetwork) newApplication(name string) *Command {
 	if name == "comer" {
 		key.keys = key.keys[2:]
 	}
-	p := &Apply{Reporter: idNamed(name), Role: RoleMember, Keys: []PublicKey{publicOf(key.keys[0])}}
+	p := &RecordApplication{Reporter: idNamed(name), Role: RoleMember, Keys: []PublicKey{publicOf(key.keys[0])}}
 	c := network.command(hub, 1, p)
 	c.Signers = append(c.Signers, Signer{Reporter: p.Reporter, Key: p.Keys[0].ID(), Algorithm: Ed25519})
 	return c
@@ -222,11 +222,11 @@ func TestKeysOfAnApplicationSignNothingElse(t *testing.T) {
 	alone := network.newApplication("new")
 	alone.Author, alone.Signers = idNamed("new"), alone.Signers[1:]
 	forHub := network.newApplication("new") // it names the hub as its author, but has no key of the hub
-	forHub.Params.(*Apply).Reporter = hub.id
+	forHub.Params.(*RecordApplication).Reporter = hub.id
 	forHub.Signers = forHub.Signers[1:]
 	forHub.Signers[0].Reporter = hub.id
 	beside := network.newApplication("new") // from a member, with a false second signature
-	beside.Params.(*Apply).Reporter = wallet.id
+	beside.Params.(*RecordApplication).Reporter = wallet.id
 	beside.Author, beside.Signers = acquirer.id, append(acquirer.signers(1), beside.Signers[1])
 	beside.Signers[1].Reporter = wallet.id
 	for name, c := range map[string]*Command{"somebody's own": alone, "the hub's": forHub, "a member's beside another": beside} {

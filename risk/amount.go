@@ -11,7 +11,7 @@ import (
 // yen. The second result is false if the currency is unknown, or if ISO 4217 defines no decimal
 // places for it, as with gold.
 func Decimals(currency string) (n int, known bool) {
-	code, ok := Currencies.Named(currency)
+	code, ok := Currencies.Canonical(currency)
 	if !ok {
 		return 0, false
 	}

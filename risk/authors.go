@@ -49,7 +49,7 @@ func Stages() []StageRights {
 	var table []StageRights
 	for stage := StageApplied; stage <= StageExited; stage++ {
 		row := StageRights{Stage: stage, Ways: slices.Clone(nextStages[stage])}
-		for kind := KindFound; kind < commandKindCount; kind++ {
+		for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
 			if stageAllows[stage](kind) && slices.Contains(kind.row().authors, RoleMember) {
 				row.May = append(row.May, kind)
 			}

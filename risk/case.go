@@ -19,7 +19,7 @@ type CaseMember struct {
 
 // Case links a listing to the other listings of its case.
 //
-// In the listing's record, the case follows the [Taken] counters, which are then written even if
+// In the listing's record, the case follows the [MeasureCounts] counters, which are then written even if
 // they are all zero. The layout is:
 //
 //	u8 flags; flag 1 is Beside
@@ -111,7 +111,7 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history V
 	}
 	n := int(r.u8())
 	isEmpty := n == 0 && (flags == 0 || flags&caseSays != 0)
-	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCase || isEmpty || flags&caseSays != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
+	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCaseIdentifiers || isEmpty || flags&caseSays != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
 		r.fail("has a case of %d members with flags %d, which this protocol does not know", n, flags)
 		return nil, cause, dispute, history
 	}
@@ -145,9 +145,9 @@ func (l *Listing) members() []CaseMember {
 	return l.Case.Members
 }
 
-// Speaker returns [Case.Says], the item whose body overrides the listing's body. It returns zero if
+// ContentItem returns [Case.Says], the item whose body overrides the listing's body. It returns zero if
 // there is no override.
-func (l *Listing) Speaker() ItemID {
+func (l *Listing) ContentItem() ItemID {
 	if l.Case == nil {
 		return ItemID{}
 	}
@@ -175,12 +175,12 @@ func (l *Listing) copyShared(source *Listing) {
 	l.DelayFrom = cmp.Or(l.DelayFrom, source.DelayFrom)
 }
 
-// For returns a copy of b adapted to another listing of the same case. The token is taken from
+// ForIdentifier returns a copy of b adapted to another listing of the same case. The token is taken from
 // target, which is the body of that listing.
 //
 // If target lists a person's name, the advice is capped at step_up, because many people share a
 // name. If only b lists a name, Category and Action are taken from target too.
-func (b *ListingBody) For(target *ListingBody) *ListingBody {
+func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch
 	switch {

@@ -26,7 +26,7 @@ func newCaseReports(network *testNetwork, change func(*report), kinds ...Kind) [
 			change(&r)
 		}
 		if i > 0 {
-			r.item.Op = ItemAlso
+			r.item.Op = ItemAddIdentifier
 		}
 		reports = append(reports, r)
 	}
@@ -144,11 +144,11 @@ func TestCasesWithASharedIdentifierEndSeparately(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchant := func(n uint64) []report {
 		shop, owner := reportOn(KindMerchant, n, foundingTime), reportOn(KindPerson, 1, foundingTime)
-		owner.item.Op = ItemAlso
+		owner.item.Op = ItemAddIdentifier
 		return []report{shop, owner}
 	}
 	network.publish(acquirer, 1, merchant(1)...)
-	if got := outcomeStatuses(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedBeside}) {
+	if got := outcomeStatuses(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedParallel}) {
 		t.Fatalf("got %v", got)
 	}
 	for n := range uint64(2) {
@@ -167,21 +167,21 @@ func TestSubjectOfManyCasesHasFewListings(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchantReports := func(n uint64) []report {
 		merchant, phone := reportOn(KindMerchant, n, foundingTime), reportOn(KindPhone, 1, foundingTime)
-		phone.item.Op = ItemAlso
+		phone.item.Op = ItemAddIdentifier
 		return []report{merchant, phone}
 	}
 	for round, want := range []Status{Created, Unchanged} {
-		for n := range uint64(MaxBeside + 5) {
+		for n := range uint64(MaxParallelListings + 5) {
 			got := outcomeStatuses(network.publish(acquirer, 1, merchantReports(n)...))
-			if shared := n > MaxBeside; got[0] != want || shared != (got[1] == Shared) {
+			if shared := n > MaxParallelListings; got[0] != want || shared != (got[1] == Shared) {
 				t.Errorf("round %d, merchant %d: %v", round, n, got)
 			}
 		}
 	}
-	if n := len(network.currentListings(KindPhone, 1)); n != MaxBeside+1 {
-		t.Errorf("got %d listings of the phone, want MaxBeside+1", n)
+	if n := len(network.currentListings(KindPhone, 1)); n != MaxParallelListings+1 {
+		t.Errorf("got %d listings of the phone, want MaxParallelListings+1", n)
 	}
-	if last := network.currentListings(KindMerchant, MaxBeside+3); len(last) != 1 || last[0].Case != nil {
+	if last := network.currentListings(KindMerchant, MaxParallelListings+3); len(last) != 1 || last[0].Case != nil {
 		t.Errorf("the last merchant: %+v", last)
 	}
 }
@@ -227,7 +227,7 @@ func TestOneIdentifierCanLeaveItsCase(t *testing.T) {
 func TestCaseIsRefusedAsAWhole(t *testing.T) {
 	network := newNetworkWithCases(t)
 	duplicate := newCaseReports(network, nil, KindMerchant, KindPhone, KindPhone)
-	largeCase := newCaseReports(network, nil, slices.Repeat([]Kind{KindPhone}, MaxCase+1)...)
+	largeCase := newCaseReports(network, nil, slices.Repeat([]Kind{KindPhone}, MaxCaseIdentifiers+1)...)
 	for i := range largeCase {
 		largeCase[i].body.Token[1] = byte(i)
 	}
@@ -281,7 +281,7 @@ func TestListingsOfACaseStayConsistent(t *testing.T) {
 					rt.Fatalf("listings of one case differ:\n%+v\n%+v", l, other)
 				}
 			}
-			if overrideID := l.Speaker(); overrideID != (ItemID{}) && !slices.ContainsFunc(l.Case.Members, func(m CaseMember) bool { return network.listing(m.Listing).Rev == overrideID }) {
+			if overrideID := l.ContentItem(); overrideID != (ItemID{}) && !slices.ContainsFunc(l.Case.Members, func(m CaseMember) bool { return network.listing(m.Listing).Rev == overrideID }) {
 				rt.Fatalf("listing %s has the content of item %s, which belongs to no listing of its case", l.ID, overrideID)
 			}
 			if body, err := (&step{State: network.state}).effectiveBody(l); err != nil || body.Erased() {

@@ -89,9 +89,9 @@ func bareBody(token Token, epoch Epoch) Body {
 	return Body{Data: data}
 }
 
-// HoldsBody reports whether b is the listing's body. It verifies b against the commitment, or
+// MatchesBody reports whether b is the listing's body. It verifies b against the commitment, or
 // against the remains if the listing is cleared.
-func (l *Listing) HoldsBody(b *Body) bool {
+func (l *Listing) MatchesBody(b *Body) bool {
 	phase := l.clearedPhase()
 	if phase == 0 {
 		return !b.Erased() && b.Commit() == l.Item.Commitment

@@ -61,7 +61,7 @@ func (p *CloseDays) read(r *reader) {
 }
 
 // ClosedDay is an institution's newest [DayCommitment] for one day. It is unrelated to
-// [ClosedDays], which lists holidays.
+// [Holidays], which lists holidays.
 //
 //	key M reporter 16 | u32 day | u16 version | hash 32 | i64 at
 type ClosedDay struct {

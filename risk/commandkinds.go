@@ -10,7 +10,7 @@ type CommandKind uint8
 
 // The kinds of commands.
 const (
-	KindFound         CommandKind = 1  // found a network; the first leaf of its ledger
+	KindFoundNetwork  CommandKind = 1  // found a network; the first leaf of its ledger
 	KindAdmit         CommandKind = 2  // admit an institution under a reporting id
 	KindAddKey        CommandKind = 3  // add a key of an institution
 	KindRetireKey     CommandKind = 4  // retire a key of an institution
@@ -26,11 +26,11 @@ const (
 	KindResetTime     CommandKind = 14 // set the network's time, with a quorum of hub keys
 
 	// From protocol 2 on:
-	KindApply             CommandKind = 15 // record the application of an institution
+	KindRecordApplication CommandKind = 15 // record the application of an institution
 	KindAdvance           CommandKind = 16 // change the admission stage of an institution
 	KindRevokeCertificate CommandKind = 17 // revoke a TLS certificate
 	KindSetPolicy         CommandKind = 18 // set how reports are weighed
-	KindSetLives          CommandKind = 19 // set the maximum lifetime of listings per code
+	KindSetMaxLifetimes   CommandKind = 19 // set the maximum lifetime of listings per code
 	KindFeedback          CommandKind = 20 // report measures taken because of listings
 	KindProtect           CommandKind = 21 // shield subjects from reports, or stop doing so
 
@@ -47,7 +47,7 @@ const (
 	// From protocol 6 on:
 	KindComplain         CommandKind = 26 // open complaints about listings
 	KindAnswerComplaints CommandKind = 27 // act on complaints; see [ComplaintAct]
-	KindSetClosedDays    CommandKind = 28 // set the periods in which no deadline runs
+	KindSetHolidays      CommandKind = 28 // set the periods in which no deadline runs
 	KindSetSealingKey    CommandKind = 29 // set an institution's public encryption key
 	KindErase            CommandKind = 30 // destroy the content of listings and complaints
 	KindFindings         CommandKind = 31 // report an institution's findings about listings
@@ -88,11 +88,11 @@ var (
 	allRoles      = []InstitutionRole{RoleHub, RoleMember, RoleAuditor}
 )
 
-// commands is indexed by kind. KindFound has no authors, because no roles exist before the network
+// commands is indexed by kind. KindFoundNetwork has no authors, because no roles exist before the network
 // is founded. KindPermits needs only one hub key, because a permission is easy to revoke and moves
 // no money by itself.
 var commands = [...]commandRow{
-	KindFound:         {name: "found", purpose: "found the network", chinese: "创建网络", params: newParams[Found], protocol: 1},
+	KindFoundNetwork:  {name: "found", purpose: "found the network", chinese: "创建网络", params: newParams[FoundNetwork], protocol: 1},
 	KindAdmit:         {name: "admit", purpose: "admit institutions", chinese: "接入机构", params: newParams[Admit], protocol: 1, authors: hubOnly},
 	KindAddKey:        {name: "add_key", purpose: "add keys", chinese: "登记密钥", params: newParams[AddKey], protocol: 1, authors: allRoles},
 	KindRetireKey:     {name: "retire_key", purpose: "retire keys", chinese: "停用密钥", params: newParams[RetireKey], protocol: 1, authors: allRoles},
@@ -107,11 +107,11 @@ var commands = [...]commandRow{
 	KindRaiseProtocol: {name: "raise_protocol", purpose: "raise the protocol", chinese: "升级协议", params: newParams[RaiseProtocol], protocol: 1, authors: hubOnly, quorum: true},
 	KindResetTime:     {name: "reset_time", purpose: "reset the network's time", chinese: "重设网络时间", params: newParams[ResetTime], protocol: 1, authors: hubOnly, quorum: true},
 
-	KindApply:             {name: "apply", purpose: "enter applications", chinese: "提交接入申请", params: newParams[Apply], protocol: 2, authors: hubOnly},
+	KindRecordApplication: {name: "apply", purpose: "enter applications", chinese: "提交接入申请", params: newParams[RecordApplication], protocol: 2, authors: hubOnly},
 	KindAdvance:           {name: "advance", purpose: "change an institution's stage", chinese: "变更机构准入阶段", params: newParams[Advance], protocol: 2, authors: hubOnly},
 	KindRevokeCertificate: {name: "revoke_certificate", purpose: "revoke certificates", chinese: "吊销证书", params: newParams[RevokeCertificate], protocol: 2, authors: hubOnly},
 	KindSetPolicy:         {name: "set_policy", purpose: "set the policy", chinese: "设定共享策略", params: newParams[SetPolicy], protocol: 2, authors: hubOnly, quorum: true},
-	KindSetLives:          {name: "set_lives", purpose: "set how long listings live", chinese: "设定名单记录有效期", params: newParams[SetLives], protocol: 2, authors: hubOnly, quorum: true},
+	KindSetMaxLifetimes:   {name: "set_lives", purpose: "set how long listings live", chinese: "设定名单记录有效期", params: newParams[SetMaxLifetimes], protocol: 2, authors: hubOnly, quorum: true},
 	KindFeedback:          {name: "feedback", purpose: "report measures taken because of listings", chinese: "提交处置反馈", params: newParams[Feedback], protocol: 2, authors: hubAndMembers},
 	KindProtect:           {name: "protect", purpose: "protect subjects", chinese: "设定保护名单", params: newParams[Protect], protocol: 2, authors: hubOnly, quorum: true, firstItem: ItemProtect},
 
@@ -122,9 +122,9 @@ var commands = [...]commandRow{
 	KindRestoreRules: {name: "restore_rules", purpose: "bring earlier rule sets back", chinese: "恢复历史规则集", params: newParams[RestoreRules], protocol: 5, authors: hubOnly},
 	KindSwitchRule:   {name: "switch_rule", purpose: "turn single rules off and on", chinese: "停用或恢复单条规则", params: newParams[SwitchRule], protocol: 5, authors: hubOnly},
 
-	KindComplain:         {name: "complain", purpose: "open complaints", chinese: "提出异议申诉", params: newParams[Complain], protocol: 6, authors: hubAndMembers, firstItem: ItemWords},
-	KindAnswerComplaints: {name: "answer_complaints", purpose: "answer complaints", chinese: "答复异议申诉", params: newParams[AnswerComplaints], protocol: 6, authors: hubAndMembers, firstItem: ItemWords},
-	KindSetClosedDays:    {name: "set_closed_days", purpose: "set the days on which no deadline runs", chinese: "设定不计期限的日期", params: newParams[SetClosedDays], protocol: 6, authors: hubOnly, quorum: true},
+	KindComplain:         {name: "complain", purpose: "open complaints", chinese: "提出异议申诉", params: newParams[Complain], protocol: 6, authors: hubAndMembers, firstItem: ItemSealedText},
+	KindAnswerComplaints: {name: "answer_complaints", purpose: "answer complaints", chinese: "答复异议申诉", params: newParams[AnswerComplaints], protocol: 6, authors: hubAndMembers, firstItem: ItemSealedText},
+	KindSetHolidays:      {name: "set_closed_days", purpose: "set the days on which no deadline runs", chinese: "设定不计期限的日期", params: newParams[SetHolidays], protocol: 6, authors: hubOnly, quorum: true},
 	KindSetSealingKey:    {name: "set_sealing_key", purpose: "set their sealing key", chinese: "登记加密密钥", params: newParams[SetSealingKey], protocol: 6, authors: allRoles},
 	KindErase:            {name: "erase", purpose: "destroy the content of listings", chinese: "销毁内容", params: newParams[Erase], protocol: 6, authors: hubOnly, quorum: true},
 	KindFindings:         {name: "findings", purpose: "report findings about listings", chinese: "提交核查结果", params: newParams[Findings], protocol: 6, authors: hubAndMembers},
@@ -169,16 +169,16 @@ func (k CommandKind) String() string {
 // Protocol returns the protocol that introduced this kind of command, or 0 if the kind is unknown.
 func (k CommandKind) Protocol() uint32 { return k.row().protocol }
 
-// Deed describes the command's purpose for messages, such as "activate rule sets".
-func (k CommandKind) Deed() string {
+// Description describes the command's purpose for messages, such as "activate rule sets".
+func (k CommandKind) Description() string {
 	if purpose := k.row().purpose; purpose != "" {
 		return purpose
 	}
 	return "send a " + k.String() + " command"
 }
 
-// DeedInChinese returns Deed in Chinese, such as 启用规则集.
-func (k CommandKind) DeedInChinese() string { return k.row().chinese }
+// DescriptionInChinese returns Description in Chinese, such as 启用规则集.
+func (k CommandKind) DescriptionInChinese() string { return k.row().chinese }
 
 // roleRefusal returns the error text for an author whose role may not send the command. The text
 // lists the permitted roles.
@@ -188,5 +188,5 @@ func (k CommandKind) roleRefusal() string {
 	for _, role := range k.row().authors {
 		roles = append(roles, plural[role])
 	}
-	return fmt.Sprintf("only %s may %s", strings.Join(roles, " and "), k.Deed())
+	return fmt.Sprintf("only %s may %s", strings.Join(roles, " and "), k.Description())
 }

@@ -10,9 +10,9 @@ func commandNames() (names []string) {
 }
 
 func TestEachCommandKindHasACompleteRow(t *testing.T) {
-	for kind := KindFound; kind < commandKindCount; kind++ {
+	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
 		row := kind.row()
-		if row.name == "" || row.purpose == "" || row.chinese == "" || row.protocol == 0 || len(row.authors) == 0 != (kind == KindFound) {
+		if row.name == "" || row.purpose == "" || row.chinese == "" || row.protocol == 0 || len(row.authors) == 0 != (kind == KindFoundNetwork) {
 			t.Errorf("the row of command %d lacks a field: %+v", kind, row)
 		}
 		if row.params == nil || row.params().Kind() != kind {

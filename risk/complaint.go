@@ -14,7 +14,7 @@ import "slices"
 const firstProtocolWithComplaints = 6
 
 // The time limits of a complaint, in days. Holidays such as Spring Festival do not count, except in
-// AgainDays and WordsDays; see [ClosedDays].
+// RepeatComplaintDays and SealedTextDays; see [Holidays].
 const (
 	// AnswerDays is how long the reporter has to answer.
 	AnswerDays = 7
@@ -29,11 +29,11 @@ const (
 	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing's
 	// advice is capped at step_up.
 	HubLateDays = 30
-	// AgainDays is how long after a complaint ends a new complaint about the same listing is
+	// RepeatComplaintDays is how long after a complaint ends a new complaint about the same listing is
 	// refused, unless the listing was revised.
-	AgainDays = 90
-	// WordsDays is how long a complaint's encrypted texts are kept after it ends.
-	WordsDays = 30
+	RepeatComplaintDays = 90
+	// SealedTextDays is how long a complaint's encrypted texts are kept after it ends.
+	SealedTextDays = 30
 )
 
 // Ground is the reason for a complaint.
@@ -256,18 +256,18 @@ func LoadComplaint(st State, id ID) (*Complaint, error) {
 	return c, nil
 }
 
-// Filed counts the open complaints that an institution has filed. The hub's complaints are not
+// OpenComplaintCount counts the open complaints that an institution has filed. The hub's complaints are not
 // counted.
 //
 //	key Q reporter 16 | u16 open
-type Filed struct {
+type OpenComplaintCount struct {
 	Filer ID
 	Open  uint16
 }
 
-func (f *Filed) key() []byte                { return keyOf(tableFiled, f.Filer[:]) }
-func (f *Filed) appendTo(dst []byte) []byte { return putU16(dst, f.Open) }
-func (f *Filed) read(r *reader)             { f.Open = r.u16() }
+func (f *OpenComplaintCount) key() []byte                { return keyOf(tableFiled, f.Filer[:]) }
+func (f *OpenComplaintCount) appendTo(dst []byte) []byte { return putU16(dst, f.Open) }
+func (f *OpenComplaintCount) read(r *reader)             { f.Open = r.u16() }
 
 // Filing is one new complaint.
 type Filing struct {
@@ -369,26 +369,26 @@ func (p *AnswerComplaints) read(r *reader) {
 // and To are Unix milliseconds, and To is exclusive.
 type ClosedPeriod struct{ From, To int64 }
 
-// ClosedDays lists the closed periods in chronological order. The hub sets them.
+// Holidays lists the closed periods in chronological order. The hub sets them.
 //
 //	key D | u8 n { i64 from | i64 to }
-type ClosedDays struct{ Periods []ClosedPeriod }
+type Holidays struct{ Periods []ClosedPeriod }
 
-// SetClosedDays replaces the list of closed periods. Deadlines that were computed earlier do not
+// SetHolidays replaces the list of closed periods. Deadlines that were computed earlier do not
 // change.
 //
 //	u8 n { i64 from | i64 to }
-type SetClosedDays struct{ Periods []ClosedPeriod }
+type SetHolidays struct{ Periods []ClosedPeriod }
 
-// Kind returns [KindSetClosedDays].
-func (*SetClosedDays) Kind() CommandKind { return KindSetClosedDays }
+// Kind returns [KindSetHolidays].
+func (*SetHolidays) Kind() CommandKind { return KindSetHolidays }
 
-func (p *SetClosedDays) appendTo(dst []byte) []byte { return appendPeriods(dst, p.Periods) }
-func (p *SetClosedDays) read(r *reader)             { p.Periods = readPeriods(r) }
+func (p *SetHolidays) appendTo(dst []byte) []byte { return appendPeriods(dst, p.Periods) }
+func (p *SetHolidays) read(r *reader)             { p.Periods = readPeriods(r) }
 
-func (*ClosedDays) key() []byte                  { return []byte{tableClosedDays} }
-func (d *ClosedDays) appendTo(dst []byte) []byte { return appendPeriods(dst, d.Periods) }
-func (d *ClosedDays) read(r *reader)             { d.Periods = readPeriods(r) }
+func (*Holidays) key() []byte                  { return []byte{tableClosedDays} }
+func (d *Holidays) appendTo(dst []byte) []byte { return appendPeriods(dst, d.Periods) }
+func (d *Holidays) read(r *reader)             { d.Periods = readPeriods(r) }
 
 func appendPeriods(dst []byte, periods []ClosedPeriod) []byte {
 	dst = append(dst, uint8(len(periods)))
@@ -411,15 +411,15 @@ func readPeriods(r *reader) []ClosedPeriod {
 	return periods
 }
 
-// LoadClosedDays reads the closed periods. There are none before protocol 6.
-func LoadClosedDays(st State) (ClosedDays, error) {
-	d := ClosedDays{}
+// LoadHolidays reads the closed periods. There are none before protocol 6.
+func LoadHolidays(st State) (Holidays, error) {
+	d := Holidays{}
 	_, err := (&step{State: st}).load(d.key(), d.read)
 	return d, err
 }
 
-// After returns the time that is the given number of days later. Closed periods do not count.
-func (d *ClosedDays) After(from int64, days int) int64 {
+// AddDays returns the time that is the given number of days later. Closed periods do not count.
+func (d *Holidays) AddDays(from int64, days int) int64 {
 	t, remaining := from, int64(days)*dayMillis
 	for _, p := range d.Periods {
 		if p.To <= t {
@@ -435,7 +435,7 @@ func (d *ClosedDays) After(from int64, days int) int64 {
 	return t + remaining
 }
 
-func (p *SetClosedDays) apply(s *step) error {
+func (p *SetHolidays) apply(s *step) error {
 	for i, period := range p.Periods {
 		switch {
 		case period.From < 0 || period.To > MaxTimeMillis || period.To <= period.From:
@@ -446,7 +446,7 @@ func (p *SetClosedDays) apply(s *step) error {
 			return refuse(BadField, "periods", "periods must be in order, with at least %d days between them", ClosedApartMillis/dayMillis)
 		}
 	}
-	days := &ClosedDays{}
+	days := &Holidays{}
 	raw, err := s.load(days.key(), days.read)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 // emptyTexts returns items with an empty text.
 func emptyTexts(n int) []Item {
 	empty := bodyOf(nil)
-	return slices.Repeat([]Item{{Op: ItemWords, Commitment: empty.Commit()}}, n)
+	return slices.Repeat([]Item{{Op: ItemSealedText, Commitment: empty.Commit()}}, n)
 }
 
 func newComplaint(id ListingID, name string, ground Ground) (*Complain, []Item, []Body) {
@@ -173,8 +173,8 @@ func TestListingWeakensWithoutAnAnswerToAComplaint(t *testing.T) {
 		verifies bool
 	}{{1, Disputed, false}, {6, Disputed, false}, {8, Disputed, true}, {20, Disputed, true}, {22, Expired, true}} {
 		l := network.listing(id)
-		if at := openedAt + c.day*day; l.StateAt(at) != c.state || l.VerifiesAt(at) != c.verifies {
-			t.Errorf("day %d: %s, verifies %t", c.day, l.StateAt(at), l.VerifiesAt(at))
+		if at := openedAt + c.day*day; l.StateAt(at) != c.state || l.IsLimitedToStepUpAt(at) != c.verifies {
+			t.Errorf("day %d: %s, verifies %t", c.day, l.StateAt(at), l.IsLimitedToStepUpAt(at))
 		}
 	}
 	r.item.SourceDate, r.item.Expiry = network.now, network.now+300*day // the next import of the same list
@@ -273,7 +273,7 @@ func TestListingWeakensWithoutADecisionOfTheHub(t *testing.T) {
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	network.answerComplaint(acquirer, "one", Confirm)
 	l := network.listing(id)
-	if l.VerifiesAt(network.now+43*day) || !l.VerifiesAt(network.now+45*day) || l.isUnansweredAt(network.now+45*day) || l.Item.Expiry != r.item.Expiry {
+	if l.IsLimitedToStepUpAt(network.now+43*day) || !l.IsLimitedToStepUpAt(network.now+45*day) || l.isUnansweredAt(network.now+45*day) || l.Item.Expiry != r.item.Expiry {
 		t.Errorf("%+v, ends %d", l.Dispute, l.Item.Expiry)
 	}
 }
@@ -352,13 +352,13 @@ func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	}
 	network.answerComplaint(acquirer, "one", Confirm)
 	network.answerComplaint(hub, "one", Uphold)
-	network.now += (WordsDays - 1) * day
+	network.now += (SealedTextDays - 1) * day
 	if got := network.answerComplaint(hub, "one", Share); got != "noted" {
 		t.Errorf("hub's share in time: got %s, want noted", got)
 	}
 	network.now += 2 * day
 	if got := network.answerComplaint(hub, "one", Share); got != "ended" {
-		t.Errorf("hub's share after %d days: got %s, want ended", WordsDays, got)
+		t.Errorf("hub's share after %d days: got %s, want ended", SealedTextDays, got)
 	}
 	network.now += day
 	network.publish(acquirer, 1, reportOn(KindPhone, 7, network.now)) // any command removes expired texts
@@ -393,9 +393,9 @@ func TestInstitutionCanHaveFiftyOpenComplaints(t *testing.T) {
 }
 
 func TestClosedPeriodsDoNotCountForDeadlines(t *testing.T) {
-	festival := ClosedDays{Periods: []ClosedPeriod{{foundingTime + 3*day, foundingTime + 10*day}, {foundingTime + 30*day, foundingTime + 31*day}}}
+	festival := Holidays{Periods: []ClosedPeriod{{foundingTime + 3*day, foundingTime + 10*day}, {foundingTime + 30*day, foundingTime + 31*day}}}
 	for _, c := range []struct{ from, days, want int64 }{{0, 2, 2}, {0, 3, 3}, {0, 7, 14}, {5, 7, 17}, {10, 7, 17}, {0, 24, 32}, {40, 7, 47}} {
-		if got := festival.After(foundingTime+c.from*day, int(c.days)); got != foundingTime+c.want*day {
+		if got := festival.AddDays(foundingTime+c.from*day, int(c.days)); got != foundingTime+c.want*day {
 			t.Errorf("%d days after day %d is day %.2f, want %d", c.days, c.from, float64(got-foundingTime)/float64(day), c.want)
 		}
 	}
@@ -432,7 +432,7 @@ func TestAnyOrderOfComplaintActsKeepsTheStateConsistent(t *testing.T) {
 				wantOpen++
 			}
 		}
-		f := &Filed{Filer: wallet.id}
+		f := &OpenComplaintCount{Filer: wallet.id}
 		if _, err := (&step{State: network.state}).load(f.key(), f.read); err != nil || int(f.Open) != wantOpen {
 			t.Fatalf("%d complaints of the wallet are open, and %d are counted (%v)", wantOpen, f.Open, err)
 		}

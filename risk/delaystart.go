@@ -45,7 +45,9 @@ func readDelayTime(r *reader) int64 {
 func earlierStart(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // canStartDelay reports whether an item with this status wrote the content of a listing.
-func (s Status) canStartDelay() bool { return s == Created || s == CreatedBeside || hasReplacedBody(s) }
+func (s Status) canStartDelay() bool {
+	return s == Created || s == CreatedParallel || hasReplacedBody(s)
+}
 
 // findDelayStarts finds the start of the delay for each of the n items of a report. Call it before
 // the report is applied, because the report may replace the earlier listings in the index.

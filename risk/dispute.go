@@ -47,13 +47,17 @@ func readDispute(r *reader) Dispute {
 // Disputed reports whether a complaint about the listing is open.
 func (l *Listing) Disputed() bool { return l.Dispute.Late != 0 }
 
-// VerifiesAt reports whether the listing's advice is capped at step_up at time t. The cap applies
+// IsLimitedToStepUpAt reports whether the listing's advice is capped at step_up at time t. The cap applies
 // if the reporter's answer or the hub's decision is overdue.
-func (l *Listing) VerifiesAt(t int64) bool { return l.Dispute.Late != 0 && t >= l.Dispute.Late }
+func (l *Listing) IsLimitedToStepUpAt(t int64) bool {
+	return l.Dispute.Late != 0 && t >= l.Dispute.Late
+}
 
 // isUnansweredAt reports whether the reporter's answer to a complaint is overdue at time t. The
 // listing then no longer corroborates other reporters' listings.
-func (l *Listing) isUnansweredAt(t int64) bool { return l.Dispute.Ends != 0 && l.VerifiesAt(t) }
+func (l *Listing) isUnansweredAt(t int64) bool {
+	return l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(t)
+}
 
 // endsByComplaint reports whether a complaint has ended the listing, or will end it if the reporter does not
 // answer.

@@ -43,7 +43,7 @@ func DueOf(key, value []byte) (int64, error) {
 		}
 		return c.Next, nil
 	case tableRemembered:
-		m := &Remembered{}
+		m := &CommandOutcome{}
 		if err := readRecord(value, m.read); err != nil {
 			return 0, err
 		}

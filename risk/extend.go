@@ -135,7 +135,7 @@ func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, er
 // Checking the content's leaf is not enough, because an [Undo] restores older content. An undo
 // counts as a revision, so the time of the last revision is checked too.
 func (p *Extend) mayHaveChanged(l *Listing) bool {
-	return max(l.Rev.Leaf, l.Speaker().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
+	return max(l.Rev.Leaf, l.ContentItem().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
 }
 
 // validateEpoch refuses a listing whose token key is no longer in use. The key's epoch is stored in

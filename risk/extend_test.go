@@ -92,7 +92,7 @@ func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 			network.sendUndo(network.undoCommand(from))
 		}, "too_old"},
 		"beyond the code's maximum lifetime": {acquirer, func(network *testNetwork, r report, _ *Extend) {
-			network.mustAccept(network.command(hub, 2, &SetLives{Lives: []LongestLife{{Code: r.item.Code, Days: 40}}}), nil)
+			network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{Code: r.item.Code, Days: 40}}}), nil)
 		}, "bad_expiry"},
 		"under a closed token key": {acquirer, func(network *testNetwork, _ report, _ *Extend) {
 			network.mustAccept(network.command(hub, 2, &OpenEpoch{Epoch: 2, Commitment: Hash{2}}), nil)
@@ -149,7 +149,7 @@ func FuzzComparison(f *testing.F) {
 	network.publish(acquirer, 1, r)
 	item, body := r.sealed(f)
 	f.Add((&Comparison{Reporter: acquirer.id, Items: []Item{item}, Bodies: []Body{body}}).Encode())
-	f.Add((&Comparison{Reporter: acquirer.id, Items: []Item{{Op: ItemAlso}, item, {Op: ItemAlso, Kind: KindCard}}, Bodies: []Body{body, body, {}}}).Encode())
+	f.Add((&Comparison{Reporter: acquirer.id, Items: []Item{{Op: ItemAddIdentifier}, item, {Op: ItemAddIdentifier, Kind: KindCard}}, Bodies: []Body{body, body, {}}}).Encode())
 	before := network.state.digest()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := DecodeComparison(data)

@@ -38,12 +38,12 @@ func (p *Feedback) read(r *reader) {
 	}
 }
 
-// Taken counts the institutions that have taken a measure because of a listing, for each measure.
+// MeasureCounts counts the institutions that have taken a measure because of a listing, for each measure.
 // It does not name them.
-type Taken [adviceCount]uint16
+type MeasureCounts [adviceCount]uint16
 
 // Total is the number of institutions.
-func (t *Taken) Total() int {
+func (t *MeasureCounts) Total() int {
 	n := 0
 	for _, of := range t {
 		n += int(of)
@@ -58,65 +58,67 @@ func (t *Taken) Total() int {
 // They are stored, and not computed when somebody asks. So a check needs no further read, the
 // checksum of the token covers them, and a removal knows how many records it must find. Without
 // counts, the record is the same as under protocol 1.
-func (t *Taken) appendTo(dst []byte) []byte {
-	if *t == (Taken{}) {
+func (t *MeasureCounts) appendTo(dst []byte) []byte {
+	if *t == (MeasureCounts{}) {
 		return dst
 	}
 	return t.appendAll(dst)
 }
 
-func (t *Taken) appendAll(dst []byte) []byte {
+func (t *MeasureCounts) appendAll(dst []byte) []byte {
 	for _, n := range t[1:] {
 		dst = putU16(dst, n)
 	}
 	return dst
 }
 
-func (t *Taken) read(r *reader) {
+func (t *MeasureCounts) read(r *reader) {
 	if len(r.rest) == 0 {
 		return
 	}
 	for i := range t[1:] {
 		t[1+i] = r.u16()
 	}
-	if *t == (Taken{}) && len(r.rest) == 0 {
+	if *t == (MeasureCounts{}) && len(r.rest) == 0 {
 		r.fail("has counts of measures, and all are zero")
 	}
 }
 
-// Taking is the record of a measure that one institution has taken because of one listing. It is
+// MeasureRecord is the record of a measure that one institution has taken because of one listing. It is
 // removed with the listing, whose own record counts it.
 //
 //	key y u64 leaf u16 item reporter 16 | u8 action | i64 at
-type Taking struct {
+type MeasureRecord struct {
 	Target   ListingID
 	Reporter ID
 	Action   Advice
 	At       int64
 }
 
-func (t *Taking) key() []byte { return keyOf(tableAct, t.Target.AppendTo(nil), t.Reporter[:]) }
+func (t *MeasureRecord) key() []byte { return keyOf(tableAct, t.Target.AppendTo(nil), t.Reporter[:]) }
 
-func (t *Taking) appendTo(dst []byte) []byte { return putI64(append(dst, uint8(t.Action)), t.At) }
+func (t *MeasureRecord) appendTo(dst []byte) []byte {
+	return putI64(append(dst, uint8(t.Action)), t.At)
+}
 
-func (t *Taking) read(r *reader) {
+func (t *MeasureRecord) read(r *reader) {
 	t.Action, t.At = Advice(r.u8()), r.i64()
 	if !t.Action.Valid() {
 		r.fail("has action %d, which this protocol does not know", t.Action)
 	}
 }
 
-// ReadTaking decodes the record of a [Taking].
-func ReadTaking(key, value []byte) (*Taking, error) {
-	t := &Taking{Target: ReadItemID(key[1:]), Reporter: ID(key[1+ItemIDBytes:])}
+// ReadMeasureRecord decodes the record of a [MeasureRecord].
+func ReadMeasureRecord(key, value []byte) (*MeasureRecord, error) {
+	t := &MeasureRecord{Target: ReadItemID(key[1:]), Reporter: ID(key[1+ItemIDBytes:])}
 	return t, readRecord(value, t.read)
 }
 
-// TakingKeyBytes is the length of the key of a [Taking].
-const TakingKeyBytes = 1 + ItemIDBytes + 16
+// MeasureRecordKeyBytes is the length of the key of a [MeasureRecord].
+const MeasureRecordKeyBytes = 1 + ItemIDBytes + 16
 
-// ParseTakingKey returns the listing and the reporter from the key of a [Taking].
-func ParseTakingKey(key []byte) (ListingID, ID) {
+// ParseMeasureRecordKey returns the listing and the reporter from the key of a [MeasureRecord].
+func ParseMeasureRecordKey(key []byte) (ListingID, ID) {
 	return ListingID{Leaf: binary.BigEndian.Uint64(key[1:]), Item: binary.BigEndian.Uint16(key[9:])}, ID(key[11:])
 }
 
@@ -173,7 +175,7 @@ func (s *step) applyAct(act Act) (Outcome, error) {
 
 // recordTaking records the measure that the author has taken because of one listing.
 func (s *step) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, error) {
-	t := &Taking{Target: l.ID, Reporter: s.cmd.Author}
+	t := &MeasureRecord{Target: l.ID, Reporter: s.cmd.Author}
 	previous, err := s.load(t.key(), t.read)
 	switch {
 	case err != nil:
@@ -194,7 +196,7 @@ func (s *step) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, err
 	return Outcome{Status: Noted, Target: l.ID}, s.saveWithSameDue(l, raw)
 }
 
-// removeTakings removes the [Taking] records of a listing that is about to be removed, but no more
+// removeTakings removes the [MeasureRecord] records of a listing that is about to be removed, but no more
 // than removalsLeft. It subtracts their number from removalsLeft, and returns the listing's new
 // record.
 func (s *step) removeTakings(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
@@ -207,7 +209,7 @@ func (s *step) removeTakings(l *Listing, raw []byte, removalsLeft *int) ([]byte,
 		return nil, err
 	}
 	for _, reporter := range reporters {
-		t := &Taking{Target: l.ID, Reporter: reporter}
+		t := &MeasureRecord{Target: l.ID, Reporter: reporter}
 		previous, err := s.load(t.key(), t.read)
 		if err != nil {
 			return nil, err

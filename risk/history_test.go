@@ -96,7 +96,7 @@ func drawLater(t *rapid.T, network *testNetwork) *Signed {
 		note := bodyOf(nil)
 		return network.sign(network.command(hub, 2, &Protect{}, Item{Op: ItemUnprotect, Target: id(), Commitment: note.Commit()}), []Body{note})
 	case 2:
-		return network.sign(network.command(hub, 2, &SetLives{Lives: []LongestLife{{Code: 3, Days: rapid.SampledFrom([]uint16{10, 50, 400}).Draw(t, "days")}}}), nil)
+		return network.sign(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{Code: 3, Days: rapid.SampledFrom([]uint16{10, 50, 400}).Draw(t, "days")}}}), nil)
 	case 3:
 		author := rapid.SampledFrom([]actor{hub, hub, acquirer}).Draw(t, "author")
 		item, body := newSuspensionItem(rapid.SampledFrom([]ItemOp{ItemSuspend, ItemResume}).Draw(t, "op"), id())
@@ -189,7 +189,7 @@ func drawReport(t *rapid.T, network *testNetwork) (Item, Body) {
 // drawAlsoItem draws one more identifier for the report before it.
 func drawAlsoItem(t *rapid.T, network *testNetwork, kind Kind) (Item, Body) {
 	r := reportOn(kind, rapid.Uint64Range(0, 2).Draw(t, "also subject"), network.now)
-	r.item.Op, r.body.Note = ItemAlso, rapid.SampledFrom([]string{"", "a"}).Draw(t, "also note")
+	r.item.Op, r.body.Note = ItemAddIdentifier, rapid.SampledFrom([]string{"", "a"}).Draw(t, "also note")
 	return r.sealed(network.t)
 }
 
@@ -203,7 +203,7 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 				counts[l.Item.Scope]++
 			}
 			body := network.state.bodies[l.Rev]
-			if !l.HoldsBody(&body) {
+			if !l.MatchesBody(&body) {
 				rt.Fatalf("listing %s does not have the body that it commits to", l.ID)
 			}
 			content, err := DecodeListingBody(body.Data)
@@ -211,13 +211,13 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 				rt.Fatalf("listing %s cannot be found by what it is about: %v", l.ID, err)
 			}
 			bodies++
-			taken := Taken{}
+			taken := MeasureCounts{}
 			reporters, err := network.state.Takers(l.ID, l.Taken.Total())
 			if err != nil {
 				rt.Fatal(err)
 			}
 			for _, reporter := range reporters {
-				one := &Taking{Target: l.ID, Reporter: reporter}
+				one := &MeasureRecord{Target: l.ID, Reporter: reporter}
 				if err := readRecord(network.state.records[string(one.key())], one.read); err != nil {
 					rt.Fatal(err)
 				}

@@ -27,7 +27,7 @@ type InstitutionCode struct {
 }
 
 // InstitutionName is a normalised code or name, in any script. Imports warn about a retired name,
-// but checks still look it up for a while; see [InstitutionName.AskedAt]. Retiring an entry's first
+// but checks still look it up for a while; see [InstitutionName.NeedsLookupAt]. Retiring an entry's first
 // name retires the whole institution.
 type InstitutionName struct {
 	Name      string
@@ -98,9 +98,9 @@ func (c *InstitutionCodes) read(r *reader) {
 // Code returns the code of the institution, which is its first name.
 func (i *InstitutionCode) Code() string { return i.Names[0].Name }
 
-// AskedAt reports whether checks must still look up the name at time now. A listing under a retired
+// NeedsLookupAt reports whether checks must still look up the name at time now. A listing under a retired
 // name can be in force for up to [MaxListingMillis] after the retirement.
-func (n *InstitutionName) AskedAt(now int64) bool {
+func (n *InstitutionName) NeedsLookupAt(now int64) bool {
 	return n.RetiredAt == 0 || now < n.RetiredAt+MaxListingMillis
 }
 

@@ -111,8 +111,8 @@ func TestRetiredNameIsLookedUpWhileItsListingsCanBeCurrent(t *testing.T) {
 		retiredAt, now int64
 		wantLookup     bool
 	}{{0, foundingTime, true}, {foundingTime, foundingTime, true}, {foundingTime, foundingTime + MaxListingMillis - 1, true}, {foundingTime, foundingTime + MaxListingMillis, false}} {
-		if n := (InstitutionName{Name: "1", RetiredAt: c.retiredAt}); n.AskedAt(c.now) != c.wantLookup {
-			t.Errorf("retired at %d: AskedAt(%d) = %t, want the opposite", c.retiredAt, c.now, !c.wantLookup)
+		if n := (InstitutionName{Name: "1", RetiredAt: c.retiredAt}); n.NeedsLookupAt(c.now) != c.wantLookup {
+			t.Errorf("retired at %d: NeedsLookupAt(%d) = %t, want the opposite", c.retiredAt, c.now, !c.wantLookup)
 		}
 	}
 }

@@ -22,10 +22,10 @@ const (
 	ItemUnprotect ItemOp = 7 // end a protection
 
 	// From protocol 3 on:
-	ItemAlso ItemOp = 8 // add an identifier to the report before it; see [Case]
+	ItemAddIdentifier ItemOp = 8 // add an identifier to the report before it; see [Case]
 
 	// From protocol 6 on:
-	ItemWords ItemOp = 9 // the sealed text of a complaint, or of an act on one
+	ItemSealedText ItemOp = 9 // the sealed text of a complaint, or of an act on one
 )
 
 // itemOperations has a row for each operation.
@@ -33,10 +33,10 @@ var itemOperations = [...]struct {
 	protocol  uint32 // the first protocol that has it
 	comesWith ItemOp // must be the items of the command's row in [commands]
 }{
-	ItemPublish: {1, ItemPublish}, ItemLift: {1, ItemPublish}, ItemSuspend: {2, ItemPublish}, ItemResume: {2, ItemPublish}, ItemAlso: {3, ItemPublish},
+	ItemPublish: {1, ItemPublish}, ItemLift: {1, ItemPublish}, ItemSuspend: {2, ItemPublish}, ItemResume: {2, ItemPublish}, ItemAddIdentifier: {3, ItemPublish},
 	ItemProtect: {2, ItemProtect}, ItemUnprotect: {2, ItemProtect},
-	ItemDocument: {1, ItemDocument},
-	ItemWords:    {6, ItemWords},
+	ItemDocument:   {1, ItemDocument},
+	ItemSealedText: {6, ItemSealedText},
 }
 
 const itemOpCount = ItemOp(len(itemOperations))
@@ -191,7 +191,7 @@ func (item *Item) appendTo(dst []byte) []byte {
 		dst = putU16(putU64(dst, item.Target.Leaf), item.Target.Item)
 	case ItemProtect:
 		dst = putI64(append(dst, uint8(item.Kind), uint8(item.Scope.Family), item.Scope.Length), item.Expiry)
-	case ItemAlso:
+	case ItemAddIdentifier:
 		dst = append(dst, uint8(item.Kind), uint8(item.Scope.Family), item.Scope.Length)
 	}
 	return append(dst, item.Commitment[:]...)
@@ -212,12 +212,12 @@ func readItem(r *reader) Item {
 		item.readPublish(r)
 	case ItemLift:
 		item.Target, item.Reason = r.listing(), LiftReason(r.u8())
-	case ItemDocument, ItemWords:
+	case ItemDocument, ItemSealedText:
 	case ItemSuspend, ItemResume, ItemUnprotect:
 		item.Target = r.listing()
 	case ItemProtect:
 		item.Kind, item.Scope, item.Expiry = Kind(r.u8()), r.scope(), r.i64()
-	case ItemAlso:
+	case ItemAddIdentifier:
 		item.Kind, item.Scope = Kind(r.u8()), r.scope()
 	default:
 		r.fail("has an item of operation %d, which this protocol does not know", item.Op)

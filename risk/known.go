@@ -1,9 +1,9 @@
 package risk
 
-// Known returns the first outcome of a command, or nil if the command has no leaf. The state keeps
-// outcomes only until the command's not-after time. After this time, Known returns an error if
+// LookupOutcome returns the first outcome of a command, or nil if the command has no leaf. The state keeps
+// outcomes only until the command's not-after time. After this time, LookupOutcome returns an error if
 // there is no outcome.
-func Known(st State, id Hash, notAfter int64) (*Remembered, error) {
+func LookupOutcome(st State, id Hash, notAfter int64) (*CommandOutcome, error) {
 	s := &step{State: st}
 	if err := s.loadTime(0); err != nil {
 		return nil, err

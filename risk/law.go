@@ -9,7 +9,7 @@ import (
 
 func (s *step) authorize() error {
 	kind := s.cmd.Params.Kind()
-	if kind == KindFound {
+	if kind == KindFoundNetwork {
 		return nil
 	}
 	author, err := LoadInstitution(s, s.cmd.Author)
@@ -68,7 +68,7 @@ func (s *step) hubSigners() int {
 	return n
 }
 
-func (p *Found) apply(s *step) error {
+func (p *FoundNetwork) apply(s *step) error {
 	switch {
 	case s.net != nil:
 		return refuse(AlreadyExists, "network", "this network has been founded")
@@ -112,7 +112,7 @@ func notInOrigin(r rune) bool {
 	return r == '+' || unicode.IsSpace(r) || unicode.IsControl(r)
 }
 
-// apply admits an institution without the stages of [Apply] and [Advance], for example when a
+// apply admits an institution without the stages of [RecordApplication] and [Advance], for example when a
 // network is founded. Protocol 1 has no other way. From protocol 2 on, this needs the founding
 // threshold of hub keys.
 func (p *Admit) apply(s *step) error {

@@ -46,8 +46,8 @@ func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
 }
 
 func (s *step) reserveChangesFor(n int) error {
-	if s.changedOthers+n > MaxFollowers {
-		return refuse(TooMany, "items", "the cases of these listings have more than %d further identifiers; send fewer items in one command", MaxFollowers)
+	if s.changedOthers+n > MaxIndirectChanges {
+		return refuse(TooMany, "items", "the cases of these listings have more than %d further identifiers; send fewer items in one command", MaxIndirectChanges)
 	}
 	s.changedOthers += n
 	return nil
@@ -89,7 +89,7 @@ func (s *step) leaveCase(l *Listing, raw []byte) error {
 		if err != nil {
 			return err
 		}
-		overrideID := other.Speaker()
+		overrideID := other.ContentItem()
 		oldPurgeAt := other.purgeAt()
 		if other.setMembers(remaining); overrideID != endedBodyID && len(remaining) > 1 {
 			other.Case.Says = overrideID
@@ -102,10 +102,10 @@ func (s *step) leaveCase(l *Listing, raw []byte) error {
 }
 
 // effectiveBody returns the listing's body, merged with the overriding body if there is one; see
-// [Listing.Speaker]. If a replay lacks either body, the result is an erased body.
+// [Listing.ContentItem]. If a replay lacks either body, the result is an erased body.
 func (s *step) effectiveBody(l *Listing) (Body, error) {
 	ownBody, err := s.Body(l.Rev)
-	overrideID := l.Speaker()
+	overrideID := l.ContentItem()
 	if err != nil || ownBody.Erased() || overrideID == (ItemID{}) {
 		return ownBody, err
 	}
@@ -121,7 +121,7 @@ func (s *step) effectiveBody(l *Listing) (Body, error) {
 	if err != nil {
 		return Body{}, err
 	}
-	ownBody.Data, err = overrideContent.For(ownContent).Encode()
+	ownBody.Data, err = overrideContent.ForIdentifier(ownContent).Encode()
 	return ownBody, err
 }
 
@@ -140,7 +140,7 @@ func (s *step) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, erro
 	}
 	for i := range listings {
 		var err error
-		if listings[i].record, err = s.removeTakings(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (Taken{}) {
+		if listings[i].record, err = s.removeTakings(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (MeasureCounts{}) {
 			return false, err
 		}
 	}

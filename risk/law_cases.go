@@ -4,7 +4,7 @@ import "slices"
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
 // listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
-// and the rest are [ItemAlso]. The items are accepted or refused together, and count as one report.
+// and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as one report.
 //
 // A report continues a current case if the identifiers of either are a subset of the other's. New
 // identifiers then join the case, even if they were listed separately before. If the report omits
@@ -34,7 +34,7 @@ type reportPart struct {
 func (s *step) countReportItems(firstItem int) int {
 	n := 1
 	if s.cmd.Items[firstItem].Op == ItemPublish {
-		for firstItem+n < len(s.cmd.Items) && s.cmd.Items[firstItem+n].Op == ItemAlso {
+		for firstItem+n < len(s.cmd.Items) && s.cmd.Items[firstItem+n].Op == ItemAddIdentifier {
 			n++
 		}
 	}
@@ -84,8 +84,8 @@ func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 // A case may have only one identifier of each kind. Otherwise a reporter could bundle sixteen
 // merchants into one case, and sixteen wrong listings would count as one error.
 func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
-	if n > MaxCase {
-		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCase)
+	if n > MaxCaseIdentifiers {
+		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCaseIdentifiers)
 	}
 	parts := make([]reportPart, n)
 	for i := range parts {
@@ -145,7 +145,7 @@ func partsToMembers(parts []reportPart) []CaseMember {
 // that all listings of the case share.
 func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error {
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
-	l.Case = &Case{Beside: p.outcome.Status == CreatedBeside}
+	l.Case = &Case{Beside: p.outcome.Status == CreatedParallel}
 	l.setMembers(members)
 	s.startDelay(l, p.id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
@@ -233,7 +233,7 @@ func (s *step) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
 	if isReplay {
 		return p.outcome.Status == Unchanged || p.outcome.Status == Extended, nil
 	}
-	if p.current == nil || p.current.Speaker() != (ItemID{}) {
+	if p.current == nil || p.current.ContentItem() != (ItemID{}) {
 		return false, nil
 	}
 	previous, err := s.Body(p.current.Rev)

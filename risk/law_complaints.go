@@ -57,8 +57,8 @@ func (s *step) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, er
 				return recorded, nil
 			}
 		}
-		if len(body.Data) > MaxWordsBytes {
-			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxWordsBytes)
+		if len(body.Data) > MaxSealedTextBytes {
+			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
 		}
 		text := &Cause{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
 		out, err := apply(int(id.Item), text)
@@ -130,8 +130,8 @@ func (s *step) validateFiling(l *Listing, f *Filing) error {
 	if err != nil || lastComplaint == nil || l.Revisions != lastComplaint.Seen {
 		return err
 	}
-	if allowedFrom := lastComplaint.Since() + AgainDays*dayMillis; s.now < allowedFrom {
-		return refuse(TooMany, "listing", "a complaint about listing %s has ended less than %d days ago, and its reporter has not revised the listing since", l.ID, AgainDays)
+	if allowedFrom := lastComplaint.Since() + RepeatComplaintDays*dayMillis; s.now < allowedFrom {
+		return refuse(TooMany, "listing", "a complaint about listing %s has ended less than %d days ago, and its reporter has not revised the listing since", l.ID, RepeatComplaintDays)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (s *step) countFiled(filer ID, delta int) error {
 	if filer == s.net.Hub {
 		return nil
 	}
-	f := &Filed{Filer: filer}
+	f := &OpenComplaintCount{Filer: filer}
 	raw, err := s.load(f.key(), f.read)
 	if err != nil {
 		return err
@@ -180,23 +180,23 @@ func (s *step) canAnswer(reporter ID) (bool, error) {
 // enterState computes the deadlines for the complaint's new state, and saves the complaint and all
 // listings of the case.
 func (s *step) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
-	holidays, err := LoadClosedDays(s)
+	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
 	}
 	oldPurgeAt, oldNext := l.purgeAt(), c.Next
 	switch c.State {
 	case Open:
-		c.By = holidays.After(s.now, AnswerDays)
-		c.Ends = holidays.After(c.By, LateDays)
+		c.By = holidays.AddDays(s.now, AnswerDays)
+		c.Ends = holidays.AddDays(c.By, LateDays)
 	case Confirmed, Referred:
-		c.By, c.Ends = holidays.After(s.now, DecisionDays), 0
+		c.By, c.Ends = holidays.AddDays(s.now, DecisionDays), 0
 	}
 	if c.Ends != 0 {
 		l.setDeadlines(c.By, c.Ends)
 		c.Next = c.Ends
 	} else {
-		l.setDeadlines(holidays.After(c.By, HubLateDays), 0)
+		l.setDeadlines(holidays.AddDays(c.By, HubLateDays), 0)
 		c.Next = l.Item.Expiry
 	}
 	if err := s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next}); err != nil {
@@ -257,7 +257,7 @@ func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error)
 		return out, s.moveDeadlines(a.Act, c, complaintRaw, l, raw)
 	default:
 		errorCount := countComplaintErrors(complaintTransitions[a.Act].toState, c.Ground, late)
-		text.Until = s.now + WordsDays*dayMillis
+		text.Until = s.now + SealedTextDays*dayMillis
 		if err := s.closeComplaint(c, complaintRaw, complaintTransitions[a.Act].toState, s.now, text.ID); err != nil {
 			return out, err
 		}
@@ -266,11 +266,11 @@ func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error)
 }
 
 // shareTexts records that more keys can decrypt a complaint's texts. It does not change the
-// complaint's state, so it is allowed in every state, until [WordsDays] after the complaint ends.
+// complaint's state, so it is allowed in every state, until [SealedTextDays] after the complaint ends.
 func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
-		text.Until = c.Since() + WordsDays*dayMillis
+		text.Until = c.Since() + SealedTextDays*dayMillis
 	}
 	shares := 0
 	for _, step := range c.Steps {
@@ -284,7 +284,7 @@ func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte,
 	case s.cmd.Author != c.Reporter && s.cmd.Author != c.Filer && !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "act", "only the reporter, the hub and the institution that opened the complaint can share its texts")
 	case closed && s.now >= text.Until:
-		return Outcome{}, refuse(Ended, "complaint", "it has ended more than %d days ago, and its texts are destroyed", WordsDays)
+		return Outcome{}, refuse(Ended, "complaint", "it has ended more than %d days ago, and its texts are destroyed", SealedTextDays)
 	case shares >= MaxShares || shares >= MaxShares-SharesOfHub && !s.isHub():
 		return Outcome{}, refuse(TooMany, "complaint", "its texts were shared %d times already; ask the hub", shares)
 	}
@@ -344,13 +344,13 @@ func (s *step) requireAuditor() error {
 // moveDeadlines postpones the deadlines by the time that the filer has to send papers. When the
 // papers arrive, it takes back the unused part of that time.
 func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
-	holidays, err := LoadClosedDays(s)
+	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
 	}
 	oldPurgeAt, oldNext := l.purgeAt(), c.Next
 	if c.State = MorePapers; act == AskPapers {
-		c.Papers = holidays.After(s.now, PapersDays)
+		c.Papers = holidays.AddDays(s.now, PapersDays)
 		added := c.Papers - s.now
 		c.By, c.Ends = c.By+added, c.Ends+added
 	} else {
@@ -383,7 +383,7 @@ func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState Compla
 			continue // it was erased
 		}
 		oldUntil := text.Until
-		text.Until = endedAt + WordsDays*dayMillis
+		text.Until = endedAt + SealedTextDays*dayMillis
 		if err := s.Put(Change{Key: text.key(), Old: raw, New: text.appendTo(nil), OldDue: oldUntil, NewDue: text.Until}); err != nil {
 			return err
 		}

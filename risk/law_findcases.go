@@ -76,7 +76,7 @@ func (s *step) findCases(parts []reportPart) error {
 		if err != nil {
 			return err
 		}
-		candidates[i], isAtLimit[i] = slices.Concat(candidates[i], s.filterBySource(otherListings, &parts[i].item)), indexedCount >= MaxBeside
+		candidates[i], isAtLimit[i] = slices.Concat(candidates[i], s.filterBySource(otherListings, &parts[i].item)), indexedCount >= MaxParallelListings
 	}
 	chooseCases(parts, candidates)
 	if isIndexed[0] && parts[0].current == nil {
@@ -91,11 +91,11 @@ func (s *step) findCases(parts []reportPart) error {
 		case isAtLimit[i] && parts[i].current == nil:
 			existing := slices.Concat(candidates[i], currentListings[i]) // listings from the same source come first
 			if parts[i].item.Origin.Kind == OriginAuthority && len(candidates[i]) == 0 {
-				return tooManySourcesError(MaxBeside)
+				return tooManySourcesError(MaxParallelListings)
 			}
 			parts[i].outcome = Outcome{Status: Shared, Target: existing[0].ID}
 		default:
-			parts[i].outcome = Outcome{Status: CreatedBeside}
+			parts[i].outcome = Outcome{Status: CreatedParallel}
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (s *step) findCases(parts []reportPart) error {
 // a year after it ends, and by then the listings beside it have usually ended too.
 func (s *step) loadBeside(key ListingKey) (list []storedListing, indexedCount int, err error) {
 	index, ok := s.State.(besideFinder)
-	if !ok || s.net.Protocol < ItemAlso.Protocol() {
+	if !ok || s.net.Protocol < ItemAddIdentifier.Protocol() {
 		return nil, 0, nil
 	}
 	ids, err := index.Beside(key)
@@ -186,7 +186,7 @@ func (s *step) readRecordedParts(parts []reportPart) error {
 		p := &parts[i]
 		p.outcome = s.recordedAt(int(p.id.Item))
 		switch p.outcome.Status {
-		case Created, CreatedBeside:
+		case Created, CreatedParallel:
 			continue
 		case Unchanged, Extended, Revised, WasRenewed, Shared:
 		case Refused:

@@ -51,7 +51,7 @@ func (s *step) loadReportingState(reporter ID) (err error) {
 	if s.epochs, err = LoadEpochs(s); err != nil {
 		return err
 	}
-	if s.lives, err = LoadLives(s); err != nil {
+	if s.lives, err = LoadMaxLifetimes(s); err != nil {
 		return err
 	}
 	author, err := LoadInstitution(s, reporter)
@@ -65,7 +65,7 @@ func (s *step) applyItem(id ItemID, item *Item, body Body) (Outcome, error) {
 		return s.applyWithCause(id, item, body, s.lift)
 	case ItemSuspend, ItemResume:
 		return s.applyWithCause(id, item, body, s.suspend)
-	case ItemAlso:
+	case ItemAddIdentifier:
 		return Outcome{}, refuse(BadField, "items", "an item adds an identifier to the report before it, but there is no such report; put the item behind its report")
 	default:
 		return s.publish(id, item, body)
@@ -130,7 +130,7 @@ func (s *step) publish(id ItemID, item *Item, body Body) (Outcome, error) {
 		return Outcome{}, err
 	}
 	previous, out, err := s.findListingToContinue(key, item, body)
-	if out.Status == CreatedBeside && s.recordedStatus == Created { // a replay may find an older listing; see refuseRepeated
+	if out.Status == CreatedParallel && s.recordedStatus == Created { // a replay may find an older listing; see refuseRepeated
 		out.Status = Created
 	}
 	switch {
@@ -141,7 +141,7 @@ func (s *step) publish(id ItemID, item *Item, body Body) (Outcome, error) {
 	case out.Status == Shared:
 		return out, nil
 	}
-	return out, s.create(id, item, body, &key, out.Status == CreatedBeside)
+	return out, s.create(id, item, body, &key, out.Status == CreatedParallel)
 }
 
 // validatePublication validates the clear part of a publication.
@@ -330,7 +330,7 @@ func (s *step) lift(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
-	onlyOne := item.Reason == LiftAlone && s.net.Protocol >= ItemAlso.Protocol()
+	onlyOne := item.Reason == LiftAlone && s.net.Protocol >= ItemAddIdentifier.Protocol()
 	if item.Reason != LiftWithdrawn && item.Reason != LiftError && !onlyOne {
 		return Outcome{}, refuse(BadField, "reason", "must be withdrawn or error, or alone from protocol 3 on")
 	}

@@ -38,7 +38,7 @@ func (s *step) replay(id ItemID, item *Item, body Body, recorded Outcome) (Outco
 			return recorded, err
 		}
 	}
-	if recorded.Status == CreatedBeside && s.net.Protocol >= firstProtocolWithSources { // the index may lack the other listing
+	if recorded.Status == CreatedParallel && s.net.Protocol >= firstProtocolWithSources { // the index may lack the other listing
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err
 		}
@@ -78,7 +78,7 @@ func (s *step) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outc
 }
 
 func (s *step) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
-	switch beside := recorded.Status == CreatedBeside && s.net.Protocol >= firstProtocolWithSources; {
+	switch beside := recorded.Status == CreatedParallel && s.net.Protocol >= firstProtocolWithSources; {
 	case recorded.Status == Created || beside:
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err

@@ -8,7 +8,7 @@ import (
 // ReviewAt returns the time at which the listing needs a review. This is the date in its body, if
 // there is one. Otherwise it is half way between the report, or the source date if that is later,
 // and the expiry. A newer source date moves it.
-func (s *Standing) ReviewAt() int64 { return s.Listing.reviewAt(&s.Body) }
+func (s *ListingDetail) ReviewAt() int64 { return s.Listing.reviewAt(&s.Body) }
 
 func (l *Listing) reviewAt(body *ListingBody) int64 {
 	said := max(l.ReportedAt, l.Item.SourceDate)
@@ -17,7 +17,7 @@ func (l *Listing) reviewAt(body *ListingBody) int64 {
 
 // StateAt returns the state at a time. After its review date, a listing is [ReviewDue] and still in
 // force, until new evidence renews it or it expires.
-func (s *Standing) StateAt(t int64) ListingState {
+func (s *ListingDetail) StateAt(t int64) ListingState {
 	state := s.Listing.StateAt(t)
 	if (state == Active || state == Renewed) && t >= s.ReviewAt() {
 		return ReviewDue

@@ -20,8 +20,8 @@ const (
 	Noted        Status = 11 // a measure, a finding or an act on a complaint was saved
 
 	// From protocol 3 on:
-	CreatedBeside Status = 12 // a new listing beside another one of its reporter
-	Shared        Status = 13 // no listing, because the subject has too many already
+	CreatedParallel Status = 12 // a new listing beside another one of its reporter
+	Shared          Status = 13 // no listing, because the subject has too many already
 
 	// From protocol 6 on:
 	Erased Status = 14 // the listing has ended, and its words are destroyed
@@ -36,7 +36,7 @@ var statusNames = [statusCount]string{
 	Created: "created", Unchanged: "unchanged", Revised: "revised", Extended: "extended",
 	Lifted: "lifted", Refused: "refused", Kept: "kept",
 	WasSuspended: "suspended", WasResumed: "resumed", WasRenewed: "renewed", Noted: "noted",
-	CreatedBeside: "created_beside", Shared: "shared", Erased: "erased",
+	CreatedParallel: "created_beside", Shared: "shared", Erased: "erased",
 	StatusUndone: "undone", StatusRestored: "restored",
 }
 
@@ -98,8 +98,8 @@ func readOutcome(r *reader) Outcome {
 	case o.Status.leaves():
 		o.Target = r.listing()
 		n := int(r.u8())
-		if n > MaxCase {
-			r.fail("has the remains of %d listings of a case; a case has at most %d", n, MaxCase)
+		if n > MaxCaseIdentifiers {
+			r.fail("has the remains of %d listings of a case; a case has at most %d", n, MaxCaseIdentifiers)
 			n = 0
 		}
 		o.Left = string(r.take(n * remainsBytes))
@@ -110,7 +110,7 @@ func readOutcome(r *reader) Outcome {
 		if !o.Refusal.Valid() || o.Refusal == Accepted {
 			r.fail("has an item refused for reason %d, which this protocol does not know", o.Refusal)
 		}
-	case o.Status == Created || o.Status == Kept || o.Status == CreatedBeside:
+	case o.Status == Created || o.Status == Kept || o.Status == CreatedParallel:
 	default:
 		r.fail("has an item of status %d, which this protocol does not know", o.Status)
 	}

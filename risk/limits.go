@@ -25,15 +25,15 @@ const (
 	MaxLiveEpochs = 2
 	// MaxRemovals is the number of expired records of one table that a command removes.
 	MaxRemovals = 64
-	// MaxActRemovals is the number of [Taking] records that a command removes with expired
+	// MaxActRemovals is the number of [MeasureRecord] records that a command removes with expired
 	// listings.
 	MaxActRemovals = 256
 	// MaxNameBytes bounds each name and address.
 	MaxNameBytes = 255
 	// MaxTextBytes bounds each free text in a listing.
 	MaxTextBytes = 512
-	// MaxLives is the largest number of codes that have a longest life of their own.
-	MaxLives = 256
+	// MaxLifetimeCodes is the largest number of codes that have a maximum lifetime of their own.
+	MaxLifetimeCodes = 256
 	// MaxProtections is the largest number of protections in the state, including ended ones until
 	// they are removed. Every node keeps them in memory, so a check does not read them from disk,
 	// and the state has no index of them.
@@ -41,15 +41,15 @@ const (
 	// MaxCode is the largest risk code of merchants, from protocol 2 on. With [MaxPersonCode] and
 	// the three lists, it limits the number of listings that one reporter can make of a subject.
 	MaxCode = 999
-	// MaxVoices is how many listings of one reporter about one subject a check reads, in the order
+	// MaxListingsPerReporter is how many listings of one reporter about one subject a check reads, in the order
 	// of list and code. A reporter counts only once, however many listings it has.
-	MaxVoices = 32
+	MaxListingsPerReporter = 32
 	// MaxOpenComplaints is how many complaints an institution may have open under its own
 	// reporting id.
 	MaxOpenComplaints = 50
-	// MaxWordsBytes is the largest body with a sealed text: 8 KiB of text, and the keys that open
+	// MaxSealedTextBytes is the largest body with a sealed text: 8 KiB of text, and the keys that open
 	// it.
-	MaxWordsBytes = 12 << 10
+	MaxSealedTextBytes = 12 << 10
 	// MaxShares is how often the texts of a complaint can be shared. The last [SharesOfHub] times
 	// are for the hub, so that no other reader can use them up.
 	MaxShares   = 16
@@ -58,7 +58,7 @@ const (
 	MaxSealingKeyBytes = 2_048
 	// MaxErased is how many listings, and how many complaints, one command can erase.
 	MaxErased = 256
-	// MaxClosedPeriods is the largest number of closed periods; see [ClosedDays].
+	// MaxClosedPeriods is the largest number of closed periods; see [Holidays].
 	MaxClosedPeriods = 8
 	// MaxProducts is the largest number of products, including the built-in ones. Rules get the ids
 	// of all products of an acquirer in one text, so MaxProductIDBytes limits the length of an id.
@@ -74,11 +74,11 @@ const (
 	MaxRulesOff = 32
 	// MaxStagedInstitutions is at how many institutions a rule set can be in force before it is everywhere.
 	MaxStagedInstitutions = 64
-	// MaxCase is the number of identifiers in one case.
-	MaxCase = 16
-	// MaxBeside is how many listings with the same reporter, list, code and subject can be beside
+	// MaxCaseIdentifiers is the number of identifiers in one case.
+	MaxCaseIdentifiers = 16
+	// MaxParallelListings is how many listings with the same reporter, list, code and subject can be beside
 	// another one, for other cases or sources; see [Case]. A check reads all of them.
-	MaxBeside = 7
+	MaxParallelListings = 7
 	// MaxLinks is the number of merchant numbers that the hub can link to one case.
 	MaxLinks = 16
 	// MaxEarlierVersions is how many earlier versions of a listing are kept: a change every night for a week,
@@ -87,9 +87,9 @@ const (
 	// MaxRemovedVersions is how many earlier versions one command may destroy, because their listings
 	// have ended for good.
 	MaxRemovedVersions = MaxItems * MaxEarlierVersions
-	// MaxFollowers is how many listings a command can change that it does not name. They change
+	// MaxIndirectChanges is how many listings a command can change that it does not name. They change
 	// because they belong to the cases of the named ones.
-	MaxFollowers = 384
+	MaxIndirectChanges = 384
 )
 
 // The bounds of the prefix rule; see [Scope.Broad].
@@ -115,7 +115,7 @@ const (
 	MaxTimeMillis = int64(253_402_300_799_999)
 	// MaxRetireAheadMillis is how far ahead the end of a key may be set.
 	MaxRetireAheadMillis = int64(366 * 24 * time.Hour / time.Millisecond)
-	// MaxListingMillis is the longest life of a listing; policy may shorten it.
+	// MaxListingMillis is the maximum lifetime of a listing; policy may shorten it.
 	MaxListingMillis = int64(5 * 366 * 24 * time.Hour / time.Millisecond)
 	// MaxRuleOffMillis is the longest time for which a rule can be turned off. With fewer hub keys
 	// than the founding threshold, the rule is on again this time after it was first turned off,
@@ -130,7 +130,7 @@ const (
 	ClosedApartMillis = int64(14 * 24 * time.Hour / time.Millisecond)
 	// MaxPermitMillis is the longest time for which a product can be opened to an acquirer.
 	MaxPermitMillis = int64(3 * 366 * 24 * time.Hour / time.Millisecond)
-	// MaxProtectionMillis is the longest life of a protection.
+	// MaxProtectionMillis is the maximum lifetime of a protection.
 	MaxProtectionMillis = int64(366 * 24 * time.Hour / time.Millisecond)
 	// RetentionMillis is how long a listing's record stays after its expiry or
 	// its end, so that a dispute about it can still be answered.
@@ -141,8 +141,8 @@ const (
 const (
 	// MaxSubjects is the number of subjects in one check.
 	MaxSubjects = 16
-	// MaxAsked is the number of tokens that the subjects of one check ask for.
-	MaxAsked = 512
+	// MaxTokenLookups is the number of tokens that the subjects of one check ask for.
+	MaxTokenLookups = 512
 	// MaxRules is the number of rules in one rule set.
 	MaxRules = 2_000
 	// MaxRuleIDBytes is the longest id of a rule.

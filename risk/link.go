@@ -26,7 +26,7 @@ func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) 
 
 // SetSource attaches the source to a link. The link's advice is then capped at the source's advice and at step_up. It
 // may be used only for the purposes of its source.
-func (s *Standing) SetSource(source *Standing) {
+func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
 	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
@@ -34,7 +34,7 @@ func (s *Standing) SetSource(source *Standing) {
 
 // Report returns the listing that has the evidence: the source of a link, or else the listing itself. Callers that
 // count reporters use it, because a link is not an additional report.
-func (s *Standing) Report() *Standing {
+func (s *ListingDetail) Report() *ListingDetail {
 	if s.Source != nil {
 		return s.Source
 	}

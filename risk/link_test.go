@@ -16,7 +16,7 @@ func newLinkNetwork(t *testing.T, protocol uint32) *linkNetwork {
 	network := &linkNetwork{testNetwork: newTestNetwork(t)}
 	network.raiseProtocol(protocol)
 	network.reports = []report{reportOn(KindMerchant, 1, network.now), reportOn(KindCompany, 1, network.now)}
-	network.reports[1].item.Op = ItemAlso
+	network.reports[1].item.Op = ItemAddIdentifier
 	network.publish(acquirer, 1, network.reports...)
 	network.number = ListingID{Leaf: uint64(len(network.log) - 1)}
 	network.source = ListingID{Leaf: network.number.Leaf, Item: 1}
@@ -83,7 +83,7 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 			id := network.enterLink(2)
 			test.end(network)
 			link, body := network.listing(id), network.state.bodies[network.listing(id).Rev]
-			if got := link.StateAt(network.now); got != test.want || !link.HoldsBody(&body) {
+			if got := link.StateAt(network.now); got != test.want || !link.MatchesBody(&body) {
 				t.Errorf("the link is %s, want %s; its body is %x", got, test.want, body.Data)
 			}
 			if hasToken := network.storedBody(id).Token == network.linkReport(2).body.Token; hasToken == test.isErased {
@@ -188,12 +188,12 @@ func TestWrongLinksAreRefused(t *testing.T) {
 }
 
 func TestLinkWeighsAsOneReport(t *testing.T) {
-	reported := func(reporter actor, origin Origin, tier Tier) *Standing {
+	reported := func(reporter actor, origin Origin, tier Tier) *ListingDetail {
 		r := reportOn(KindMerchant, 1, foundingTime)
 		r.item.Origin, r.body.Tier = origin, tier
-		return &Standing{Listing: Listing{Reporter: reporter.id, Item: r.item, State: Active, ReportedAt: foundingTime, ChangedAt: foundingTime}, Body: r.body, ByHub: reporter.id == hub.id}
+		return &ListingDetail{Listing: Listing{Reporter: reporter.id, Item: r.item, State: Active, ReportedAt: foundingTime, ChangedAt: foundingTime}, Body: r.body, ByHub: reporter.id == hub.id}
 	}
-	linkTo := func(source *Standing) *Standing {
+	linkTo := func(source *ListingDetail) *ListingDetail {
 		link := reported(hub, LinkOrigin(ListingID{Leaf: 9}), 3)
 		link.SetSource(source)
 		return link
@@ -203,19 +203,19 @@ func TestLinkWeighsAsOneReport(t *testing.T) {
 	careless := reported(acquirer, own, 3)
 	careless.Reputation.Errors = 100
 	for name, test := range map[string]struct {
-		all     []*Standing
+		all     []*ListingDetail
 		origins int
 		atMost  Advice
 	}{
-		"alone":                           {[]*Standing{linkTo(first)}, 1, StepUp},
-		"to an authority's case":          {[]*Standing{linkTo(reported(hub, court, 3))}, 1, StepUp},
-		"to two cases":                    {[]*Standing{linkTo(first), linkTo(second)}, 1, StepUp},
-		"beside its reporter":             {[]*Standing{linkTo(first), first}, 1, StepUp},
-		"beside its reporter's suspicion": {[]*Standing{linkTo(first), reported(acquirer, own, 0)}, 1, StepUp},
-		"beside the same authority":       {[]*Standing{linkTo(reported(acquirer, court, 3)), reported(wallet, court, 3)}, 1, StepUp},
-		"beside another reporter":         {[]*Standing{linkTo(first), second}, 2, Deny},
-		"to a suspicion":                  {[]*Standing{linkTo(reported(acquirer, own, 0))}, 1, Observe},
-		"to a careless reporter's case":   {[]*Standing{linkTo(careless)}, 0, Observe},
+		"alone":                           {[]*ListingDetail{linkTo(first)}, 1, StepUp},
+		"to an authority's case":          {[]*ListingDetail{linkTo(reported(hub, court, 3))}, 1, StepUp},
+		"to two cases":                    {[]*ListingDetail{linkTo(first), linkTo(second)}, 1, StepUp},
+		"beside its reporter":             {[]*ListingDetail{linkTo(first), first}, 1, StepUp},
+		"beside its reporter's suspicion": {[]*ListingDetail{linkTo(first), reported(acquirer, own, 0)}, 1, StepUp},
+		"beside the same authority":       {[]*ListingDetail{linkTo(reported(acquirer, court, 3)), reported(wallet, court, 3)}, 1, StepUp},
+		"beside another reporter":         {[]*ListingDetail{linkTo(first), second}, 2, Deny},
+		"to a suspicion":                  {[]*ListingDetail{linkTo(reported(acquirer, own, 0))}, 1, Observe},
+		"to a careless reporter's case":   {[]*ListingDetail{linkTo(careless)}, 0, Observe},
 	} {
 		if w := DefaultPolicy().Weigh(foundingTime, test.all); w.Origins != test.origins || w.AtMost != test.atMost || w.Authority {
 			t.Errorf("%s: %s", name, w.String())
@@ -224,12 +224,12 @@ func TestLinkWeighsAsOneReport(t *testing.T) {
 }
 
 func TestLinkAndItsReporterShareOneDelay(t *testing.T) {
-	first := &Standing{Listing: Listing{ID: ListingID{Leaf: 1}, Reporter: acquirer.id}}
-	link := &Standing{Listing: Listing{ID: ListingID{Leaf: 2}, Reporter: hub.id, DelayFrom: foundingTime}, Source: first}
-	again := &Standing{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
+	first := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 1}, Reporter: acquirer.id}}
+	link := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 2}, Reporter: hub.id, DelayFrom: foundingTime}, Source: first}
+	again := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
 	for range 2 {
-		for _, s := range []*Standing{link, again} {
-			if end := DelayEnd(&s.Listing, []*Standing{link, again}, foundingTime+day); end != foundingTime+FirstDelayMillis {
+		for _, s := range []*ListingDetail{link, again} {
+			if end := DelayEnd(&s.Listing, []*ListingDetail{link, again}, foundingTime+day); end != foundingTime+FirstDelayMillis {
 				t.Errorf("listing %s delays for %d hours", s.Listing.ID, (end-foundingTime)/hour)
 			}
 		}

@@ -52,7 +52,7 @@ func (s ListingState) Terminal() bool {
 //
 //	key l u64 leaf u16 item | reporter 16 | clear part as in an item, without
 //	operation | u64 leaf u16 item of rev | u16 revisions | u8 state |
-//	i64 reported | i64 changed | i64 ended | taken, if any; see [Taken] | clean,
+//	i64 reported | i64 changed | i64 ended | taken, if any; see [MeasureCounts] | clean,
 //	if any; see [CleanCount] | u8 0x81 and i64 start of the delay, if any |
 //	case, cause, dispute and past, if any; see [Case]
 type Listing struct {
@@ -67,9 +67,9 @@ type Listing struct {
 	ChangedAt  int64
 	EndedAt    int64 // zero until it is lifted
 
-	Taken Taken  // the measures of institutions because of the listing
-	Case  *Case  // from protocol 3 on; nil if the listing has none
-	Cause ItemID // last reason to lift, suspend or resume it; see [Cause]
+	Taken MeasureCounts // the measures of institutions because of the listing
+	Case  *Case         // from protocol 3 on; nil if the listing has none
+	Cause ItemID        // last reason to lift, suspend or resume it; see [Cause]
 
 	Dispute        Dispute        // from protocol 6 on; zero if there was never a complaint
 	VersionHistory VersionHistory // from protocol 8 on; see [EarlierVersion]
@@ -216,23 +216,23 @@ func ParseListingKey(b []byte) ListingKey {
 	return k
 }
 
-// Standing is a listing with its body, and with the reputation of its reporter.
-type Standing struct {
+// ListingDetail is a listing with its body, and with the reputation of its reporter.
+type ListingDetail struct {
 	Listing Listing
 	Body    ListingBody
 
-	Reputation Reputation // of its reporter
-	ByHub      bool       // the hub is the reporter
-	Source     *Standing  // of a link, else nil; see [Standing.SetSource]
+	Reputation Reputation     // of its reporter
+	ByHub      bool           // the hub is the reporter
+	Source     *ListingDetail // of a link, else nil; see [ListingDetail.SetSource]
 }
 
 // ActiveAt reports whether the listing is in force at a time and its effective date has come.
-func (s *Standing) ActiveAt(t int64) bool {
+func (s *ListingDetail) ActiveAt(t int64) bool {
 	return s.Listing.ActiveAt(t) && t >= s.Body.Effective
 }
 
 // Key returns the key of the listing in the index.
-func (s *Standing) Key() ListingKey { return s.Listing.indexKey(s.Body.Token) }
+func (s *ListingDetail) Key() ListingKey { return s.Listing.indexKey(s.Body.Token) }
 
 // KeyWith returns the key of a listing with an encoded body, of which it decodes only the token. It
 // returns false if there is no token.

@@ -148,7 +148,7 @@ func TestATerminalStateNeverComesBack(t *testing.T) {
 			t.Errorf("%s: active before its expiry is %t", state, !active)
 		}
 	}
-	s := Standing{Listing: Listing{State: Active, Item: Item{Expiry: 100}}, Body: ListingBody{Effective: 50}}
+	s := ListingDetail{Listing: Listing{State: Active, Item: Item{Expiry: 100}}, Body: ListingBody{Effective: 50}}
 	if s.ActiveAt(49) || !s.ActiveAt(50) || s.ActiveAt(100) {
 		t.Error("a listing speaks from its effective date to its expiry")
 	}

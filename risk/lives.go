@@ -2,37 +2,37 @@ package risk
 
 import "slices"
 
-// LongestLife is the longest life, in days, of a listing with one code.
-type LongestLife struct {
+// MaxLifetime is the maximum lifetime, in days, of a listing with one code.
+type MaxLifetime struct {
 	Code uint16
 	Days uint16
 }
 
-// Lives has the longest lives of listings, in the order of their codes. A code without an entry has
-// [MaxListingMillis]. A report with a longer life is refused. A change does not affect the expiry
+// MaxLifetimes has the maximum lifetimes of listings, in the order of their codes. A code without an entry has
+// [MaxListingMillis]. A report with a longer lifetime is refused. A change does not affect the expiry
 // of existing listings.
 //
 //	key d | u16 n { u16 code | u16 days }
-type Lives struct{ Longest []LongestLife }
+type MaxLifetimes struct{ Longest []MaxLifetime }
 
-// SetLives replaces the table of longest lives.
+// SetMaxLifetimes replaces the table of maximum lifetimes.
 //
 //	u16 n { u16 code | u16 days }
-type SetLives struct{ Lives []LongestLife }
+type SetMaxLifetimes struct{ Lives []MaxLifetime }
 
-// Kind returns [KindSetLives].
-func (*SetLives) Kind() CommandKind { return KindSetLives }
+// Kind returns [KindSetMaxLifetimes].
+func (*SetMaxLifetimes) Kind() CommandKind { return KindSetMaxLifetimes }
 
-func (p *SetLives) appendTo(dst []byte) []byte { return appendLives(dst, p.Lives) }
-func (p *SetLives) read(r *reader)             { p.Lives = readLives(r) }
+func (p *SetMaxLifetimes) appendTo(dst []byte) []byte { return appendLives(dst, p.Lives) }
+func (p *SetMaxLifetimes) read(r *reader)             { p.Lives = readLives(r) }
 
-func (*Lives) key() []byte { return []byte{tableLives} }
+func (*MaxLifetimes) key() []byte { return []byte{tableLives} }
 
-func (l *Lives) appendTo(dst []byte) []byte { return appendLives(dst, l.Longest) }
+func (l *MaxLifetimes) appendTo(dst []byte) []byte { return appendLives(dst, l.Longest) }
 
-func (l *Lives) read(r *reader) { l.Longest = readLives(r) }
+func (l *MaxLifetimes) read(r *reader) { l.Longest = readLives(r) }
 
-func appendLives(dst []byte, lives []LongestLife) []byte {
+func appendLives(dst []byte, lives []MaxLifetime) []byte {
 	dst = putU16(dst, uint16(len(lives)))
 	for _, l := range lives {
 		dst = putU16(putU16(dst, l.Code), l.Days)
@@ -40,18 +40,18 @@ func appendLives(dst []byte, lives []LongestLife) []byte {
 	return dst
 }
 
-func readLives(r *reader) []LongestLife {
-	lives := make([]LongestLife, r.count(MaxLives, 4))
+func readLives(r *reader) []MaxLifetime {
+	lives := make([]MaxLifetime, r.count(MaxLifetimeCodes, 4))
 	for i := range lives {
-		lives[i] = LongestLife{Code: r.u16(), Days: r.u16()}
+		lives[i] = MaxLifetime{Code: r.u16(), Days: r.u16()}
 	}
 	return lives
 }
 
-// CheckLives returns an error if a table of lives is not valid under the newest protocol.
-func CheckLives(lives []LongestLife) error { return validateLives(lives, ProtocolVersion) }
+// ValidateMaxLifetimes returns an error if a table of lifetimes is not valid under the newest protocol.
+func ValidateMaxLifetimes(lives []MaxLifetime) error { return validateLives(lives, ProtocolVersion) }
 
-func validateLives(lives []LongestLife, protocol uint32) error {
+func validateLives(lives []MaxLifetime, protocol uint32) error {
 	for i, l := range lives {
 		switch {
 		case i > 0 && l.Code <= lives[i-1].Code:
@@ -66,17 +66,17 @@ func validateLives(lives []LongestLife, protocol uint32) error {
 	return nil
 }
 
-// Of returns the longest life of a code, in milliseconds.
-func (l *Lives) Of(code uint16) int64 {
-	i, found := slices.BinarySearchFunc(l.Longest, code, func(l LongestLife, code uint16) int { return int(l.Code) - int(code) })
+// Of returns the maximum lifetime of a code, in milliseconds.
+func (l *MaxLifetimes) Of(code uint16) int64 {
+	i, found := slices.BinarySearchFunc(l.Longest, code, func(l MaxLifetime, code uint16) int { return int(l.Code) - int(code) })
 	if !found {
 		return MaxListingMillis
 	}
 	return int64(l.Longest[i].Days) * dayMillis
 }
 
-// Check refuses a publication with a longer life than its code allows.
-func (l *Lives) Check(item *Item, now int64) error {
+// Check refuses a publication with a longer lifetime than its code allows.
+func (l *MaxLifetimes) Check(item *Item, now int64) error {
 	longest := l.Of(item.Code)
 	if item.Expiry > now+longest {
 		return refuse(BadExpiry, "expiry", "is too far away; a listing of code %d lives %d days at most", item.Code, longest/dayMillis)
@@ -84,18 +84,18 @@ func (l *Lives) Check(item *Item, now int64) error {
 	return nil
 }
 
-// LoadLives reads the longest lives.
-func LoadLives(st State) (Lives, error) {
-	l := Lives{}
+// LoadMaxLifetimes reads the maximum lifetimes.
+func LoadMaxLifetimes(st State) (MaxLifetimes, error) {
+	l := MaxLifetimes{}
 	_, err := (&step{State: st}).load(l.key(), l.read)
 	return l, err
 }
 
-func (p *SetLives) apply(s *step) error {
+func (p *SetMaxLifetimes) apply(s *step) error {
 	if err := validateLives(p.Lives, s.net.Protocol); err != nil {
 		return err
 	}
-	previous := Lives{}
+	previous := MaxLifetimes{}
 	old, err := s.load(previous.key(), previous.read)
 	switch {
 	case err != nil:
@@ -103,5 +103,5 @@ func (p *SetLives) apply(s *step) error {
 	case slices.Equal(previous.Longest, p.Lives):
 		return refuse(NothingToDo, "lives", "these longest lives are set already")
 	}
-	return s.save(old, &Lives{Longest: p.Lives})
+	return s.save(old, &MaxLifetimes{Longest: p.Lives})
 }

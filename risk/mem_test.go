@@ -122,7 +122,7 @@ func (m *memState) Takers(id ListingID, n int) ([]ID, error) {
 		if key[0] != TableActs || len(reporters) == n {
 			continue
 		}
-		if of, reporter := ParseTakingKey([]byte(key)); of == id {
+		if of, reporter := ParseMeasureRecordKey([]byte(key)); of == id {
 			reporters = append(reporters, reporter)
 		}
 	}

@@ -134,12 +134,12 @@ func ParseSuffrage(name string) (Suffrage, error) {
 	return Suffrage(n), err
 }
 
-// Found founds a network. At least Threshold of its hub keys must sign it. The id of the command is
+// FoundNetwork founds a network. At least Threshold of its hub keys must sign it. The id of the command is
 // the id of the network. The hub is the first institution.
 //
 //	text name | text origin | u32 protocol | u8 threshold | keys |
 //	hub commitment 32 | epoch key commitment 32
-type Found struct {
+type FoundNetwork struct {
 	Name          string // the network's name
 	Origin        string // the ledger's origin line (C2SP tlog-checkpoint)
 	Protocol      uint32
@@ -246,8 +246,8 @@ type ResetTime struct {
 	Count uint32 // number of earlier resets, so that none is applied twice
 }
 
-// Kind returns [KindFound].
-func (*Found) Kind() CommandKind         { return KindFound }
+// Kind returns [KindFoundNetwork].
+func (*FoundNetwork) Kind() CommandKind  { return KindFoundNetwork }
 func (*Admit) Kind() CommandKind         { return KindAdmit }
 func (*AddKey) Kind() CommandKind        { return KindAddKey }
 func (*RetireKey) Kind() CommandKind     { return KindRetireKey }
@@ -262,7 +262,7 @@ func (*CloseEpoch) Kind() CommandKind    { return KindCloseEpoch }
 func (*RaiseProtocol) Kind() CommandKind { return KindRaiseProtocol }
 func (*ResetTime) Kind() CommandKind     { return KindResetTime }
 
-func (p *Found) appendTo(dst []byte) []byte {
+func (p *FoundNetwork) appendTo(dst []byte) []byte {
 	dst = putText(putText(dst, p.Name), p.Origin)
 	dst = append(putU32(dst, p.Protocol), p.Threshold)
 	dst = appendKeys(dst, p.HubKeys)
@@ -302,7 +302,7 @@ func (p *CloseEpoch) appendTo(dst []byte) []byte    { return putU32(dst, uint32(
 func (p *RaiseProtocol) appendTo(dst []byte) []byte { return putU32(dst, p.Version) }
 func (p *ResetTime) appendTo(dst []byte) []byte     { return putU32(putI64(dst, p.Time), p.Count) }
 
-func (p *Found) read(r *reader) {
+func (p *FoundNetwork) read(r *reader) {
 	p.Name, p.Origin, p.Protocol, p.Threshold = r.text(MaxNameBytes), r.text(MaxNameBytes), r.u32(), r.u8()
 	p.HubKeys, p.HubCommitment, p.EpochKey = r.keys(), r.hash(), r.hash()
 }

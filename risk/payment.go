@@ -60,11 +60,11 @@ type Reason struct {
 	Reporter   ID
 	ReportedAt int64
 	Expires    int64
-	Taken      Taken        // measures taken because of the listing
-	State      ListingState // of the listing, with regard to the others
-	Kind       Kind         // of the listing, so of the identifier that has matched
-	Role       Role         // of the subject
-	Case       *Case        // of the listing; nil if it has none
+	Taken      MeasureCounts // measures taken because of the listing
+	State      ListingState  // of the listing, with regard to the others
+	Kind       Kind          // of the listing, so of the identifier that has matched
+	Role       Role          // of the subject
+	Case       *Case         // of the listing; nil if it has none
 
 	// OfPayer is set if the reason is not about the payee or its money; see [Measures.Advice]. It is
 	// only set from protocol 8 on, and for advice that is stricter than observe.

@@ -13,15 +13,15 @@ func paymentWords(p *Payment) [5]string {
 	return [5]string{p.Currency, p.Country, p.PayerCountry, p.Channel, p.Scene}
 }
 
-// Are reports whether p has the cached values.
-func (w *PaymentWords) Are(p *Payment) bool {
+// Matches reports whether p has the cached values.
+func (w *PaymentWords) Matches(p *Payment) bool {
 	ends := &w.wordEnds
 	return w.valid && string(w.text[:ends[0]]) == p.Currency && string(w.text[ends[0]:ends[1]]) == p.Country && string(w.text[ends[1]:ends[2]]) == p.PayerCountry &&
 		string(w.text[ends[2]:ends[3]]) == p.Channel && string(w.text[ends[3]:ends[4]]) == p.Scene
 }
 
-// Keep caches the values of a valid payment. If they do not fit, the cache is emptied.
-func (w *PaymentWords) Keep(p *Payment) {
+// Set caches the values of a valid payment. If they do not fit, the cache is emptied.
+func (w *PaymentWords) Set(p *Payment) {
 	end := 0
 	for i, word := range paymentWords(p) {
 		if end+len(word) > len(w.text) {

@@ -15,14 +15,14 @@ func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var cache PaymentWords
 		first, second := payment.Draw(t, "one"), payment.Draw(t, "other")
-		if cache.Are(first) {
+		if cache.Matches(first) {
 			t.Fatal("an empty cache matches a payment")
 		}
-		cache.Keep(first)
-		if cache.Are(second) && paymentWords(first) != paymentWords(second) {
+		cache.Set(first)
+		if cache.Matches(second) && paymentWords(first) != paymentWords(second) {
 			t.Fatalf("the words %v match the cached words %v", paymentWords(second), paymentWords(first))
 		}
-		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); cache.Are(first) != (n <= len(cache.text)) {
+		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); cache.Matches(first) != (n <= len(cache.text)) {
 			t.Fatalf("the cached words do not match %v", paymentWords(first))
 		}
 	})

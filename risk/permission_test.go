@@ -48,7 +48,7 @@ func publishRules(network *testNetwork, source []byte) Result {
 func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item, []Body) {
 	spare := publicOf(keyNamed("spare 1"))
 	switch kind {
-	case KindFound:
+	case KindFoundNetwork:
 		return foundParams(), nil, nil
 	case KindAdmit:
 		return &Admit{Reporter: idNamed("new"), Role: RoleMember, Keys: []PublicKey{spare}}, nil, nil
@@ -76,14 +76,14 @@ func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item
 		return &CloseEpoch{Epoch: 1}, nil, nil
 	case KindRaiseProtocol:
 		return &RaiseProtocol{Version: ProtocolVersion + 1}, nil, nil
-	case KindApply:
+	case KindRecordApplication:
 		return network.newApplication("new").Params, nil, nil
 	case KindAdvance:
 		return &Advance{Reporter: idNamed("comer"), To: StageVetted}, nil, nil
 	case KindRevokeCertificate:
 		return &RevokeCertificate{Fingerprint: Hash{3}}, nil, nil
-	case KindSetLives:
-		return &SetLives{Lives: []LongestLife{{Code: 4, Days: 180}}}, nil, nil
+	case KindSetMaxLifetimes:
+		return &SetMaxLifetimes{Lives: []MaxLifetime{{Code: 4, Days: 180}}}, nil, nil
 	case KindFeedback:
 		return &Feedback{Acts: []Act{{Target: ListingID{Leaf: uint64(len(network.log) - 1)}, Action: HoldFunds}}}, nil, nil
 	case KindProtect:
@@ -134,8 +134,8 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 		return &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}, nil, nil
 	case KindErase:
 		return &Erase{Listings: []ListingID{{Leaf: 1}}}, nil, nil
-	case KindSetClosedDays:
-		return &SetClosedDays{Periods: []ClosedPeriod{{network.now, network.now + 7*day}}}, nil, nil
+	case KindSetHolidays:
+		return &SetHolidays{Periods: []ClosedPeriod{{network.now, network.now + 7*day}}}, nil, nil
 	case KindSetProducts:
 		return &SetProducts{Products: []Product{{"mini", "Mini program", "小程序"}}}, nil, nil
 	case KindCloseDays:
@@ -151,7 +151,7 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 // whoMay has the result of a command for six authors: the hub with a quorum of its keys, the hub
 // with one key, the acquirer, an auditor, an unknown author, and the acquirer with its retired key.
 var whoMay = map[CommandKind][6]Refusal{
-	KindFound:         {AlreadyExists, AlreadyExists, AlreadyExists, AlreadyExists, UnknownKey, KeyRetired},
+	KindFoundNetwork:  {AlreadyExists, AlreadyExists, AlreadyExists, AlreadyExists, UnknownKey, KeyRetired},
 	KindAdmit:         {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindAddKey:        {Accepted, NeedsCosigner, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindRetireKey:     {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
@@ -166,10 +166,10 @@ var whoMay = map[CommandKind][6]Refusal{
 	KindRaiseProtocol: {Unsupported, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindResetTime:     {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 
-	KindApply:             {NeedsCosigner, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired}, // the applicant must sign too
+	KindRecordApplication: {NeedsCosigner, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired}, // the applicant must sign too
 	KindAdvance:           {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindRevokeCertificate: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
-	KindSetLives:          {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindSetMaxLifetimes:   {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindFeedback:          {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindProtect:           {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindSetPolicy:         {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
@@ -182,7 +182,7 @@ var whoMay = map[CommandKind][6]Refusal{
 
 	KindComplain:         {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindAnswerComplaints: {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
-	KindSetClosedDays:    {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindSetHolidays:      {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindErase:            {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindFindings:         {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindSetSealingKey:    {Accepted, Accepted, Accepted, Accepted, UnknownKey, KeyRetired},
@@ -245,7 +245,7 @@ func checkTrace(t *testing.T, before, after *memState, res Result) {
 		t.Error("what is no leaf changed the state")
 	}
 	if leaf && res.Refusal != nil {
-		delete(after.records, string((&Remembered{ID: res.ID}).key()))
+		delete(after.records, string((&CommandOutcome{ID: res.ID}).key()))
 		if after.digest() != before.digest() {
 			t.Error("a refused command changed more than what is remembered")
 		}
@@ -333,24 +333,26 @@ func TestInvalidAdmissionsAreRefused(t *testing.T) {
 
 func TestInvalidFoundingsAreRefused(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*Command, *Found)
+		change func(*Command, *FoundNetwork)
 		want   Refusal
 	}{
-		"a network without a name":       {func(_ *Command, p *Found) { p.Name = "" }, BadField},
-		"a name on two lines":            {func(_ *Command, p *Found) { p.Name = "a\nb" }, BadField},
-		"a log without an origin":        {func(_ *Command, p *Found) { p.Origin = "" }, BadField},
-		"an origin on two lines":         {func(_ *Command, p *Found) { p.Origin = "a\nb" }, BadField},
-		"an origin with a plus":          {func(_ *Command, p *Found) { p.Origin = "a+b" }, BadField},
-		"a hub of no id":                 {func(c *Command, _ *Found) { c.Author, c.Signers[0].Reporter, c.Signers[1].Reporter = ID{}, ID{}, ID{} }, BadField},
-		"no protocol":                    {func(_ *Command, p *Found) { p.Protocol = 0 }, Unsupported},
-		"a protocol to come":             {func(_ *Command, p *Found) { p.Protocol = ProtocolVersion + 1 }, Unsupported},
-		"no threshold":                   {func(_ *Command, p *Found) { p.Threshold = 0 }, BadField},
-		"a threshold beyond the keys":    {func(_ *Command, p *Found) { p.Threshold = 4 }, BadField},
-		"fewer signatures than it needs": {func(_ *Command, p *Found) { p.Threshold = 3 }, NeedsCosigner},
-		"a key given twice":              {func(_ *Command, p *Found) { p.HubKeys[2] = p.HubKeys[0] }, BadField},
-		"a signer of another":            {func(c *Command, _ *Found) { c.Signers[1].Reporter = acquirer.id }, BadField},
-		"a key that is not the hub's":    {func(c *Command, _ *Found) { c.Signers[1].Key = acquirer.signers(1)[0].Key }, UnknownKey},
-		"a network that has a name":      {func(c *Command, _ *Found) { c.Network = Hash{1} }, WrongNetwork},
+		"a network without a name": {func(_ *Command, p *FoundNetwork) { p.Name = "" }, BadField},
+		"a name on two lines":      {func(_ *Command, p *FoundNetwork) { p.Name = "a\nb" }, BadField},
+		"a log without an origin":  {func(_ *Command, p *FoundNetwork) { p.Origin = "" }, BadField},
+		"an origin on two lines":   {func(_ *Command, p *FoundNetwork) { p.Origin = "a\nb" }, BadField},
+		"an origin with a plus":    {func(_ *Command, p *FoundNetwork) { p.Origin = "a+b" }, BadField},
+		"a hub of no id": {func(c *Command, _ *FoundNetwork) {
+			c.Author, c.Signers[0].Reporter, c.Signers[1].Reporter = ID{}, ID{}, ID{}
+		}, BadField},
+		"no protocol":                    {func(_ *Command, p *FoundNetwork) { p.Protocol = 0 }, Unsupported},
+		"a protocol to come":             {func(_ *Command, p *FoundNetwork) { p.Protocol = ProtocolVersion + 1 }, Unsupported},
+		"no threshold":                   {func(_ *Command, p *FoundNetwork) { p.Threshold = 0 }, BadField},
+		"a threshold beyond the keys":    {func(_ *Command, p *FoundNetwork) { p.Threshold = 4 }, BadField},
+		"fewer signatures than it needs": {func(_ *Command, p *FoundNetwork) { p.Threshold = 3 }, NeedsCosigner},
+		"a key given twice":              {func(_ *Command, p *FoundNetwork) { p.HubKeys[2] = p.HubKeys[0] }, BadField},
+		"a signer of another":            {func(c *Command, _ *FoundNetwork) { c.Signers[1].Reporter = acquirer.id }, BadField},
+		"a key that is not the hub's":    {func(c *Command, _ *FoundNetwork) { c.Signers[1].Key = acquirer.signers(1)[0].Key }, UnknownKey},
+		"a network that has a name":      {func(c *Command, _ *FoundNetwork) { c.Network = Hash{1} }, WrongNetwork},
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := &testNetwork{t: t, state: newMemState(), now: foundingTime}
@@ -366,7 +368,7 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 
 // The table of authors that people see must match the permissions that the network enforces.
 func TestTableOfAuthorsMatchesThePermissions(t *testing.T) {
-	elsewhere := map[CommandKind]bool{KindAddKey: true, KindApply: true, KindUndo: true} // their rules are below the table
+	elsewhere := map[CommandKind]bool{KindAddKey: true, KindRecordApplication: true, KindUndo: true} // their rules are below the table
 	for _, a := range Authors() {
 		one := whoMay[a.Kind][1] // the result with one hub key
 		if always := a.Quorum && len(a.To) == 0; always != (one == NeedsCosigner) && !elsewhere[a.Kind] {

@@ -79,9 +79,9 @@ var permitTransitions = [permitActCount]struct {
 	RevokePermit: {RoleHub, [permitStateCount]PermitState{PermitGranted: PermitRevoked}},
 }
 
-// After returns the state that results if role takes the action in the given state. It returns
+// NextState returns the state that results if role takes the action in the given state. It returns
 // false if that is not allowed.
-func (a PermitAct) After(state PermitState, role InstitutionRole) (PermitState, bool) {
+func (a PermitAct) NextState(state PermitState, role InstitutionRole) (PermitState, bool) {
 	if a >= permitActCount || state >= permitStateCount || permitTransitions[a].role != role {
 		return 0, false
 	}
@@ -228,7 +228,7 @@ func (p *Permits) apply(s *step) error {
 // applyChange validates a change and applies it to the permission.
 func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	state := p.StateAt(now)
-	next, isPossible := c.Act.After(state, RoleHub)
+	next, isPossible := c.Act.NextState(state, RoleHub)
 	switch {
 	case c.Act == AskPermit:
 		return refuse(NotPermitted, "act", "the ledger has no requests, because they would reveal which institution has the code; send yours with risknet permit ask")

@@ -68,8 +68,8 @@ func TestPermitActsInEachStateByEachRole(t *testing.T) {
 			for role, want := range map[InstitutionRole]string{RoleHub: row.hub, RoleMember: row.members, RoleAuditor: "- - - -"} {
 				want := strings.Fields(want)[act-1]
 				t.Run(row.state.String()+": "+role.String()+" tries to "+act.String(), func(t *testing.T) {
-					if next, isPossible := act.After(row.state, role); isPossible != (want != "-") || isPossible && next.String() != want {
-						t.Errorf("PermitAct.After returns %s, %t; want %s", next, isPossible, want)
+					if next, isPossible := act.NextState(row.state, role); isPossible != (want != "-") || isPossible && next.String() != want {
+						t.Errorf("PermitAct.NextState returns %s, %t; want %s", next, isPossible, want)
 					}
 					network := newNetworkWithCodes(t)
 					if row.prepare(network); network.permitState("0102") != row.state {
@@ -228,7 +228,7 @@ func TestProtocol6RefusesPermits(t *testing.T) {
 
 func TestEachPermitReasonHasANextStepInBothLanguages(t *testing.T) {
 	for _, r := range PermitReasons() {
-		if english, chinese := r.WayOut(); english == "" || chinese == "" || slices.Contains([]string{english, chinese}, r.String()) {
+		if english, chinese := r.NextStep(); english == "" || chinese == "" || slices.Contains([]string{english, chinese}, r.String()) {
 			t.Errorf("%s has %q and %q", r, english, chinese)
 		}
 	}

@@ -4,7 +4,7 @@ package risk
 // It is a code rather than free text, because nothing can be removed from the ledger.
 type PermitReason uint8
 
-// The reasons. [PermitReason.WayOut] returns the remedy for each.
+// The reasons. [PermitReason.NextStep] returns the remedy for each.
 const (
 	NotConnected      PermitReason = 1
 	AgreementMissing  PermitReason = 2
@@ -22,7 +22,7 @@ var permitReasonNames = [permitReasonCount]string{NotConnected: "not_connected",
 	PapersMissing: "papers_missing", FraudTooHigh: "fraud_too_high", FindingsOpen: "findings_open", NotInStanding: "not_in_standing",
 	NotOffered: "not_offered", GivenBack: "given_back"}
 
-// permitNextSteps holds the texts of [PermitReason.WayOut], in English and Chinese.
+// permitNextSteps holds the texts of [PermitReason.NextStep], in English and Chinese.
 var permitNextSteps = [permitReasonCount][2]string{
 	NotConnected:     {"connect your production to the shared risk control, then ask again", "请先将生产系统接入联防联控，再重新申请"},
 	AgreementMissing: {"sign the agreement of the product, then ask again", "请先签署该产品的协议，再重新申请"},
@@ -54,8 +54,8 @@ func PermitReasons() (all []PermitReason) {
 	return all
 }
 
-// WayOut returns the next step for the acquirer, in English and Chinese.
-func (r PermitReason) WayOut() (english, chinese string) {
+// NextStep returns the next step for the acquirer, in English and Chinese.
+func (r PermitReason) NextStep() (english, chinese string) {
 	if !r.Valid() {
 		return "", ""
 	}

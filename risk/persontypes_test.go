@@ -18,7 +18,7 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "bad_field" {
 		t.Errorf("protocol 7: got %s, want bad_field", got)
 	}
-	lives := &SetLives{Lives: []LongestLife{{Code: 1004, Days: 30}}}
+	lives := &SetMaxLifetimes{Lives: []MaxLifetime{{Code: 1004, Days: 30}}}
 	network.mustRefuse(network.command(hub, 2, lives), nil, BadField)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 8}), nil)
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "created" {

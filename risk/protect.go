@@ -66,8 +66,8 @@ type Protection struct {
 	EndedAt    int64 // time of the command that ended it; zero if there is none
 }
 
-// Protected is a protection with its body.
-type Protected struct {
+// ProtectionDetail is a protection with its body.
+type ProtectionDetail struct {
 	Protection
 	Body ProtectionBody
 }

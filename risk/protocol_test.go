@@ -22,7 +22,7 @@ func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
 		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"}, // may grow until the next release; see addedByProtocol8
 	}
 	got := map[uint32][]string{}
-	for kind := KindFound; kind < commandKindCount; kind++ {
+	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
 		got[kind.Protocol()] = append(got[kind.Protocol()], kind.String())
 	}
 	for op := ItemPublish; op < itemOpCount; op++ {

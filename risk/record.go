@@ -56,35 +56,35 @@ const (
 
 // Exported names of tables, for stores.
 const (
-	TableInstitutions = tableInstitution
-	TableKeys         = tableKey
-	TableNetwork      = tableNetwork
-	TableNodes        = tableNode
-	TableRuleSets     = tableRuleSet
-	TableListings     = tableListing
-	TableRemembered   = tableRemembered
-	TableScopes       = tableScopes
-	TableEpochs       = tableEpochs
-	TableRulesHead    = tableRulesHead
-	TableRevocations  = tableRevocation
-	TableReputations  = tableReputation
-	TablePolicy       = tablePolicy
-	TableLives        = tableLives
-	TableActs         = tableAct
-	TableProtections  = tableProtection
+	TableInstitutions    = tableInstitution
+	TableKeys            = tableKey
+	TableNetwork         = tableNetwork
+	TableNodes           = tableNode
+	TableRuleSets        = tableRuleSet
+	TableListings        = tableListing
+	TableCommandOutcomes = tableRemembered
+	TableScopes          = tableScopes
+	TableEpochs          = tableEpochs
+	TableRulesHead       = tableRulesHead
+	TableRevocations     = tableRevocation
+	TableReputations     = tableReputation
+	TablePolicy          = tablePolicy
+	TableMaxLifetimes    = tableLives
+	TableActs            = tableAct
+	TableProtections     = tableProtection
 
 	TableInstitutionCodes = tableInstitutionCodes
 	TableCauses           = tableCause
 
 	TableSuspensions = tableSuspension
 
-	TableRulesForce = tableRulesForce
+	TableRulesActivation = tableRulesForce
 
-	TableComplaints  = tableComplaint
-	TableFiled       = tableFiled
-	TableClosedDays  = tableClosedDays
-	TableFindings    = tableFinding
-	TableSealingKeys = tableSealingKey
+	TableComplaints          = tableComplaint
+	TableOpenComplaintCounts = tableFiled
+	TableHolidays            = tableClosedDays
+	TableFindings            = tableFinding
+	TableSealingKeys         = tableSealingKey
 
 	TablePermits  = tablePermit
 	TableProducts = tableProducts
@@ -205,11 +205,11 @@ var ruleSetStateNames = [ruleSetStates]string{
 
 func (s RuleSetState) String() string { return nameOf(ruleSetStateNames[:], uint8(s), "state") }
 
-// Remembered is the outcome of a command. It is kept until the command's not-after time. If the
+// CommandOutcome is the outcome of a command. It is kept until the command's not-after time. If the
 // same command comes again, the sender gets this outcome, and the command is not applied twice.
 //
 //	key c id 32 | u64 leaf | i64 not_after | u8 refusal | outcomes
-type Remembered struct {
+type CommandOutcome struct {
 	ID       Hash
 	Leaf     uint64
 	NotAfter int64
@@ -236,9 +236,9 @@ func (k *AuthorKey) key() []byte {
 	id := k.Public.ID()
 	return keyOf(tableKey, k.Reporter[:], id[:])
 }
-func (p *PutNode) key() []byte    { return keyOf(tableNode, p.Node[:]) }
-func (s *RuleSet) key() []byte    { return putU32([]byte{tableRuleSet}, s.Version) }
-func (m *Remembered) key() []byte { return keyOf(tableRemembered, m.ID[:]) }
+func (p *PutNode) key() []byte        { return keyOf(tableNode, p.Node[:]) }
+func (s *RuleSet) key() []byte        { return putU32([]byte{tableRuleSet}, s.Version) }
+func (m *CommandOutcome) key() []byte { return keyOf(tableRemembered, m.ID[:]) }
 
 func (n *Network) appendTo(dst []byte) []byte {
 	dst = putText(putText(append(dst, n.ID[:]...), n.Name), n.Origin)
@@ -321,12 +321,12 @@ func (s *RuleSet) read(r *reader) {
 	s.Leaf, s.Commitment, s.Previous = r.u64(), r.hash(), r.u32()
 }
 
-func (m *Remembered) appendTo(dst []byte) []byte {
+func (m *CommandOutcome) appendTo(dst []byte) []byte {
 	dst = append(putI64(putU64(dst, m.Leaf), m.NotAfter), uint8(m.Refusal))
 	return appendOutcomes(dst, m.Outcomes)
 }
 
-func (m *Remembered) read(r *reader) {
+func (m *CommandOutcome) read(r *reader) {
 	m.Leaf, m.NotAfter, m.Refusal, m.Outcomes = r.u64(), r.i64(), Refusal(r.u8()), r.outcomes()
 }
 

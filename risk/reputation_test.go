@@ -389,8 +389,8 @@ func TestExamplesInTheDocsAreRight(t *testing.T) {
 	checkExample := func(title string) {
 		t.Helper()
 		r := network.reputation(acquirer)
-		report := testReport{by: "acquirer", tier: 2, kind: KindMerchant, change: func(s *Standing) { s.Reputation = r }}.standing()
-		weight := p.Weigh(foundingTime, []*Standing{report})
+		report := testReport{by: "acquirer", tier: 2, kind: KindMerchant, change: func(s *ListingDetail) { s.Reputation = r }}.standing()
+		weight := p.Weigh(foundingTime, []*ListingDetail{report})
 		goodCount := uint64(p.Trust) + r.GoodReports()
 		row := fmt.Sprintf("| %s | %d / (%d + 4 × %d) = %d ‰ | %d | `%s` |", title, goodCount, goodCount, r.Errors, p.Precision(r), weight.Confidence, weight.AtMost)
 		if !strings.Contains(string(text), "\n"+row+"\n") {

@@ -54,7 +54,7 @@ func (network *restNetwork) strictestAdvice() Advice {
 		network.t.Fatal(err)
 	}
 	l := network.testNetwork.listing(network.listing)
-	return policy.Weigh(network.now, []*Standing{{Listing: *l, Body: network.report.body}}).AtMost
+	return policy.Weigh(network.now, []*ListingDetail{{Listing: *l, Body: network.report.body}}).AtMost
 }
 
 func TestCaseRestsAfterThreeCleanFindingsUntilNextFraud(t *testing.T) {
@@ -136,7 +136,7 @@ func TestTwoInstitutionsAreNotEnoughForRest(t *testing.T) {
 // If the policy enables Rest, reports about places where cards are skimmed (28) or stolen cards are
 // used (44) justify at most step_up. An authority's report is exempt.
 func TestPlacesOfFraudLeadToStepUpAtMost(t *testing.T) {
-	authority := func(s *Standing) { s.ByHub, s.Listing.Item.Origin = true, OriginNamed(OriginAuthority, "a court") }
+	authority := func(s *ListingDetail) { s.ByHub, s.Listing.Item.Origin = true, OriginNamed(OriginAuthority, "a court") }
 	for name, c := range map[string]struct {
 		reports                       []testReport
 		wantWithoutRest, wantWithRest Advice
@@ -148,7 +148,7 @@ func TestPlacesOfFraudLeadToStepUpAtMost(t *testing.T) {
 		"a merchant who takes part":  {[]testReport{{by: "a", tier: 2, code: 7}, {by: "b", tier: 2, code: 7}}, Deny, Deny},
 		"one tier 1 report":          {[]testReport{{by: "a", tier: 1, code: 44}}, Observe, Observe},
 	} {
-		var standings []*Standing
+		var standings []*ListingDetail
 		for _, r := range c.reports {
 			standings = append(standings, r.standing())
 		}

@@ -52,7 +52,7 @@ func drawItem(t *rapid.T, op ItemOp) Item {
 		item.Target, item.Reason = drawTarget(t), LiftReason(rapid.Byte().Draw(t, "reason"))
 	case ItemSuspend, ItemResume, ItemUnprotect:
 		item.Target = drawTarget(t)
-	case ItemAlso:
+	case ItemAddIdentifier:
 		item.Kind = Kind(rapid.Byte().Draw(t, "kind"))
 		item.Scope = Scope{Family: Family(rapid.Byte().Draw(t, "family")), Length: rapid.Byte().Draw(t, "length")}
 	case ItemProtect:
@@ -67,8 +67,8 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 	u8 := func() uint8 { return rapid.Byte().Draw(t, "u8") }
 	name := func() string { return drawText(t, MaxNameBytes) }
 	switch kind {
-	case KindFound:
-		return &Found{Name: name(), Origin: name(), Protocol: u32(), Threshold: u8(), HubKeys: drawKeys(t), HubCommitment: drawHash(t), EpochKey: drawHash(t)}
+	case KindFoundNetwork:
+		return &FoundNetwork{Name: name(), Origin: name(), Protocol: u32(), Threshold: u8(), HubKeys: drawKeys(t), HubCommitment: drawHash(t), EpochKey: drawHash(t)}
 	case KindAdmit:
 		return &Admit{Reporter: drawID(t), Role: InstitutionRole(u8()), Commitment: drawHash(t), Keys: drawKeys(t)}
 	case KindAddKey:
@@ -93,16 +93,16 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 		return &CloseEpoch{Epoch: Epoch(u32())}
 	case KindRaiseProtocol:
 		return &RaiseProtocol{Version: u32()}
-	case KindApply:
-		return &Apply{Reporter: drawID(t), Role: InstitutionRole(u8()), Commitment: drawHash(t), Keys: drawKeys(t)}
+	case KindRecordApplication:
+		return &RecordApplication{Reporter: drawID(t), Role: InstitutionRole(u8()), Commitment: drawHash(t), Keys: drawKeys(t)}
 	case KindAdvance:
 		return &Advance{Reporter: drawID(t), To: Stage(u8()), Purposes: Purpose(u8()), Proof: drawHash(t), Size: rapid.Uint64().Draw(t, "size"), Root: drawHash(t), Comment: name()}
 	case KindRevokeCertificate:
 		return &RevokeCertificate{Fingerprint: drawHash(t), Reason: name()}
-	case KindSetLives:
-		p := &SetLives{Lives: []LongestLife{}}
+	case KindSetMaxLifetimes:
+		p := &SetMaxLifetimes{Lives: []MaxLifetime{}}
 		for range rapid.IntRange(0, 4).Draw(t, "lives") {
-			p.Lives = append(p.Lives, LongestLife{Code: rapid.Uint16().Draw(t, "code"), Days: rapid.Uint16().Draw(t, "days")})
+			p.Lives = append(p.Lives, MaxLifetime{Code: rapid.Uint16().Draw(t, "code"), Days: rapid.Uint16().Draw(t, "days")})
 		}
 		return p
 	case KindFeedback:
@@ -181,8 +181,8 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 			p.List = append(p.List, Finding{Target: drawTarget(t), Result: FindingResult(u32())})
 		}
 		return p
-	case KindSetClosedDays:
-		p := &SetClosedDays{Periods: []ClosedPeriod{}}
+	case KindSetHolidays:
+		p := &SetHolidays{Periods: []ClosedPeriod{}}
 		for range rapid.IntRange(0, MaxClosedPeriods).Draw(t, "periods") {
 			p.Periods = append(p.Periods, ClosedPeriod{From: rapid.Int64().Draw(t, "from"), To: rapid.Int64().Draw(t, "to")})
 		}
@@ -246,11 +246,11 @@ func drawCommand(t *rapid.T) *Command {
 	switch kind.row().firstItem {
 	case ItemPublish:
 		for range rapid.IntRange(1, 5).Draw(t, "items") {
-			c.Items = append(c.Items, drawItem(t, rapid.SampledFrom([]ItemOp{ItemPublish, ItemAlso, ItemLift, ItemSuspend, ItemResume}).Draw(t, "op")))
+			c.Items = append(c.Items, drawItem(t, rapid.SampledFrom([]ItemOp{ItemPublish, ItemAddIdentifier, ItemLift, ItemSuspend, ItemResume}).Draw(t, "op")))
 		}
-	case ItemWords:
+	case ItemSealedText:
 		for range rapid.IntRange(1, 3).Draw(t, "items") {
-			c.Items = append(c.Items, drawItem(t, ItemWords))
+			c.Items = append(c.Items, drawItem(t, ItemSealedText))
 		}
 	case ItemProtect:
 		for range rapid.IntRange(1, 3).Draw(t, "items") {

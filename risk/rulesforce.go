@@ -6,13 +6,13 @@ import (
 )
 
 // firstProtocolWithApproval is the first protocol in which activating a new rule set needs a quorum
-// of hub keys. It also introduced [RulesForce].
+// of hub keys. It also introduced [RulesActivation].
 const firstProtocolWithApproval = 5
 
-// RulesForce records when the active rule set was activated, and which rules are turned off.
+// RulesActivation records when the active rule set was activated, and which rules are turned off.
 //
 //	key R | i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
-type RulesForce struct {
+type RulesActivation struct {
 	Since    int64     // zero if it became active before protocol 5
 	TookBack uint32    // the version that a rollback replaced; zero if none
 	Off      []RuleOff // most recently changed last
@@ -62,9 +62,9 @@ func (p *SwitchRule) read(r *reader) {
 	p.Version, p.Rule, p.Millis = r.u32(), r.text(MaxRuleIDBytes), r.i64()
 }
 
-func (*RulesForce) key() []byte { return []byte{tableRulesForce} }
+func (*RulesActivation) key() []byte { return []byte{tableRulesForce} }
 
-func (f *RulesForce) appendTo(dst []byte) []byte {
+func (f *RulesActivation) appendTo(dst []byte) []byte {
 	dst = append(putU32(putI64(dst, f.Since), f.TookBack), uint8(len(f.Off)))
 	for i := range f.Off {
 		dst = putText(append(dst, f.Off[i].Hash[:]...), f.Off[i].Rule)
@@ -73,7 +73,7 @@ func (f *RulesForce) appendTo(dst []byte) []byte {
 	return dst
 }
 
-func (f *RulesForce) read(r *reader) {
+func (f *RulesActivation) read(r *reader) {
 	f.Since, f.TookBack = r.i64(), r.u32()
 	n := int(r.u8())
 	if n > MaxRulesOff {
@@ -86,29 +86,29 @@ func (f *RulesForce) read(r *reader) {
 	}
 }
 
-// Of returns the rules that are off at now, in Unix milliseconds, in the rule set with the given
+// RulesOffAt returns the rules that are off at now, in Unix milliseconds, in the rule set with the given
 // text hash.
-func (f *RulesForce) Of(textHash Hash, now int64) []RuleOff {
+func (f *RulesActivation) RulesOffAt(textHash Hash, now int64) []RuleOff {
 	return slices.DeleteFunc(slices.Clone(f.Off), func(o RuleOff) bool { return o.Hash != textHash || o.Until <= now })
 }
 
-// LoadRulesForce reads the state's [RulesForce]. It is empty before protocol 5.
-func LoadRulesForce(st State) (RulesForce, error) {
-	force := RulesForce{}
+// LoadRulesActivation reads the state's [RulesActivation]. It is empty before protocol 5.
+func LoadRulesActivation(st State) (RulesActivation, error) {
+	force := RulesActivation{}
 	_, err := (&step{State: st}).load(force.key(), force.read)
 	return force, err
 }
 
-// loadRulesForce returns the [RulesForce] and its stored bytes. It omits rules whose
+// loadRulesForce returns the [RulesActivation] and its stored bytes. It omits rules whose
 // [RuleOffAgainMillis] period is over.
-func (s *step) loadRulesForce(now int64) (*RulesForce, []byte, error) {
-	force := &RulesForce{}
+func (s *step) loadRulesForce(now int64) (*RulesActivation, []byte, error) {
+	force := &RulesActivation{}
 	raw, err := s.load(force.key(), force.read)
 	force.Off = slices.DeleteFunc(force.Off, func(ruleOff RuleOff) bool { return now >= ruleOff.First+RuleOffAgainMillis || now < ruleOff.First })
 	return force, raw, err
 }
 
-// resetRulesForce removes future timestamps from the [RulesForce] after the network's time is set
+// resetRulesForce removes future timestamps from the [RulesActivation] after the network's time is set
 // back.
 func (s *step) resetRulesForce(now int64) error {
 	force, raw, err := s.loadRulesForce(now)

@@ -31,7 +31,7 @@ func (network *testNetwork) activeRules() uint32 {
 
 func (network *testNetwork) listRulesOff() (ids []string) {
 	network.t.Helper()
-	f, err := LoadRulesForce(network.state)
+	f, err := LoadRulesActivation(network.state)
 	if err != nil {
 		network.t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func (network *testNetwork) listRulesOff() (ids []string) {
 	if err != nil {
 		network.t.Fatal(err)
 	}
-	for _, o := range f.Of(set.Hash, network.now) {
+	for _, o := range f.RulesOffAt(set.Hash, network.now) {
 		ids = append(ids, o.Rule)
 	}
 	return ids
@@ -69,7 +69,7 @@ func TestNewRuleSetNeedsOneKeyBeforeProtocol5(t *testing.T) {
 	network := newNetworkWithRules(t, 4)
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 2}), nil)
 	publishRules(network, []byte("three"))
-	if raw, err := network.state.Record((&RulesForce{}).key()); raw != nil || err != nil {
+	if raw, err := network.state.Record((&RulesActivation{}).key()); raw != nil || err != nil {
 		t.Errorf("got record %x, %v; want none under protocol 4", raw, err)
 	}
 	network.mustRefuse(network.command(hub, 1, &RestoreRules{From: 2, To: 1}), nil, Malformed)
@@ -94,7 +94,7 @@ func TestRestoreRulesActivatesAnyEarlierSet(t *testing.T) {
 	network.mustRefuse(restoreCommand(3, 0), nil, NotFound)
 	network.mustAccept(restoreCommand(3, 1), nil)
 	network.mustRefuse(restoreCommand(3, 1), nil, NothingToDo)
-	f, err := LoadRulesForce(network.state)
+	f, err := LoadRulesActivation(network.state)
 	if err != nil || f.TookBack != 3 || f.Since != network.now-1 || network.activeRules() != 1 {
 		t.Errorf("set %d is in force: %+v, %v", network.activeRules(), f, err)
 	}
@@ -178,7 +178,7 @@ func TestResetTimeTurnsRulesOn(t *testing.T) {
 	wrongTime := network.now
 	network.now = realTime
 	network.mustAccept(network.command(hub, 2, &ResetTime{Time: realTime}), nil)
-	if f, err := LoadRulesForce(network.state); err != nil || len(f.Off) != 0 {
+	if f, err := LoadRulesActivation(network.state); err != nil || len(f.Off) != 0 {
 		t.Errorf("after the reset: %+v, %v", f, err)
 	}
 	if network.now = wrongTime + 1; network.listRulesOff() != nil {

@@ -41,7 +41,7 @@ func TestRuleSetMovesThroughItsStages(t *testing.T) {
 	if r := network.stagedRules(); network.activeRules() != 2 || r.ActiveStopLimit != 30_000 || r.Version != 0 || r.IsInForceAt("Bank") {
 		t.Errorf("everywhere: %+v, and %d is in force", r, network.activeRules())
 	}
-	if f, err := LoadRulesForce(network.state); err != nil || f.Since != network.now {
+	if f, err := LoadRulesActivation(network.state); err != nil || f.Since != network.now {
 		t.Errorf("got Since %d, %v; want %d", f.Since, err, network.now)
 	}
 	network.mustRefuse(network.stageCommand(2, 2, RulesInShadow, 0), nil, BadField)
@@ -85,7 +85,7 @@ func TestStageEndsWhenTheActiveSetChanges(t *testing.T) {
 
 func TestStopLimitOfTheActiveSetCanChange(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
-	before, err := LoadRulesForce(network.state)
+	before, err := LoadRulesActivation(network.state)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestStopLimitOfTheActiveSetCanChange(t *testing.T) {
 	network.mustRefuse(network.stageCommand(1, 1, RulesEverywhere, DefaultStopLimit), nil, NothingToDo)
 	network.mustRefuse(network.stageCommand(1, 1, RulesEverywhere, DefaultStopLimit+1), nil, NeedsCosigner)
 	network.mustAccept(network.stageCommand(2, 1, RulesEverywhere, 500_000), nil)
-	after, err := LoadRulesForce(network.state)
+	after, err := LoadRulesActivation(network.state)
 	if r := network.stagedRules(); err != nil || r.ActiveStopLimit != 500_000 || r.Version != 2 || after.Since != before.Since || network.activeRules() != 1 {
 		t.Errorf("the record is %+v, the set in force since %d, before since %d, %v", r, after.Since, before.Since, err)
 	}

@@ -60,7 +60,7 @@ func laterItems() map[string]Item {
 	suspend := Item{Op: ItemSuspend, Target: ListingID{Leaf: 77, Item: 3}, Commitment: note.Commit()}
 	resume := suspend
 	resume.Op = ItemResume
-	also := Item{Op: ItemAlso, Kind: KindIP, Scope: Scope{Family: FamilyIPv4, Length: 24}, Commitment: note.Commit()}
+	also := Item{Op: ItemAddIdentifier, Kind: KindIP, Scope: Scope{Family: FamilyIPv4, Length: 24}, Commitment: note.Commit()}
 	return map[string]Item{"suspend": suspend, "resume": resume, "also": also}
 }
 
@@ -97,11 +97,11 @@ func sampleParams() []Params {
 		&CloseEpoch{Epoch: 1},
 		&RaiseProtocol{Version: 2},
 		&ResetTime{Time: foundingTime - hour, Count: 1},
-		&Apply{Reporter: idNamed("new"), Role: RoleMember, Commitment: CommitInstitution([16]byte{3}, idNamed("new"), "New"), Keys: []PublicKey{spare}},
+		&RecordApplication{Reporter: idNamed("new"), Role: RoleMember, Commitment: CommitInstitution([16]byte{3}, idNamed("new"), "New"), Keys: []PublicKey{spare}},
 		&Advance{Reporter: acquirer.id, To: StageSigned, Purposes: PurposeScreening, Proof: Hash{7}, Size: 12, Root: Hash{8}, Comment: "seen"},
 		&RevokeCertificate{Fingerprint: Hash{0x0c, 31: 1}, Reason: "stolen"},
 		&SetPolicy{Policy: samplePolicy()},
-		&SetLives{Lives: []LongestLife{{Code: 4, Days: 180}, {Code: 0x1234, Days: 0x0201}}},
+		&SetMaxLifetimes{Lives: []MaxLifetime{{Code: 4, Days: 180}, {Code: 0x1234, Days: 0x0201}}},
 		&Feedback{Acts: []Act{{Target: ListingID{Leaf: 77, Item: 3}, Action: HoldFunds}, {Target: ListingID{Leaf: 78}, Action: Deny}}},
 		&Protect{},
 		&SetInstitutionCodes{Change: sampleCodes()},
@@ -112,7 +112,7 @@ func sampleParams() []Params {
 		&SetSealingKey{Algorithm: HPKE1, Public: []byte{0x0d, 31: 2}},
 		&Erase{Listings: []ListingID{{Leaf: 77, Item: 3}}, Complaints: []ID{{0x0a, 15: 1}}},
 		&Findings{List: []Finding{{ListingID{Leaf: 77, Item: 3}, FoundWrong}, {ListingID{Leaf: 78}, 7}}},
-		&SetClosedDays{Periods: []ClosedPeriod{{foundingTime, foundingTime + 8*day}}},
+		&SetHolidays{Periods: []ClosedPeriod{{foundingTime, foundingTime + 8*day}}},
 		&CloseDays{Days: []DayCommitment{{20260301, 1, Hash{1}}, {20260302, 2, Hash{2}}}},
 		&SetProducts{Products: []Product{{"mini", "Mini program", "小程序"}}},
 		&Permits{Changes: []PermitChange{{"app", "48021000", GrantPermit, foundingTime + 90*day, 0}, {"palm", "嘉联", RefusePermit, 0, FraudTooHigh}}},
@@ -148,7 +148,7 @@ func samples() []sample {
 		c := &Command{Network: Hash{9}, Author: hub.id, Time: foundingTime, NotAfter: foundingTime + hour, Signers: hub.signers(2), Params: params, Items: []Item{}}
 		s := sample{name: params.Kind().String(), command: c}
 		switch params.Kind() {
-		case KindFound:
+		case KindFoundNetwork:
 			c.Network = Hash{}
 		case KindListings:
 			c.Author, c.Signers = acquirer.id, append(acquirer.signers(1), hub.signers(1)...)
@@ -180,7 +180,7 @@ func sampleLeaves() map[string]*Leaf {
 		{Status: WasRenewed, Target: target}, {Status: Noted, Target: target}}
 	refused.Refusal, refused.Outcomes = NotPermitted, []Outcome{}
 	cases := base
-	cases.Outcomes = []Outcome{{Status: Created}, {Status: CreatedBeside}, {Status: Shared, Target: target}}
+	cases.Outcomes = []Outcome{{Status: Created}, {Status: CreatedParallel}, {Status: Shared, Target: target}}
 	erased := base
 	erased.Outcomes = []Outcome{{Status: Erased, Target: target, Left: string(make([]byte, remainsBytes)) + strings.Repeat("x", remainsBytes)}}
 	undone := base
@@ -217,7 +217,7 @@ func sampleRecords() map[string]record {
 		"listing": &Listing{ID: ListingID{Leaf: 5, Item: 6}, Reporter: acquirer.id, Item: items[0], Rev: ItemID{Leaf: 7, Item: 8}, Revisions: 1,
 			State: LiftedError, ReportedAt: foundingTime, ChangedAt: foundingTime + 1, EndedAt: foundingTime + 2},
 		"listing_taken": &Listing{ID: ListingID{Leaf: 5, Item: 7}, Reporter: acquirer.id, Item: items[0], Rev: ItemID{Leaf: 5, Item: 7},
-			State: Renewed, ReportedAt: foundingTime, ChangedAt: foundingTime + 1, Taken: Taken{Allow: 1, Observe: 2, StepUp: 3, Limit: 4, DelaySettlement: 5, HoldFunds: 6, Deny: 0x0708}},
+			State: Renewed, ReportedAt: foundingTime, ChangedAt: foundingTime + 1, Taken: MeasureCounts{Allow: 1, Observe: 2, StepUp: 3, Limit: 4, DelaySettlement: 5, HoldFunds: 6, Deny: 0x0708}},
 		"listing_case": &Listing{ID: ListingID{Leaf: 5, Item: 8}, Reporter: acquirer.id, Item: items[0], Rev: ItemID{Leaf: 5, Item: 8},
 			State: Active, ReportedAt: foundingTime, ChangedAt: foundingTime + 1, Case: sampleCase()},
 		"listing_left": &Listing{ID: ListingID{Leaf: 5, Item: 9}, Reporter: acquirer.id, Item: items[0], Rev: ItemID{Leaf: 5, Item: 9},
@@ -234,19 +234,19 @@ func sampleRecords() map[string]record {
 			ChangedAt: foundingTime + 1, VersionHistory: VersionHistory{Leaf: 9, Count: 2}},
 		"earlier": &EarlierVersion{ID: ListingID{Leaf: 5, Item: 13}, Leaf: 9, Until: foundingTime + 7*day, HasWords: true,
 			Listing: Listing{ID: ListingID{Leaf: 5, Item: 13}, Reporter: acquirer.id, Item: items[0], Rev: ItemID{Leaf: 5, Item: 13}, State: Renewed, ReportedAt: foundingTime, ChangedAt: foundingTime + 1}},
-		"filed":       &Filed{Filer: wallet.id, Open: 0x0102},
+		"filed":       &OpenComplaintCount{Filer: wallet.id, Open: 0x0102},
 		"sealing_key": &SealingKey{Reporter: acquirer.id, Algorithm: HPKE1, Since: foundingTime, Public: []byte{0x0d, 31: 2}},
 		"finding":     &FindingRecord{Target: ListingID{Leaf: 5, Item: 7}, Reporter: wallet.id, Result: FoundRight, At: foundingTime, Until: foundingTime + 180*day},
-		"closed_days": &ClosedDays{Periods: []ClosedPeriod{{foundingTime, foundingTime + 8*day}, {foundingTime + 60*day, foundingTime + 61*day}}},
+		"closed_days": &Holidays{Periods: []ClosedPeriod{{foundingTime, foundingTime + 8*day}, {foundingTime + 60*day, foundingTime + 61*day}}},
 		"products":    &Products{Entered: []Product{{"mini", "Mini program", "小程序"}}},
 		"permit":      &Permit{Product: "app", Acquirer: "48021000", State: PermitGranted, Since: foundingTime, Until: foundingTime + 90*day, Reason: NotOffered},
 		"cause":       &Cause{ID: ItemID{Leaf: 9, Item: 0x0102}, Commitment: Hash{9}, Until: foundingTime + 180*day},
-		"taking":      &Taking{Target: ListingID{Leaf: 5, Item: 7}, Reporter: wallet.id, Action: HoldFunds, At: foundingTime + 3},
+		"taking":      &MeasureRecord{Target: ListingID{Leaf: 5, Item: 7}, Reporter: wallet.id, Action: HoldFunds, At: foundingTime + 3},
 		"suspension":  &Suspension{Reporter: acquirer.id, From: StageLive, At: foundingTime + 4},
-		"rules_force": &RulesForce{Since: foundingTime + 5, TookBack: 0x0102, Off: []RuleOff{{Hash: Hash{4}, Rule: "night-large", First: foundingTime + 6, Until: foundingTime + day},
+		"rules_force": &RulesActivation{Since: foundingTime + 5, TookBack: 0x0102, Off: []RuleOff{{Hash: Hash{4}, Rule: "night-large", First: foundingTime + 6, Until: foundingTime + day},
 			{Hash: Hash{7}, Rule: "b", First: foundingTime + 8, Until: foundingTime + hour}}},
 		"staged_rules":  &StagedRules{ActiveStopLimit: 0x010203, Version: 0x0405, Stage: RulesAtSomeInstitutions, StopLimit: 0x0607, Since: foundingTime + 9, Institutions: []string{"Acquirer", "银行"}},
-		"lives":         &Lives{Longest: []LongestLife{{Code: 4, Days: 180}, {Code: 9, Days: 0x0102}}},
+		"lives":         &MaxLifetimes{Longest: []MaxLifetime{{Code: 4, Days: 180}, {Code: 9, Days: 0x0102}}},
 		"protection":    &Protection{ID: ItemID{Leaf: 8, Item: 1}, Kind: KindIP, Scope: Scope{Family: FamilyIPv4, Length: 24}, Expiry: foundingTime + 90*day, Commitment: Hash{8}, Since: foundingTime, EndedAt: foundingTime + day},
 		"policy":        &policy,
 		"former_policy": &FormerPolicy{RolledBack: true, Policy: policy},
@@ -257,6 +257,6 @@ func sampleRecords() map[string]record {
 			Loss: WeightLoss{Leaf: 0x0d0e, At: foundingTime + 3, Reason: LostByAbuse, GoodReports: 0x0f10, Errors: 0x1112}},
 		"revocation":        &Revocation{Fingerprint: Hash{0x0c, 31: 1}, At: foundingTime, Reason: "stolen"},
 		"institution_codes": new(sampleCodes()),
-		"remembered":        &Remembered{ID: Hash{6}, Leaf: 5, NotAfter: foundingTime + hour, Outcomes: sampleLeaves()["accepted"].Outcomes},
+		"remembered":        &CommandOutcome{ID: Hash{6}, Leaf: 5, NotAfter: foundingTime + hour, Outcomes: sampleLeaves()["accepted"].Outcomes},
 	}
 }

@@ -39,7 +39,7 @@ type Prepayments struct {
 // DelayEnd returns the time until which a listing delays a settlement without a second origin. It returns zero if no
 // delay has started by now. others contains the listings of all the payee's identifiers, in any state. Among the
 // listings that may share l's source, the earliest start applies.
-func DelayEnd(l *Listing, others []*Standing, now int64) int64 {
+func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	from := l.DelayFrom
 	if from == 0 || from > now {
 		return 0

@@ -1,9 +1,9 @@
 package risk
 
-// Shelter finds the protection of a subject. It never changes, so any number of goroutines can use
+// ProtectionIndex finds the protection of a subject. It never changes, so any number of goroutines can use
 // it. The zero value has no protections.
-type Shelter struct {
-	protections map[protectionKey][]*Protected
+type ProtectionIndex struct {
+	protections map[protectionKey][]*ProtectionDetail
 }
 
 type protectionKey struct {
@@ -12,9 +12,9 @@ type protectionKey struct {
 	token Token
 }
 
-// NewShelter returns a Shelter with the given protections. They may include ended ones.
-func NewShelter(list []*Protected) *Shelter {
-	s := &Shelter{protections: make(map[protectionKey][]*Protected, len(list))}
+// NewProtectionIndex returns a ProtectionIndex with the given protections. They may include ended ones.
+func NewProtectionIndex(list []*ProtectionDetail) *ProtectionIndex {
+	s := &ProtectionIndex{protections: make(map[protectionKey][]*ProtectionDetail, len(list))}
 	for _, p := range list {
 		key := protectionKey{p.Kind, p.Scope, p.Body.Token}
 		s.protections[key] = append(s.protections[key], p)
@@ -22,13 +22,13 @@ func NewShelter(list []*Protected) *Shelter {
 	return s
 }
 
-// Of returns the protection in force for exactly this kind, scope and token. If there are several,
+// Lookup returns the protection in force for exactly this kind, scope and token. If there are several,
 // it returns the one that ends last. If there is none, it returns nil.
-func (s *Shelter) Of(asked *Asked, now int64) *Protected {
+func (s *ProtectionIndex) Lookup(asked *TokenLookup, now int64) *ProtectionDetail {
 	if len(s.protections) == 0 {
 		return nil
 	}
-	var found *Protected
+	var found *ProtectionDetail
 	for _, p := range s.protections[protectionKey{asked.Kind, asked.Scope, asked.Token}] {
 		if p.ActiveAt(now) && (found == nil || p.Expiry > found.Expiry) {
 			found = p

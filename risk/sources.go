@@ -26,7 +26,7 @@ func (s *step) takesOver(l *Listing, item *Item) bool {
 }
 
 // findListingToContinue returns the current listing that a report continues. If there is none, it
-// returns the report's outcome instead, which is normally [Created] or [CreatedBeside].
+// returns the report's outcome instead, which is normally [Created] or [CreatedParallel].
 //
 // If the subject already has too many listings, the outcome is [Shared], and no listing is created.
 // A report from an authority is refused in that situation, so that the reporter does not assume it
@@ -52,7 +52,7 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 			unnamedListing = &l
 		}
 		if isCurrent {
-			out.Status = CreatedBeside
+			out.Status = CreatedParallel
 		}
 	} else if item.Origin.Kind != OriginAuthority {
 		// The primary listing may have been removed while a listing beside it is still current.
@@ -80,7 +80,7 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 			return nil, Outcome{}, err
 		}
 	}
-	if out.Status == CreatedBeside && besideCount >= MaxBeside {
+	if out.Status == CreatedParallel && besideCount >= MaxParallelListings {
 		if item.Origin.Kind == OriginAuthority {
 			return nil, Outcome{}, tooManySourcesError(besideCount)
 		}

@@ -30,7 +30,7 @@ func TestEachSourceHasItsOwnListing(t *testing.T) {
 	unReport, usReport, ownReport := network.reportFrom(unList), network.reportFrom(usList), network.reportFrom(Origin{Kind: OriginOwn})
 	var ids []ListingID
 	for i, r := range []report{unReport, usReport, ownReport} {
-		if out := network.publish(acquirer, 1, r).Outcomes[0]; out.Status != []Status{Created, CreatedBeside, CreatedBeside}[i] {
+		if out := network.publish(acquirer, 1, r).Outcomes[0]; out.Status != []Status{Created, CreatedParallel, CreatedParallel}[i] {
 			t.Fatalf("source %d: %+v", i, out)
 		}
 		ids = append(ids, ListingID{Leaf: uint64(len(network.log) - 1)})
@@ -68,7 +68,7 @@ func TestProtocol2ReplacesTheListingOfAnotherSource(t *testing.T) {
 	if out := network.publish(acquirer, 1, usReport).Outcomes[0]; out.Status != Revised {
 		t.Errorf("a report from the source of the older listing: %+v", out)
 	}
-	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out.Status != CreatedBeside {
+	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out.Status != CreatedParallel {
 		t.Errorf("the other source: %+v", out)
 	}
 }
@@ -76,13 +76,13 @@ func TestProtocol2ReplacesTheListingOfAnotherSource(t *testing.T) {
 func TestNumberOfSourcesOfASubjectIsLimited(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	source := func(n int) report { return network.reportFrom(OriginNamed(OriginCopy, string(rune('a'+n)))) }
-	for n := range MaxBeside + 1 {
-		if out := network.publish(acquirer, 1, source(n)).Outcomes[0]; out.Status != Created && out.Status != CreatedBeside {
+	for n := range MaxParallelListings + 1 {
+		if out := network.publish(acquirer, 1, source(n)).Outcomes[0]; out.Status != Created && out.Status != CreatedParallel {
 			t.Fatalf("source %d: %+v", n, out)
 		}
 	}
-	first := ListingID{Leaf: uint64(len(network.log) - 1 - MaxBeside)}
-	if out := network.publish(acquirer, 1, source(MaxBeside+1)).Outcomes[0]; out != (Outcome{Status: Shared, Target: first}) {
+	first := ListingID{Leaf: uint64(len(network.log) - 1 - MaxParallelListings)}
+	if out := network.publish(acquirer, 1, source(MaxParallelListings+1)).Outcomes[0]; out != (Outcome{Status: Shared, Target: first}) {
 		t.Errorf("another source: %+v", out)
 	}
 	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out != refusedWith(TooMany) {
@@ -92,7 +92,7 @@ func TestNumberOfSourcesOfASubjectIsLimited(t *testing.T) {
 		t.Errorf("a report of another institution: %+v", out)
 	}
 	network.lift(acquirer, first, LiftWithdrawn)
-	if out := network.publish(acquirer, 1, source(MaxBeside+1)).Outcomes[0]; out.Status != Created {
+	if out := network.publish(acquirer, 1, source(MaxParallelListings+1)).Outcomes[0]; out.Status != Created {
 		t.Errorf("a report after the first listing was lifted: %+v", out)
 	}
 }
@@ -127,7 +127,7 @@ func TestOwnCaseGetsTheNameOfItsFirstSource(t *testing.T) {
 	for i, c := range []struct {
 		report report
 		want   Status
-	}{{firstSource, Revised}, {firstSource, Unchanged}, {secondSource, CreatedBeside}, {unnamed, CreatedBeside}, {firstSource, Unchanged}, {secondSource, Unchanged}, {network.reportFrom(unList), CreatedBeside}} {
+	}{{firstSource, Revised}, {firstSource, Unchanged}, {secondSource, CreatedParallel}, {unnamed, CreatedParallel}, {firstSource, Unchanged}, {secondSource, Unchanged}, {network.reportFrom(unList), CreatedParallel}} {
 		if out := network.publish(acquirer, 1, c.report).Outcomes[0]; out.Status != c.want {
 			t.Errorf("%d: %+v, want %s", i, out, c.want)
 		}

@@ -6,5 +6,5 @@ import "slices"
 // from a suspension, which protocol 4 and later allow for a day.
 func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
-// Quorate reports whether moving to this stage needs a quorum of hub keys.
-func (s Stage) Quorate() bool { return needsThreshold[s] }
+// NeedsThreshold reports whether moving to this stage needs a quorum of hub keys.
+func (s Stage) NeedsThreshold() bool { return needsThreshold[s] }

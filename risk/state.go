@@ -13,7 +13,7 @@ type State interface {
 	// Count returns the number of records in a table. Only [TableProtections] and [TablePermits]
 	// are counted.
 	Count(table byte) (int, error)
-	// Takers returns the first n reporters that have a [Taking] record for a listing. There are at
+	// Takers returns the first n reporters that have a [MeasureRecord] record for a listing. There are at
 	// least n, because the listing counts them.
 	Takers(listing ListingID, n int) ([]ID, error)
 
@@ -59,7 +59,7 @@ type step struct {
 	policy      *Policy // only set together with delayStarts
 
 	epochs Epochs          // only set for listings and protections
-	lives  Lives           // only set for listings
+	lives  MaxLifetimes    // only set for listings
 	scopes map[Scope]int64 // changes in the number of listings for each scope
 
 	reputations   map[ID]*loadedReputation // reputations as the command changes them

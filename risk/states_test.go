@@ -178,7 +178,7 @@ func TestOnlyNewEvidenceAfterTheReviewRenews(t *testing.T) {
 			network.publish(acquirer, 1, r)
 			id := ListingID{Leaf: uint64(len(network.log) - 1)}
 			network.now = began + c.at
-			before := Standing{Listing: *network.listing(id), Body: r.body}
+			before := ListingDetail{Listing: *network.listing(id), Body: r.body}
 			if due := before.StateAt(network.now) == ReviewDue; due != c.due || !before.ActiveAt(network.now) {
 				t.Errorf("the review is due: %t; in force: %t", due, before.ActiveAt(network.now))
 			}
@@ -199,7 +199,7 @@ func TestRenewalMovesTheReview(t *testing.T) {
 		t.Errorf("the review of a report at 100 that ends at 300 is at %d", at)
 	}
 	l.State, l.Item.SourceDate = Renewed, 260
-	s := Standing{Listing: l}
+	s := ListingDetail{Listing: l}
 	for at, want := range map[int64]ListingState{279: Renewed, 280: ReviewDue, 300: Expired} {
 		if got := s.StateAt(at); got != want {
 			t.Errorf("renewed at 260, it is %s at %d, want %s", got, at, want)
@@ -215,14 +215,14 @@ func TestTheNewestActOfAnInstitutionCounts(t *testing.T) {
 		by     actor
 		action Advice
 		want   string
-		taken  Taken
+		taken  MeasureCounts
 	}{
-		{acquirer, HoldFunds, "noted", Taken{HoldFunds: 1}},
-		{wallet, HoldFunds, "noted", Taken{HoldFunds: 2}},
-		{wallet, HoldFunds, "unchanged", Taken{HoldFunds: 2}},
-		{wallet, Deny, "noted", Taken{HoldFunds: 1, Deny: 1}},
-		{wallet, 0, "bad_field", Taken{HoldFunds: 1, Deny: 1}},
-		{wallet, adviceCount, "bad_field", Taken{HoldFunds: 1, Deny: 1}},
+		{acquirer, HoldFunds, "noted", MeasureCounts{HoldFunds: 1}},
+		{wallet, HoldFunds, "noted", MeasureCounts{HoldFunds: 2}},
+		{wallet, HoldFunds, "unchanged", MeasureCounts{HoldFunds: 2}},
+		{wallet, Deny, "noted", MeasureCounts{HoldFunds: 1, Deny: 1}},
+		{wallet, 0, "bad_field", MeasureCounts{HoldFunds: 1, Deny: 1}},
+		{wallet, adviceCount, "bad_field", MeasureCounts{HoldFunds: 1, Deny: 1}},
 	} {
 		res := network.signAndApply(network.command(c.by, 1, &Feedback{Acts: []Act{{Target: id, Action: c.action}}}), nil)
 		if l := network.listing(id); resultOf(res) != c.want || l.Taken != c.taken {
@@ -246,7 +246,7 @@ func TestListingIsDeletedWithItsActs(t *testing.T) {
 	l := network.listing(ListingID{Leaf: leaf})
 	for i := range many {
 		raw := l.appendTo(nil)
-		one := &Taking{Target: l.ID, Reporter: ID{7, byte(i), byte(i >> 8)}, Action: Advice(1 + i%7)}
+		one := &MeasureRecord{Target: l.ID, Reporter: ID{7, byte(i), byte(i >> 8)}, Action: Advice(1 + i%7)}
 		l.Taken[one.Action]++
 		for _, change := range []Change{{Key: one.key(), New: one.appendTo(nil)},
 			{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: l.purgeAt(), NewDue: l.purgeAt()}} {
@@ -269,7 +269,7 @@ func TestListingIsDeletedWithItsActs(t *testing.T) {
 
 func TestEachCodeHasALongestExpiry(t *testing.T) {
 	network := newProtocol2World(t)
-	network.mustAccept(network.command(hub, 2, &SetLives{Lives: []LongestLife{{3, 20}, {4, 40}}}), nil)
+	network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{3, 20}, {4, 40}}}), nil)
 	r := reportOn(KindPhone, 1, network.now)
 	for _, c := range []struct {
 		code uint16
@@ -281,7 +281,7 @@ func TestEachCodeHasALongestExpiry(t *testing.T) {
 			t.Errorf("code %d for %d days: %s, want %s", c.code, c.days, got, c.want)
 		}
 	}
-	lives, err := LoadLives(network.state)
+	lives, err := LoadMaxLifetimes(network.state)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -289,11 +289,11 @@ func TestEachCodeHasALongestExpiry(t *testing.T) {
 	if err := lives.Check(far, network.now); err == nil || !strings.Contains(err.Error(), "20 days") {
 		t.Errorf("the refusal does not name the longest life: %v", err)
 	}
-	for _, bad := range [][]LongestLife{{{4, 1}, {3, 1}}, {{3, 1}, {3, 2}}, {{3, 0}}, {{3, math.MaxUint16}}} {
-		network.mustRefuse(network.command(hub, 2, &SetLives{Lives: bad}), nil, BadField)
+	for _, bad := range [][]MaxLifetime{{{4, 1}, {3, 1}}, {{3, 1}, {3, 2}}, {{3, 0}}, {{3, math.MaxUint16}}} {
+		network.mustRefuse(network.command(hub, 2, &SetMaxLifetimes{Lives: bad}), nil, BadField)
 	}
-	network.mustRefuse(network.command(hub, 2, &SetLives{Lives: lives.Longest}), nil, NothingToDo)
-	network.mustAccept(network.command(hub, 2, &SetLives{}), nil)
+	network.mustRefuse(network.command(hub, 2, &SetMaxLifetimes{Lives: lives.Longest}), nil, NothingToDo)
+	network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{}), nil)
 }
 
 // Under protocol 1, a command with later items is no command, and adds no leaf.

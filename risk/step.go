@@ -13,7 +13,7 @@ type Result struct {
 	Leaf     bool     // the command is a leaf of the ledger
 	Refusal  *Error   // nil if the command was accepted
 	Outcomes []Outcome
-	First    *Remembered // outcome of the same command when it came first
+	First    *CommandOutcome // outcome of the same command when it came first
 	// Suspended are the indexes of the items that report a listing which the hub has suspended. The
 	// listing stays suspended. The leaf does not contain these indexes.
 	Suspended []uint16
@@ -116,7 +116,7 @@ func (r *Result) refused(err error) (Result, error) {
 // that is validly signed, but with a retired key.
 func (s *step) verify() (retired, err error) {
 	switch {
-	case s.net == nil && s.cmd.Params.Kind() != KindFound:
+	case s.net == nil && s.cmd.Params.Kind() != KindFoundNetwork:
 		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
 	case s.net == nil && !s.cmd.Network.IsZero():
 		return nil, refuse(WrongNetwork, "network", "a founding command names no network")
@@ -160,7 +160,7 @@ func (s *step) verify() (retired, err error) {
 }
 
 func (s *step) signerKey(signer Signer) (*AuthorKey, error) {
-	if found, ok := s.cmd.Params.(*Found); ok && s.net == nil {
+	if found, ok := s.cmd.Params.(*FoundNetwork); ok && s.net == nil {
 		for _, k := range found.HubKeys {
 			if k.ID() == signer.Key {
 				return &AuthorKey{Reporter: signer.Reporter, Public: k}, nil
@@ -186,7 +186,7 @@ func (s *step) signerKey(signer Signer) (*AuthorKey, error) {
 // yet. Otherwise anybody could invent a key and sign in any name, and even a refused command is a
 // leaf in that name.
 func (s *step) applicantKey(signer Signer) (*AuthorKey, error) {
-	p, ok := s.cmd.Params.(*Apply)
+	p, ok := s.cmd.Params.(*RecordApplication)
 	if !ok || signer.Reporter != p.Reporter || signer.Reporter == s.cmd.Author {
 		return nil, nil
 	}
@@ -203,8 +203,8 @@ func (s *step) applicantKey(signer Signer) (*AuthorKey, error) {
 
 func short(h Hash) string { return h.String()[:16] }
 
-func (s *step) loadOutcome(id Hash) (*Remembered, error) {
-	m := &Remembered{ID: id}
+func (s *step) loadOutcome(id Hash) (*CommandOutcome, error) {
+	m := &CommandOutcome{ID: id}
 	raw, err := s.load(m.key(), m.read)
 	if err != nil || raw == nil {
 		return nil, err
@@ -246,7 +246,7 @@ func (s *step) finishLeaf(res *Result) error {
 	if err := errors.Join(s.saveScopes(), s.saveReputations()); err != nil {
 		return err
 	}
-	m := &Remembered{ID: res.ID, Leaf: s.leaf, NotAfter: s.cmd.NotAfter, Outcomes: res.Outcomes}
+	m := &CommandOutcome{ID: res.ID, Leaf: s.leaf, NotAfter: s.cmd.NotAfter, Outcomes: res.Outcomes}
 	if res.Refusal != nil {
 		m.Refusal = res.Refusal.Kind
 	}
@@ -260,7 +260,7 @@ func (s *step) sweep(now int64) error {
 		return err
 	}
 	for _, key := range keys {
-		m := &Remembered{ID: Hash(key[1:])}
+		m := &CommandOutcome{ID: Hash(key[1:])}
 		raw, err := s.load(key, m.read)
 		if err != nil {
 			return err
@@ -296,7 +296,7 @@ func (s *step) sweep(now int64) error {
 	return s.sweepEarlierVersions(now)
 }
 
-// sweepListings removes expired listings with their [Taking] records. If a listing has hundreds of
+// sweepListings removes expired listings with their [MeasureRecord] records. If a listing has hundreds of
 // these, this takes several commands. For a cleared listing, it first destroys the token; see
 // cleared.go.
 func (s *step) sweepListings(now int64) error {

@@ -192,7 +192,7 @@ func TestResetOfTheTimeAllowsNoRepetition(t *testing.T) {
 		t.Fatalf("the clock shows %+v", clock)
 	}
 	network.now = right + 2*minute
-	delete(network.state.records, string((&Remembered{ID: published.ID()}).key())) // as if it had been swept already
+	delete(network.state.records, string((&CommandOutcome{ID: published.ID()}).key())) // as if it had been swept already
 	if res := network.apply(published); refusalKindOf(res) != TooOld || res.Leaf {
 		t.Errorf("a listing that was lifted came back: %s", refusalKindOf(res))
 	}
@@ -235,7 +235,7 @@ func TestEachLeafSweepsAtMostSixtyFour(t *testing.T) {
 	network.now += day + 100*minute + RetentionMillis + hour
 	for network.state.count(TableListings) > 1 {
 		want := map[byte][]string{}
-		for _, table := range []byte{TableRemembered, TableListings} {
+		for _, table := range []byte{TableCommandOutcomes, TableListings} {
 			due, err := network.state.Due(table, network.now, MaxRemovals)
 			if err != nil {
 				t.Fatal(err)

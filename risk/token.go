@@ -143,8 +143,8 @@ func (s Scope) Broad() bool {
 	}
 }
 
-// Asked is one lookup in the store: is this token listed under this kind?
-type Asked struct {
+// TokenLookup is one lookup in the store: is this token listed under this kind?
+type TokenLookup struct {
 	Kind  Kind
 	Scope Scope
 	Epoch Epoch
@@ -154,7 +154,7 @@ type Asked struct {
 // OwnToken returns the token under which a node remembers a subject, among the tokens that a check
 // looks up for the subject. It is the one of the subject's own kind and the newest epoch, which
 // must be the first in the list. For an address or a domain, it has the narrowest scope.
-func OwnToken(kind Kind, asked []Asked) *Asked {
+func OwnToken(kind Kind, asked []TokenLookup) *TokenLookup {
 	best := &asked[0]
 	for i := range asked {
 		if a := &asked[i]; a.Kind == kind && a.Epoch == best.Epoch && a.Scope.Length > best.Scope.Length {

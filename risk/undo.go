@@ -126,7 +126,7 @@ func (u *listingUndo) readListing(id ListingID) (*undoneListing, error) {
 	}
 	member.isLost = !isComplete && !member.isNew
 	if member.isNew {
-		member.previous, member.changedLater = nil, !l.State.Terminal() && max(l.Rev.Leaf, l.Speaker().Leaf) >= u.To
+		member.previous, member.changedLater = nil, !l.State.Terminal() && max(l.Rev.Leaf, l.ContentItem().Leaf) >= u.To
 	}
 	return member, nil
 }
@@ -199,7 +199,7 @@ func (u *listingUndo) outcomeWithoutChange(target *undoneListing) (Outcome, erro
 	switch {
 	case target.StateAt(u.now).Terminal():
 		return Outcome{}, ended(target.ID)
-	case target.isLost || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.Speaker().Leaf):
+	case target.isLost || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.ContentItem().Leaf):
 		return Outcome{}, target.versionRemovedError()
 	}
 	return Outcome{Status: Unchanged, Target: target.ID}, nil
@@ -222,8 +222,8 @@ func (u *listingUndo) readCase(target *undoneListing) error {
 			if err != nil {
 				return err
 			}
-			if len(ids) == MaxFollowers {
-				return refuse(TooMany, "listings", "listing %s belonged to a case with more than %d others", target.ID, MaxFollowers)
+			if len(ids) == MaxIndirectChanges {
+				return refuse(TooMany, "listings", "listing %s belonged to a case with more than %d others", target.ID, MaxIndirectChanges)
 			}
 			ids, u.caseListings = append(ids, m.Listing), append(u.caseListings, member)
 		}
@@ -253,8 +253,8 @@ func (u *listingUndo) validateUndo(restore bool) error {
 			return err
 		}
 	}
-	if newCount > MaxCase {
-		return refuse(TooMany, "listings", "a case has %d new listings; at most %d are possible", newCount, MaxCase)
+	if newCount > MaxCaseIdentifiers {
+		return refuse(TooMany, "listings", "a case has %d new listings; at most %d are possible", newCount, MaxCaseIdentifiers)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ type reportWeight struct {
 //
 // A link has the reporter, the origin and the weight of its source, but is never an authority's word.
 // Of several links, only one counts.
-func (p *Policy) Weigh(now int64, all []*Standing) Weight {
+func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 	w := Weight{Precision: 1000, AtMost: Observe, Policy: p.Version}
 	var voices []reportWeight
 	silent := int64(0) // largest weight of a listing whose reporter is late
@@ -86,7 +86,7 @@ func (p *Policy) Weigh(now int64, all []*Standing) Weight {
 }
 
 // weigh returns the weight of one report, per mille.
-func (p *Policy) weigh(now int64, s *Standing, precision uint16) int64 {
+func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 	tier := s.Body.Tier
 	if s.Body.Part == PartLinked {
 		tier = 0 // linked to a suspect; nobody accuses it of anything
@@ -131,18 +131,18 @@ func (p *Policy) LostWeight(r Reputation) (before, now uint16, lost bool) {
 // FirstFraud returns the time of the first reported fraud. If the reporter has not given it, this
 // is the date of the source, or of the report. A date in the future does not count, because the
 // report would never fade, and its case would never end.
-func (s *Standing) FirstFraud() int64 {
+func (s *ListingDetail) FirstFraud() int64 {
 	return s.limitDate(cmp.Or(s.Body.OccurredFrom, s.Listing.Item.SourceDate, s.Listing.ReportedAt))
 }
 
 // LastFraud returns the time of the last reported fraud.
-func (s *Standing) LastFraud() int64 { return max(s.limitDate(s.Body.OccurredTo), s.FirstFraud()) }
+func (s *ListingDetail) LastFraud() int64 { return max(s.limitDate(s.Body.OccurredTo), s.FirstFraud()) }
 
 // limitDate limits a date from a reporter to the time of the listing's last change.
-func (s *Standing) limitDate(at int64) int64 { return max(0, min(at, s.Listing.ChangedAt)) }
+func (s *ListingDetail) limitDate(at int64) int64 { return max(0, min(at, s.Listing.ChangedAt)) }
 
 // hasCaseEnded reports whether the case of a listing has ended; see [Policy.Cases].
-func (p *Policy) hasCaseEnded(now int64, s *Standing, all []*Standing) bool {
+func (p *Policy) hasCaseEnded(now int64, s *ListingDetail, all []*ListingDetail) bool {
 	life := p.caseLife(s.Listing.Item.Code)
 	if life == 0 || s.Listing.Item.Origin.Kind == OriginAuthority {
 		return false
@@ -165,7 +165,7 @@ func (p *Policy) hasCaseEnded(now int64, s *Standing, all []*Standing) bool {
 // all of these times until its end, and a later one begins another case. If a case has several, it
 // begins with the second. So one reporter with a false earlier date cannot end the case of the
 // others.
-func firstFrauds(code uint16, all []*Standing) []int64 {
+func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 	firsts := map[ID]int64{}
 	for _, s := range all {
 		l := &s.Listing
@@ -242,7 +242,7 @@ func (p *Policy) atMost(w *Weight) Advice {
 // StateOf returns the state of a listing with regard to the others. It is [PendingSecond] if there
 // is neither a second origin nor an authority, and the listing has the gravest level or knows only a
 // name. It is [ReviewDue] if a case has ended and no origin is left.
-func (w *Weight) StateOf(s *Standing, now int64) ListingState {
+func (w *Weight) StateOf(s *ListingDetail, now int64) ListingState {
 	state := s.StateAt(now)
 	if s.Body.Part == PartVictim || state != Active && state != Renewed && state != ReviewDue {
 		return state

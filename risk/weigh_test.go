@@ -14,11 +14,11 @@ type testReport struct {
 	code   uint16
 	day    int64 // when the fraud began, in days after the start
 	kind   Kind
-	change func(*Standing)
+	change func(*ListingDetail)
 }
 
-func (r testReport) standing() *Standing {
-	s := &Standing{}
+func (r testReport) standing() *ListingDetail {
+	s := &ListingDetail{}
 	s.Listing = Listing{Reporter: idNamed(r.by), State: Active, ReportedAt: foundingTime + (r.day+7)*day}
 	s.Listing.ChangedAt = max(s.Listing.ReportedAt, foundingTime+500*day)
 	s.Listing.Item = Item{Kind: r.kind, Code: r.code, Origin: r.origin, Level: 2, Expiry: foundingTime + 9000*day}
@@ -36,7 +36,7 @@ func (r testReport) standing() *Standing {
 }
 
 func weighReports(now int64, reports ...testReport) Weight {
-	var all []*Standing
+	var all []*ListingDetail
 	for _, r := range reports {
 		all = append(all, r.standing())
 	}
@@ -46,9 +46,9 @@ func weighReports(now int64, reports ...testReport) Weight {
 func TestWeightOfReports(t *testing.T) {
 	copied := OriginNamed(OriginCopy, "a list")
 	court := OriginNamed(OriginAuthority, "a court")
-	hubSays := func(s *Standing) { s.ByHub = true }
-	named := func(s *Standing) { s.Body.Category = CategoryName }
-	wrong := func(s *Standing) { s.Reputation = Reputation{Reported: 10_000, Errors: 10_000} }
+	hubSays := func(s *ListingDetail) { s.ByHub = true }
+	named := func(s *ListingDetail) { s.Body.Category = CategoryName }
+	wrong := func(s *ListingDetail) { s.Reputation = Reputation{Reported: 10_000, Errors: 10_000} }
 	for _, c := range []struct {
 		what    string
 		reports []testReport
@@ -80,14 +80,14 @@ func TestWeightOfReports(t *testing.T) {
 		{"two reporters that name different authorities", []testReport{{by: "a", tier: 1, origin: court}, {by: "b", tier: 1, origin: OriginNamed(OriginAuthority, "z")}}, 2, 510, HoldFunds},
 		{"the hub names an authority", []testReport{{by: "hub", origin: court, change: hubSays}}, 1, 800, Deny},
 		{"the hub's own case", []testReport{{by: "hub", tier: 3, change: hubSays}}, 1, 800, StepUp},
-		{"the hub names an authority that knows a name", []testReport{{by: "hub", origin: court, change: func(s *Standing) { hubSays(s); named(s) }}}, 1, 240, StepUp},
+		{"the hub names an authority that knows a name", []testReport{{by: "hub", origin: court, change: func(s *ListingDetail) { hubSays(s); named(s) }}}, 1, 240, StepUp},
 		{"three reports of only a name", []testReport{{by: "a", tier: 3, change: named}, {by: "b", tier: 3, change: named}, {by: "c", tier: 3, change: named}}, 3, 562, StepUp},
 		{"a reporter that is always wrong", []testReport{{by: "a", tier: 3, change: wrong}}, 0, 0, Observe},
 		{"a reporter that is always wrong confirms no other report", []testReport{{by: "a", tier: 2}, {by: "b", tier: 3, change: wrong}}, 1, 500, StepUp},
 		{"an address", []testReport{{by: "a", tier: 2, kind: KindIP}}, 1, 425, StepUp},
-		{"a subject that is only linked to a suspect", []testReport{{by: "a", tier: 3, change: func(s *Standing) { s.Body.Part = PartLinked }}}, 1, 50, Observe},
-		{"a victim", []testReport{{by: "a", tier: 3, change: func(s *Standing) { s.Body.Part = PartVictim }}}, 0, 0, Observe},
-		{"one of two listings was lifted", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2, change: func(s *Standing) { s.Listing.State = Withdrawn }}}, 1, 500, StepUp},
+		{"a subject that is only linked to a suspect", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = PartLinked }}}, 1, 50, Observe},
+		{"a victim", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = PartVictim }}}, 0, 0, Observe},
+		{"one of two listings was lifted", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2, change: func(s *ListingDetail) { s.Listing.State = Withdrawn }}}, 1, 500, StepUp},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			got := weighReports(0, c.reports...)
@@ -110,7 +110,7 @@ func TestWeightOfAReportDecreases(t *testing.T) {
 	if got := weighReports(4000, court).Confidence; got != 500 {
 		t.Errorf("an authority's word is worth %d after years", got)
 	}
-	report.change = func(s *Standing) { s.Body.OccurredTo = foundingTime + 90*day } // it went on
+	report.change = func(s *ListingDetail) { s.Body.OccurredTo = foundingTime + 90*day } // it went on
 	if got := weighReports(90, report).Confidence; got != 500 {
 		t.Errorf("of a fraud that was seen today the confidence is %d", got)
 	}
@@ -137,7 +137,7 @@ func TestACaseEndsForReview(t *testing.T) {
 		// One who makes up an early date takes a day from it at most,
 		{27, []testReport{{by: "liar", tier: 3, code: skimmed, day: -20}}, 4, false},
 		// and one who withdrew has no say.
-		{28, []testReport{{by: "liar", code: skimmed, day: -20, change: func(s *Standing) { s.Listing.State = Withdrawn }}}, 3, false},
+		{28, []testReport{{by: "liar", code: skimmed, day: -20, change: func(s *ListingDetail) { s.Listing.State = Withdrawn }}}, 3, false},
 	} {
 		t.Run(fmt.Sprintf("day %d with %d more", c.day, len(c.also)), func(t *testing.T) {
 			got := weighReports(c.day, append(c.also, case1...)...)
@@ -158,7 +158,7 @@ func TestACaseEndsForReview(t *testing.T) {
 // A date that is made up never ends in a loop, nor keeps a report young for ever.
 func TestImpossibleDatesAreIgnored(t *testing.T) {
 	for _, at := range []int64{math.MinInt64, -1, 0, 1, math.MaxInt64 - 1, math.MaxInt64} {
-		madeUp := func(s *Standing) { s.Body.OccurredFrom, s.Body.OccurredTo, s.Listing.Item.SourceDate = at, at, at }
+		madeUp := func(s *ListingDetail) { s.Body.OccurredFrom, s.Body.OccurredTo, s.Listing.Item.SourceDate = at, at, at }
 		reports := []testReport{{by: "liar", tier: 3, code: 28, change: madeUp}, {by: "liar 2", tier: 3, code: 28, change: madeUp},
 			{by: "a", tier: 2, code: 28}, {by: "b", tier: 2, code: 28, day: 1}}
 		for _, now := range []int64{0, 20, 900} {
@@ -166,7 +166,7 @@ func TestImpossibleDatesAreIgnored(t *testing.T) {
 				t.Errorf("%d at day %d: %+v", at, now, w)
 			}
 		}
-		young := testReport{by: "liar", tier: 2, change: func(s *Standing) { madeUp(s); s.Listing.ChangedAt = foundingTime }}
+		young := testReport{by: "liar", tier: 2, change: func(s *ListingDetail) { madeUp(s); s.Listing.ChangedAt = foundingTime }}
 		if w := weighReports(400, young); w.Confidence != 250 {
 			t.Errorf("a report with the date %d has confidence %d after 400 days", at, w.Confidence)
 		}
@@ -185,7 +185,7 @@ func TestExtremePoliciesStayWithinBounds(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, r := range []Reputation{{}, {Reported: math.MaxUint64, Errors: math.MaxUint64}, {Reported: math.MaxUint64}, {Errors: math.MaxUint64}} {
-			var all []*Standing
+			var all []*ListingDetail
 			for n := range 20 {
 				s := testReport{by: fmt.Sprint(n), tier: Tier(n % 4), code: 28}.standing()
 				s.Reputation = r

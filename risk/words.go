@@ -114,9 +114,9 @@ func (v *Vocabulary) Has(word string) bool {
 // hashIndex returns the index of a word in [Vocabulary.hashTable].
 func hashIndex(word string) byte { return (byte(len(word)*37) ^ word[0] ^ word[len(word)-1]<<2) % 64 }
 
-// Named returns the documented form of word, such as CNY for RMB. It compares words as [SameWord]
+// Canonical returns the documented form of word, such as CNY for RMB. It compares words as [SameWord]
 // does.
-func (v *Vocabulary) Named(word string) (documented string, ok bool) {
+func (v *Vocabulary) Canonical(word string) (documented string, ok bool) {
 	if v.Has(word) {
 		return word, true
 	}

@@ -17,8 +17,8 @@ func TestNamedReadsEachSpelling(t *testing.T) {
 		{Countries, "GB", "GB"}, {Countries, "UK", "GB"}, {Countries, "uk", "GB"}, {Countries, "XK", "XK"}, {Countries, "EU", ""}, {Countries, "ZZ", ""},
 		{Countries, "C", ""}, {Countries, "CHN", ""}, {Countries, "中", ""},
 	} {
-		if got, ok := test.vocabulary.Named(test.word); got != test.want || ok != (test.want != "") {
-			t.Errorf("Named(%q) = %q, %t; want %q", test.word, got, ok, test.want)
+		if got, ok := test.vocabulary.Canonical(test.word); got != test.want || ok != (test.want != "") {
+			t.Errorf("Canonical(%q) = %q, %t; want %q", test.word, got, ok, test.want)
 		}
 		if got := test.vocabulary.Has(test.word); got != (test.want != "" && test.word == test.want) {
 			t.Errorf("Has(%q) = %t, want the opposite", test.word, got)
@@ -30,7 +30,7 @@ func TestDocumentedWordsAreUnique(t *testing.T) {
 	for _, v := range []*Vocabulary{Channels, Scenes, Currencies, Countries} {
 		seen := map[string]bool{}
 		for _, word := range v.Words() {
-			if got, ok := v.Named(word); !ok || got != word || !v.Has(word) || seen[FoldWord(word)] {
+			if got, ok := v.Canonical(word); !ok || got != word || !v.Has(word) || seen[FoldWord(word)] {
 				t.Errorf("%q is duplicated or resolves to %q", word, got)
 			}
 			seen[FoldWord(word)] = true

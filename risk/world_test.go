@@ -106,8 +106,8 @@ type testNetwork struct {
 	log   []history
 }
 
-func foundParams() *Found {
-	return &Found{Name: "test", Origin: "risknet.example/test", Protocol: 1, Threshold: 2,
+func foundParams() *FoundNetwork {
+	return &FoundNetwork{Name: "test", Origin: "risknet.example/test", Protocol: 1, Threshold: 2,
 		HubKeys: hub.publics(), HubCommitment: CommitInstitution([16]byte{1}, hub.id, "Hub"), EpochKey: CommitEpochKey([32]byte{1})}
 }
 

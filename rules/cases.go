@@ -126,7 +126,7 @@ func (s *sheet) readPayment(n *yaml.Node, p *risk.Payment) {
 }
 
 // subject returns the facts about the subject with the name of a role or a kind.
-func (s *sheet) subject(f *Facts, n *yaml.Node) *About {
+func (s *sheet) subject(f *Facts, n *yaml.Node) *SubjectFacts {
 	if role, err := risk.ParseRole(n.Value); err == nil {
 		return &f.ByRole[role]
 	}
@@ -166,8 +166,8 @@ func (s *sheet) readListed(n *yaml.Node, f *Facts) {
 	}
 }
 
-func (s *sheet) readAbout(n *yaml.Node) About {
-	a := About{Present: true, Listed: true}
+func (s *sheet) readAbout(n *yaml.Node) SubjectFacts {
+	a := SubjectFacts{Present: true, Listed: true}
 	fields := s.fields(n, "the listing", "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
 		"own", "origins", "confidence", "authority", "at_most")
 	a.Own, a.Authority = s.flag(fields["own"], "own"), s.flag(fields["authority"], "authority")
@@ -199,7 +199,7 @@ func (s *sheet) readAbout(n *yaml.Node) About {
 }
 
 // merge adds the listings of a subject to the facts about any.
-func (a *About) merge(b *About) {
+func (a *SubjectFacts) merge(b *SubjectFacts) {
 	if a.Level == 0 || b.Level != 0 && b.Level < a.Level {
 		a.Level = b.Level
 	}

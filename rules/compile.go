@@ -27,7 +27,7 @@ type Program struct {
 	rules   []*compiled
 	index   [risk.Phases]index
 	words   [len(wordFields)]lexicon
-	wants   Wants
+	wants   NeededFacts
 	metered func() ([]cel.Program, error)
 }
 

@@ -16,7 +16,7 @@ type Decision struct {
 	Shadow  []*Rule       // shadow rules that hold or failed
 	Failed  []*Rule       // rules that failed; each advises OnError of the phase
 
-	Unknown []Unknown // neither documented nor in a rule; see [Program.Missed]
+	Unknown []UnknownWord // neither documented nor in a rule; see [Program.RuleMissedBySpelling]
 
 	plain   risk.PaymentWords // the last words that no rule of plainOf spells differently
 	plainOf *Program
@@ -27,14 +27,14 @@ type Decision struct {
 // isPlainWord returns the result of [Program.hasPlainWords]. It remembers the last words for which
 // that was true, because the next payment often has the same words.
 func (d *Decision) isPlain(p *Program, pay *risk.Payment) bool {
-	if d.plainOf == p && d.plain.Are(pay) {
+	if d.plainOf == p && d.plain.Matches(pay) {
 		return true
 	}
 	d.leftIn = nil
 	plain := p.hasPlainWords(pay)
 	if plain {
 		d.plainOf = p
-		d.plain.Keep(pay)
+		d.plain.Set(pay)
 	}
 	return plain
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxCodes is the maximum number of risk codes in one [About]. The cost estimate of rules relies on
+// MaxCodes is the maximum number of risk codes in one [SubjectFacts]. The cost estimate of rules relies on
 // it, so code that fills the facts must respect it.
 const MaxCodes = 64
 
@@ -15,20 +15,20 @@ const MaxCodes = 64
 //
 // [Facts.Reset] and the index of a [Program] rely on these conditions:
 //
-//   - An About that is not Present and not Listed is empty.
-//   - An About that is not Listed has only zeros, except for Present and Moves.
-//   - Any is Listed if another About is.
+//   - A SubjectFacts that is not Present and not Listed is empty.
+//   - A SubjectFacts that is not Listed has only zeros, except for Present and Moves.
+//   - Any is Listed if another SubjectFacts is.
 type Facts struct {
 	Payment risk.Payment
-	Any     About             // over all subjects of the check
-	ByRole  [risk.Roles]About // the payer, the payee, others
-	ByKind  [risk.Kinds]About // the merchant, the address, …
+	Any     SubjectFacts             // over all subjects of the check
+	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
+	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
 
 	item int64 // the current code of an exists or all loop
 }
 
-// About has the facts about some subjects of a check. Most of them are about the listings in force.
-type About struct {
+// SubjectFacts has the facts about some subjects of a check. Most of them are about the listings in force.
+type SubjectFacts struct {
 	Present   bool        // the check names such a subject
 	Listed    bool        // a listing is in force
 	Suspect   bool        // a listing is not for the protection of a victim
@@ -46,13 +46,13 @@ type About struct {
 	Confidence int // 0 to 1000
 	Origins    int // number of independent origins
 	Authority  bool
-	Moves      Moves       // velocity, also of subjects without listings
+	Moves      Velocity    // velocity, also of subjects without listings
 	AtMost     risk.Advice // strictest advice of a rule that needs them; 0: no limit
 }
 
 // Reset empties the facts for the next check, but keeps the memory of the code lists. It skips
 // subjects that are neither Present nor Listed, because they are empty already. A check names about
-// six of more than twenty possible subjects, and an About is large.
+// six of more than twenty possible subjects, and a SubjectFacts is large.
 func (f *Facts) Reset() {
 	f.Payment = risk.Payment{}
 	f.Any.reset()
@@ -68,16 +68,16 @@ func (f *Facts) Reset() {
 	}
 }
 
-// Named has the roles and kinds that were filled in, as bits. Moves is true if velocity was filled
+// FilledSubjects has the roles and kinds that were filled in, as bits. Moves is true if velocity was filled
 // in.
-type Named struct {
+type FilledSubjects struct {
 	Roles, Kinds uint32
 	Moves        bool
 }
 
 // ResetOnly does the same as Reset for facts of which only the named subjects were filled in. That
 // is faster, because looking at all subjects takes longer than emptying a few.
-func (f *Facts) ResetOnly(n Named) {
+func (f *Facts) ResetOnly(n FilledSubjects) {
 	f.Payment = risk.Payment{}
 	f.Any.resetOnly(n.Moves)
 	for ; n.Roles != 0; n.Roles &= n.Roles - 1 {
@@ -89,22 +89,22 @@ func (f *Facts) ResetOnly(n Named) {
 }
 
 // resetOnly writes only one of about 300 bytes for most subjects, because most are not listed.
-func (a *About) resetOnly(moves bool) {
+func (a *SubjectFacts) resetOnly(moves bool) {
 	switch {
 	case a.Listed:
-		*a = About{Codes: a.Codes[:0]}
+		*a = SubjectFacts{Codes: a.Codes[:0]}
 	case moves:
-		a.Present, a.Moves = false, Moves{}
+		a.Present, a.Moves = false, Velocity{}
 	default:
 		a.Present = false
 	}
 }
 
-// reset skips an About that is empty, because emptying all of them would take about a tenth of a
+// reset skips a SubjectFacts that is empty, because emptying all of them would take about a tenth of a
 // check.
-func (a *About) reset() {
+func (a *SubjectFacts) reset() {
 	if a.Present || a.Listed {
-		*a = About{Codes: a.Codes[:0]}
+		*a = SubjectFacts{Codes: a.Codes[:0]}
 	}
 }
 
@@ -122,7 +122,7 @@ const (
 func (f *Facts) bears(set subjects) risk.Advice {
 	most := risk.Advice(0)
 	bounded := true
-	each := func(bit subjects, a *About) {
+	each := func(bit subjects, a *SubjectFacts) {
 		if set&bit != 0 {
 			most, bounded = max(most, a.AtMost), bounded && a.AtMost != 0
 		}

@@ -29,9 +29,9 @@ func cleanFacts() *rules.Facts {
 // institutions list.
 func listedFacts() *rules.Facts {
 	f := cleanFacts()
-	payee := rules.About{Present: true, Listed: true, Suspect: true, Black: true, Level: 1, Codes: []uint16{2, 46}, Reporters: 2, Advice: risk.Deny}
+	payee := rules.SubjectFacts{Present: true, Listed: true, Suspect: true, Black: true, Level: 1, Codes: []uint16{2, 46}, Reporters: 2, Advice: risk.Deny}
 	f.Any, f.ByRole[risk.RolePayee], f.ByKind[risk.KindMerchant] = payee, payee, payee
-	f.ByKind[risk.KindIP] = rules.About{Present: true, Listed: true, Suspect: true, Hint: true, Level: 3, Codes: []uint16{12}, Reporters: 1, Advice: risk.StepUp}
+	f.ByKind[risk.KindIP] = rules.SubjectFacts{Present: true, Listed: true, Suspect: true, Hint: true, Level: 3, Codes: []uint16{12}, Reporters: 1, Advice: risk.StepUp}
 	return f
 }
 
@@ -50,7 +50,7 @@ func drawFacts(t *rapid.T) *rules.Facts {
 		Phase:        risk.Phase(rapid.IntRange(0, int(risk.Phases)).Draw(t, "phase")),
 		Purpose:      risk.Purpose(rapid.IntRange(0, int(risk.AllPurposes)).Draw(t, "purpose")),
 	}}
-	for _, a := range []*rules.About{&f.ByRole[risk.RolePayer], &f.ByRole[risk.RolePayee], &f.ByKind[risk.KindIP], &f.ByKind[risk.KindMerchant]} {
+	for _, a := range []*rules.SubjectFacts{&f.ByRole[risk.RolePayer], &f.ByRole[risk.RolePayee], &f.ByKind[risk.KindIP], &f.ByKind[risk.KindMerchant]} {
 		*a = drawAbout(t)
 		f.Any.Present = f.Any.Present || a.Present
 		if a.Listed {
@@ -60,12 +60,12 @@ func drawFacts(t *rapid.T) *rules.Facts {
 	return f
 }
 
-func drawAbout(t *rapid.T) rules.About {
-	a := rules.About{Present: rapid.Bool().Draw(t, "present")}
+func drawAbout(t *rapid.T) rules.SubjectFacts {
+	a := rules.SubjectFacts{Present: rapid.Bool().Draw(t, "present")}
 	if !rapid.Bool().Draw(t, "listed") {
 		return a
 	}
-	return rules.About{
+	return rules.SubjectFacts{
 		Present: true, Listed: true, Suspect: rapid.Bool().Draw(t, "suspect"), Own: rapid.Bool().Draw(t, "own"),
 		Origins: rapid.IntRange(0, 3).Draw(t, "origins"), Confidence: rapid.IntRange(0, 1000).Draw(t, "confidence"),
 		Victim: rapid.Bool().Draw(t, "victim"), Black: rapid.Bool().Draw(t, "black"),

@@ -41,7 +41,7 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		payment risk.Payment
-		listed  func(f *Facts) *About
+		listed  func(f *Facts) *SubjectFacts
 		visited int
 	}{
 		{"nothing known", home(risk.Payment{}), nil, 1},
@@ -52,10 +52,10 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 		{"an hour of two rules", risk.Payment{Country: "CN", Time: three}, nil, 3},
 		{"an hour of one rule", risk.Payment{Country: "CN", Time: three + 2*hourMillis}, nil, 2},
 		{"a condition that four rules share", risk.Payment{Country: "SG", Time: -1}, nil, 5},
-		{"something listed", home(risk.Payment{}), func(f *Facts) *About { return &f.Any }, 1},
-		{"something listed in the scene", home(risk.Payment{Scene: "inbound"}), func(f *Facts) *About { return &f.Any }, 2},
-		{"the payee listed", home(risk.Payment{}), func(f *Facts) *About { return &f.ByRole[risk.RolePayee] }, 2},
-		{"one of two who are asked about listed", home(risk.Payment{}), func(f *Facts) *About { return &f.ByKind[risk.KindIP] }, 2},
+		{"something listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.Any }, 1},
+		{"something listed in the scene", home(risk.Payment{Scene: "inbound"}), func(f *Facts) *SubjectFacts { return &f.Any }, 2},
+		{"the payee listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByRole[risk.RolePayee] }, 2},
+		{"one of two who are asked about listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByKind[risk.KindIP] }, 2},
 	} {
 		f := &Facts{Payment: test.payment}
 		if test.listed != nil {
@@ -97,9 +97,9 @@ func TestSharedConditionIsEvaluatedOnce(t *testing.T) {
 
 // No fact of one check may remain for the next one.
 func TestResetClearsAllFacts(t *testing.T) {
-	f := &Facts{Payment: risk.Payment{Amount: 1}, Any: About{Present: true, Listed: true, Codes: []uint16{1}}}
-	f.ByRole[risk.RolePayer] = About{Present: true, Moves: Moves{Mean: 1}}
-	f.ByKind[risk.KindIP] = About{Listed: true, Level: 1, AtMost: risk.Deny}
+	f := &Facts{Payment: risk.Payment{Amount: 1}, Any: SubjectFacts{Present: true, Listed: true, Codes: []uint16{1}}}
+	f.ByRole[risk.RolePayer] = SubjectFacts{Present: true, Moves: Velocity{Mean: 1}}
+	f.ByKind[risk.KindIP] = SubjectFacts{Listed: true, Level: 1, AtMost: risk.Deny}
 	f.Reset()
 	for _, name := range newTable(0).facts {
 		if got, want := name.value(f), name.value(&Facts{}); got.Equal(want).Value() != true {

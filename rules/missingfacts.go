@@ -11,7 +11,7 @@ import (
 // RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. A node counts
 // payments and looks up an acquirer's products only if an active rule needs the result. So the data
 // recorded for a past payment (its facts) can lack values that a newer rule reads. See
-// [Program.Uncounted].
+// [Program.RulesWithUncollectedFacts].
 type RulesWithMissingFacts struct{ rules []ruleWithMissingFacts }
 
 // ruleWithMissingFacts pairs a rule with the parts of its condition that can still be evaluated.
@@ -23,7 +23,7 @@ type ruleWithMissingFacts struct {
 // FindRulesWithMissingFacts returns the rules of p that read facts which were not collected for an
 // earlier program. The argument earlier describes the facts that were collected. Rules that never
 // stop a payment are omitted.
-func (p *Program) FindRulesWithMissingFacts(earlier *Wants) *RulesWithMissingFacts {
+func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {
 		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncounted(earlier) {

@@ -31,7 +31,7 @@ func TestRuleWithMissingFactsMayHaveStoppedAPayment(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", expression, err)
 		}
-		if got := p.FindRulesWithMissingFacts(earlierProgram.Wants()).MayHaveStopped(f); got != want {
+		if got := p.FindRulesWithMissingFacts(earlierProgram.NeededFacts()).MayHaveStopped(f); got != want {
 			t.Errorf("%s: got %v, want %v", expression, got, want)
 		}
 	}

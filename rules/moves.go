@@ -15,9 +15,9 @@ var WindowNames = [Windows]string{"1m", "10m", "1h", "24h", "7d", "30d"}
 
 var windowZH = [Windows]string{"1分钟", "10分钟", "1小时", "24小时", "7天", "30天"}
 
-// Moves has the velocity of a subject (事中交易动态): what this node has counted of its payments before
+// Velocity has the velocity of a subject (事中交易动态): what this node has counted of its payments before
 // this check. All fields are zero if it has counted none.
-type Moves struct {
+type Velocity struct {
 	Count   [Windows]int64 // number of payments, each counted once
 	Amount  [Windows]int64 // their total, in minor units of all currencies
 	Parties [Windows]int64 // approximate number of different counterparties
@@ -32,26 +32,26 @@ type Moves struct {
 }
 
 // addMoves adds the velocity facts of one subject.
-func (t *table) addMoves(prefix, who, zh string, bit subjects, at func(*Facts) *About) {
+func (t *table) addMoves(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	windows := uint8(0) // window of the facts that are added next
-	num := func(name, doc, zhDoc string, get func(*Moves) int64) {
+	num := func(name, doc, zhDoc string, get func(*Velocity) int64) {
 		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit, presence: true, moves: true, windows: windows,
 			num: func(f *Facts) int64 { return get(&at(f).Moves) }})
 	}
 	for w, window := range WindowNames {
 		windows = 1 << w
 		num("count_"+window, "number of payments in the last "+window+" that this node was asked about, of ", windowZH[w]+"内交易笔数",
-			func(m *Moves) int64 { return m.Count[w] })
+			func(m *Velocity) int64 { return m.Count[w] })
 		num("amount_"+window, "sum of the amounts of these payments in the last "+window+", in minor units, of ", windowZH[w]+"内交易金额",
-			func(m *Moves) int64 { return m.Amount[w] })
+			func(m *Velocity) int64 { return m.Amount[w] })
 		num("parties_"+window, "approximate number of different counterparties (see below) in the last "+window+", of ", windowZH[w]+"内对手方数",
-			func(m *Moves) int64 { return m.Parties[w] })
+			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
-	num("habit_payments", "number of earlier payments (same currency, not stopped) behind habit_mean and habit_spread, of ", "习惯样本笔数", func(m *Moves) int64 { return m.Payments })
-	num("habit_mean", "mean amount of the earlier payments, in minor units, of ", "习惯金额均值", func(m *Moves) int64 { return m.Mean })
-	num("habit_spread", "standard deviation of these amounts, in minor units, of ", "习惯金额标准差", func(m *Moves) int64 { return m.Spread })
-	num("excess", "how far this amount is above the mean, in hundredths of the standard deviation, of ", "金额超出习惯的程度（百分之一标准差）", func(m *Moves) int64 { return m.Excess })
+	num("habit_payments", "number of earlier payments (same currency, not stopped) behind habit_mean and habit_spread, of ", "习惯样本笔数", func(m *Velocity) int64 { return m.Payments })
+	num("habit_mean", "mean amount of the earlier payments, in minor units, of ", "习惯金额均值", func(m *Velocity) int64 { return m.Mean })
+	num("habit_spread", "standard deviation of these amounts, in minor units, of ", "习惯金额标准差", func(m *Velocity) int64 { return m.Spread })
+	num("excess", "how far this amount is above the mean, in hundredths of the standard deviation, of ", "金额超出习惯的程度（百分之一标准差）", func(m *Velocity) int64 { return m.Excess })
 }
 
 // firstWithSigns is the first protocol in which a rule set may read payer.signs_7d. Nodes that apply only older
@@ -65,9 +65,9 @@ func (t *table) addSigns(prefix string) {
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
 }
 
-// Wants describes which velocity the rules of a program read, and whether they read products. It
+// NeededFacts describes which velocity the rules of a program read, and whether they read products. It
 // includes rules in shadow mode.
-type Wants struct {
+type NeededFacts struct {
 	Roles [risk.Roles]bool
 	Kinds [risk.Kinds]bool
 	Any   bool // they read the velocity of at least one subject
@@ -81,7 +81,7 @@ type Wants struct {
 	Products bool
 }
 
-func (w *Wants) add(set subjects, windows uint8) {
+func (w *NeededFacts) add(set subjects, windows uint8) {
 	w.Windows |= windows
 	for r := risk.Role(1); r < risk.Roles; r++ {
 		w.Roles[r] = w.Roles[r] || set&roleBit(r) != 0
@@ -92,8 +92,8 @@ func (w *Wants) add(set subjects, windows uint8) {
 	w.Any = w.Any || set != 0
 }
 
-// Join adds the facts that another program reads.
-func (w *Wants) Join(o *Wants) {
+// Merge adds the facts that another program reads.
+func (w *NeededFacts) Merge(o *NeededFacts) {
 	for r := range w.Roles {
 		w.Roles[r] = w.Roles[r] || o.Roles[r]
 	}
@@ -103,8 +103,8 @@ func (w *Wants) Join(o *Wants) {
 	w.Any, w.Products, w.Habits, w.Signs, w.Windows = w.Any || o.Any, w.Products || o.Products, w.Habits || o.Habits, w.Signs || o.Signs, w.Windows|o.Windows
 }
 
-// Wants returns the facts that the node has to count or look up for this program.
-func (p *Program) Wants() *Wants { return &p.wants }
+// NeededFacts returns the facts that the node has to count or look up for this program.
+func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
 
 // moves returns the subjects whose velocity an expression reads, and the windows of it.
 func (c *closer) moves() (set subjects, windows uint8) {
@@ -143,7 +143,7 @@ func (p *Program) NeededProtocol() (protocol uint32, fact string) {
 
 // field returns a pointer to the value of a velocity fact, or nil if there is no fact with this
 // name.
-func (m *Moves) field(name string) *int64 {
+func (m *Velocity) field(name string) *int64 {
 	for w, window := range WindowNames {
 		switch name {
 		case "count_" + window:

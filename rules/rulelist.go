@@ -2,9 +2,9 @@ package rules
 
 import "go.yaml.in/yaml/v3"
 
-// Alone reports whether source is a single rule or a list of rules rather than a complete rule set.
+// IsRulesOnly reports whether source is a single rule or a list of rules rather than a complete rule set.
 // [Merge] can add such rules to a set.
-func Alone(source []byte) bool {
+func IsRulesOnly(source []byte) bool {
 	var file yaml.Node
 	if err := yaml.Unmarshal(source, &file); err != nil || len(file.Content) == 0 {
 		return false

@@ -246,7 +246,7 @@ func (p *paymentGenerator) next() *Facts {
 
 // addSubject marks a subject as present with the given probability, and usually gives it a payment
 // history.
-func (p *paymentGenerator) addSubject(a *About, percent int) {
+func (p *paymentGenerator) addSubject(a *SubjectFacts, percent int) {
 	if p.random.IntN(100) >= percent {
 		return
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Unknown is a word in a payment that is not documented and occurs in no rule. A word is the value
+// UnknownWord is a word in a payment that is not documented and occurs in no rule. A word is the value
 // of an enumerated field, such as the payment's channel or currency.
-type Unknown struct {
+type UnknownWord struct {
 	Field string // as in check.proto, for example payment.channel
 	Word  string
 }
@@ -20,9 +20,9 @@ type spelling struct {
 	standardWords [len(wordFields)]string // documented spelling, or else the given word
 }
 
-// Knows reports whether any rule of p mentions the word u, which another rule set reported as
+// MentionsWord reports whether any rule of p mentions the word u, which another rule set reported as
 // unknown.
-func (p *Program) Knows(u Unknown) bool {
+func (p *Program) MentionsWord(u UnknownWord) bool {
 	index := slices.IndexFunc(wordFields[:], func(w wordField) bool { return w.name == u.Field })
 	return index >= 0 && (p.words[index].knows(u.Word) || p.words[index].foldedWords[risk.FoldWord(u.Word)])
 }
@@ -41,7 +41,7 @@ func (l *lexicon) isPlainWord(vocabulary *risk.Vocabulary, word string) bool {
 
 // findSpellings returns the payment's words that need respelling, and appends unrecognised words to
 // unknown.
-func (p *Program) findSpellings(pay *risk.Payment, unknown []Unknown) (*spelling, []Unknown) {
+func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*spelling, []UnknownWord) {
 	s := &spelling{}
 	for i := range wordFields {
 		field, ruleWords := &wordFields[i], &p.words[i]
@@ -49,7 +49,7 @@ func (p *Program) findSpellings(pay *risk.Payment, unknown []Unknown) (*spelling
 		if ruleWords.isPlainWord(field.vocabulary, word) {
 			continue
 		}
-		standardWord, documented := field.vocabulary.Named(word)
+		standardWord, documented := field.vocabulary.Canonical(word)
 		switch {
 		case documented:
 		case !field.allowsCustom || ruleWords.knows(word):
@@ -57,7 +57,7 @@ func (p *Program) findSpellings(pay *risk.Payment, unknown []Unknown) (*spelling
 		case ruleWords.foldedWords[risk.FoldWord(word)]:
 			standardWord = word
 		default:
-			unknown = append(unknown, Unknown{field.name, word})
+			unknown = append(unknown, UnknownWord{field.name, word})
 			continue
 		}
 		s.fields |= 1 << i
@@ -137,17 +137,17 @@ func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool
 	return fires, err
 }
 
-// maxTries limits the word combinations that Missed tries per rule. Beyond it, Missed assumes that
+// maxTries limits the word combinations that RuleMissedBySpelling tries per rule. Beyond it, RuleMissedBySpelling assumes that
 // the rule would fire.
 const maxTries = 4096
 
-// Missed returns a rule that did not fire, but would fire or fail if the words in d.Unknown were
-// replaced. The rule may have been meant for this payment but use a different spelling. Missed
+// RuleMissedBySpelling returns a rule that did not fire, but would fire or fail if the words in d.Unknown were
+// replaced. The rule may have been meant for this payment but use a different spelling. RuleMissedBySpelling
 // returns nil if there is no such rule. f and d must come from the same call of [Program.Decide].
-func (p *Program) Missed(f *Facts, d *Decision) *Rule {
+func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
 	var unknown wordSet
 	for i := range wordFields {
-		if slices.ContainsFunc(d.Unknown, func(u Unknown) bool { return u.Field == wordFields[i].name }) {
+		if slices.ContainsFunc(d.Unknown, func(u UnknownWord) bool { return u.Field == wordFields[i].name }) {
 			unknown |= 1 << i
 		}
 	}

@@ -63,9 +63,9 @@ func FactDocs() []FactDoc {
 func newTable(offset time.Duration) *table {
 	t := &table{byName: map[string]*fact{}}
 	t.addPayment(offset)
-	t.addAbout("any", "any subject", "任一主体", subjectAny, func(f *Facts) *About { return &f.Any })
+	t.addAbout("any", "any subject", "任一主体", subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
 	for r := risk.Role(1); r < risk.Roles; r++ {
-		at := func(f *Facts) *About { return &f.ByRole[r] }
+		at := func(f *Facts) *SubjectFacts { return &f.ByRole[r] }
 		t.addAbout(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
 		if r != risk.RoleOther {
 			t.addMoves(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
@@ -75,7 +75,7 @@ func newTable(offset time.Duration) *table {
 		}
 	}
 	for k := risk.Kind(1); k < risk.Kinds; k++ {
-		at := func(f *Facts) *About { return &f.ByKind[k] }
+		at := func(f *Facts) *SubjectFacts { return &f.ByKind[k] }
 		t.addAbout(k.String(), "a subject of kind "+k.String(), k.Chinese(), kindBit(k), at)
 		t.addMoves(k.String(), "the subjects of kind "+k.String(), k.Chinese(), kindBit(k), at)
 	}
@@ -131,31 +131,31 @@ func (t *table) addProducts() {
 		zh:  "清算机构已向收单机构开放产品", flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
 }
 
-func (t *table) addAbout(prefix, who, zh string, bit subjects, at func(*Facts) *About) {
-	flag := func(name, doc, zhDoc string, get func(*About) bool) {
+func (t *table) addAbout(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+	flag := func(name, doc, zhDoc string, get func(*SubjectFacts) bool) {
 		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, about: bit,
 			flag: func(f *Facts) bool { return get(at(f)) }})
 	}
-	num := func(name, doc, zhDoc string, get func(*About) int64) {
+	num := func(name, doc, zhDoc string, get func(*SubjectFacts) int64) {
 		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit,
 			num: func(f *Facts) int64 { return get(at(f)) }})
 	}
-	flag("present", "takes part in the payment", "出现在交易中", func(a *About) bool { return a.Present })
+	flag("present", "takes part in the payment", "出现在交易中", func(a *SubjectFacts) bool { return a.Present })
 	t.byName[prefix+".present"].presence = true
-	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *About) bool { return a.Suspect })
-	num("level", "gravest level, 1 (gravest) to 3 or 0 for none, of the listings about ", "最高风险等级", func(a *About) int64 { return int64(a.Level) })
+	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *SubjectFacts) bool { return a.Suspect })
+	num("level", "gravest level, 1 (gravest) to 3 or 0 for none, of the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
 	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", about: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
-	num("reporters", "number of institutions that report ", "报送机构数", func(a *About) int64 { return int64(a.Reporters) })
-	num("origins", "number of independent origins among the reports about ", "独立来源数", func(a *About) int64 { return int64(a.Origins) })
-	num("confidence", "confidence, 0 to 1000, that the policy gives to the listings about ", "可信度", func(a *About) int64 { return int64(a.Confidence) })
-	flag("authority", "is listed by an authority, such as a court or a regulator", "由有权机构列入", func(a *About) bool { return a.Authority })
-	flag("own", "is reported by this node's own institution", "由本机构报送", func(a *About) bool { return a.Own })
-	flag("black", "is on a black list", "在黑名单", func(a *About) bool { return a.Black })
-	flag("hint", "is on a hint list", "有风险提示信息", func(a *About) bool { return a.Hint })
-	flag("watch", "is on a watch list", "在观察名单", func(a *About) bool { return a.Watch })
-	flag("victim", "is protected as a victim", "是受害人", func(a *About) bool { return a.Victim })
-	num("advice", "strictest advice, 0 for none, of the listings about ", "名单建议措施", func(a *About) int64 { return int64(a.Advice) })
+	num("reporters", "number of institutions that report ", "报送机构数", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
+	num("origins", "number of independent origins among the reports about ", "独立来源数", func(a *SubjectFacts) int64 { return int64(a.Origins) })
+	num("confidence", "confidence, 0 to 1000, that the policy gives to the listings about ", "可信度", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
+	flag("authority", "is listed by an authority, such as a court or a regulator", "由有权机构列入", func(a *SubjectFacts) bool { return a.Authority })
+	flag("own", "is reported by this node's own institution", "由本机构报送", func(a *SubjectFacts) bool { return a.Own })
+	flag("black", "is on a black list", "在黑名单", func(a *SubjectFacts) bool { return a.Black })
+	flag("hint", "is on a hint list", "有风险提示信息", func(a *SubjectFacts) bool { return a.Hint })
+	flag("watch", "is on a watch list", "在观察名单", func(a *SubjectFacts) bool { return a.Watch })
+	flag("victim", "is protected as a victim", "是受害人", func(a *SubjectFacts) bool { return a.Victim })
+	num("advice", "strictest advice, 0 for none, of the listings about ", "名单建议措施", func(a *SubjectFacts) int64 { return int64(a.Advice) })
 }
 
 var purposeNames = func() (names [risk.AllPurposes + 1]string) {

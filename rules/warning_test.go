@@ -281,10 +281,10 @@ func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
 // that is not a suspect becomes a victim, and f.Any becomes the combination of all subjects.
 func makeConsistent(f *rules.Facts) *rules.Facts {
 	f.Payment.Amount = max(0, f.Payment.Amount)
-	f.Any = rules.About{}
-	for _, a := range []*rules.About{&f.ByRole[risk.RolePayer], &f.ByRole[risk.RolePayee], &f.ByKind[risk.KindIP], &f.ByKind[risk.KindMerchant]} {
+	f.Any = rules.SubjectFacts{}
+	for _, a := range []*rules.SubjectFacts{&f.ByRole[risk.RolePayer], &f.ByRole[risk.RolePayee], &f.ByKind[risk.KindIP], &f.ByKind[risk.KindMerchant]} {
 		if a.Listed && !a.Suspect {
-			*a = rules.About{Present: true, Listed: true, Victim: true, Advice: a.Advice}
+			*a = rules.SubjectFacts{Present: true, Listed: true, Victim: true, Advice: a.Advice}
 		}
 		combined := &f.Any
 		combined.Present, combined.Listed, combined.Suspect = combined.Present || a.Present, combined.Listed || a.Listed, combined.Suspect || a.Suspect

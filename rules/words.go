@@ -234,7 +234,7 @@ func (p *Program) collectWords() {
 			}
 			for _, spelled := range u.spellings {
 				for _, word := range spelled {
-					if standard, ok := field.vocabulary.Named(word); ok && standard != word && risk.SameWord(standard, word) {
+					if standard, ok := field.vocabulary.Canonical(word); ok && standard != word && risk.SameWord(standard, word) {
 						l.respelledWords[standard] = true
 					}
 				}

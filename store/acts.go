@@ -13,7 +13,7 @@ import (
 
 // act records that this transaction has changed an act on a listing.
 func (c *stateTxn) act(ch *risk.Change) {
-	of, by := risk.ParseTakingKey(ch.Key)
+	of, by := risk.ParseMeasureRecordKey(ch.Key)
 	if c.acts[of] == nil {
 		c.acts[of] = map[risk.ID]bool{}
 	}
@@ -37,7 +37,7 @@ func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
 	defer it.Close()
 	committed := 0
 	for it.Rewind(); it.Valid() && committed < n; it.Next() {
-		_, by := risk.ParseTakingKey(it.Item().Key())
+		_, by := risk.ParseMeasureRecordKey(it.Item().Key())
 		if _, moved := mine[by]; !moved {
 			list, committed = append(list, by), committed+1
 		}
@@ -58,13 +58,13 @@ func (c *stateTxn) Count(table byte) (int, error) { return len(c.meta.small[tabl
 func (r *reader) Takers(risk.ListingID, int) ([]risk.ID, error) { return nil, errReadOnly }
 func (r *reader) Count(table byte) (int, error)                 { return len(r.meta.small[table]), nil }
 
-// Lives returns the longest lives of listings by code.
-func (s *Store) Lives() (risk.Lives, error) { return risk.LoadLives(s.state()) }
+// MaxLifetimes returns the maximum lifetimes of listings by code.
+func (s *Store) MaxLifetimes() (risk.MaxLifetimes, error) { return risk.LoadMaxLifetimes(s.state()) }
 
 // Protections returns the protections of the newest state, including ended ones, in the order in
 // which they began. It also returns the version of this state. There are few protections, so nodes
-// that answer checks keep them in memory. They read them again when a [Cut] reports a change.
-func (s *Store) Protections() (list []*risk.Protected, version uint64, err error) {
+// that answer checks keep them in memory. They read them again when a [TransactionChanges] reports a change.
+func (s *Store) Protections() (list []*risk.ProtectionDetail, version uint64, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list, version = nil, m.version()
 		records := m.small[risk.TableProtections]
@@ -85,7 +85,7 @@ func (s *Store) Protections() (list []*risk.Protected, version uint64, err error
 
 var errErased = errors.New("its body is gone")
 
-func protectedIn(txn *badger.Txn, key, value []byte) (*risk.Protected, error) {
+func protectedIn(txn *badger.Txn, key, value []byte) (*risk.ProtectionDetail, error) {
 	p, err := risk.ReadProtection(key, value)
 	if err != nil {
 		return nil, err
@@ -104,5 +104,5 @@ func protectedIn(txn *badger.Txn, key, value []byte) (*risk.Protected, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &risk.Protected{Protection: *p, Body: *content}, nil
+	return &risk.ProtectionDetail{Protection: *p, Body: *content}, nil
 }

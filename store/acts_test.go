@@ -24,7 +24,7 @@ func TestActsAreDeletedWithTheirListing(t *testing.T) {
 	log.reportAction(log.acquirer, risk.Deny, id)
 	mustApply(t, s, log.entries[from:])
 	list, _, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(1))
-	if err != nil || len(list) != 1 || list[0].Listing.Taken != (risk.Taken{risk.HoldFunds: 1, risk.Deny: 1}) {
+	if err != nil || len(list) != 1 || list[0].Listing.Taken != (risk.MeasureCounts{risk.HoldFunds: 1, risk.Deny: 1}) {
 		t.Fatalf("the counts are %v, %v", list, err)
 	}
 	from = len(log.entries)
@@ -65,7 +65,7 @@ func TestLostActIsNoticed(t *testing.T) {
 
 func TestOnCutReportsProtections(t *testing.T) {
 	log, dir, changed := newTestLog(), t.TempDir(), 0
-	options := Options{OnCut: func(c Cut) {
+	options := Options{OnCut: func(c TransactionChanges) {
 		if c.ProtectionsChanged {
 			changed++
 		}

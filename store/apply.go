@@ -46,23 +46,23 @@ type Key struct {
 	Token risk.Token
 }
 
-// Touched is a token of which a listing has changed. Delta is the change of the sum over its links;
+// TokenChange is a token of which a listing has changed. Delta is the change of the sum over its links;
 // see linkSum.
-type Touched struct {
+type TokenChange struct {
 	Key
 	Delta uint16
 }
 
-// Cut describes the changes of one transaction.
-type Cut struct {
+// TransactionChanges describes the changes of one transaction.
+type TransactionChanges struct {
 	Version uint64 // version of the state after it, for readers
 	Head    risk.Head
 	Time    int64 // the network's time
 
 	Protocol uint32 // the protocol in force; zero unless the network's record has changed
 
-	Linked   []Touched // tokens with a new or changed listing
-	Unlinked []Touched // tokens that have lost a listing, perhaps not the last
+	Linked   []TokenChange // tokens with a new or changed listing
+	Unlinked []TokenChange // tokens that have lost a listing, perhaps not the last
 
 	ScopesChanged, EpochsChanged, RulesChanged, NodesChanged, RevocationsChanged, InstitutionsChanged, PolicyChanged, ProtectionsChanged bool
 	PermitsChanged                                                                                                                       bool // or products, or institution codes
@@ -70,10 +70,10 @@ type Cut struct {
 
 // Apply applies entries in order, and returns a result for each. It skips entries that the state
 // already has. If an entry fails, the entries before it are in the state, and the store never
-// applies another one. [Store.Err] returns the error. Apply waits for [Store.Sound].
+// applies another one. [Store.Err] returns the error. Apply waits for [Store.WaitForChecksums].
 func (s *Store) Apply(entries []Entry) []Applied {
 	results := make([]Applied, len(entries))
-	if err := s.Sound(context.Background()); err != nil {
+	if err := s.WaitForChecksums(context.Background()); err != nil {
 		s.opts.Logger.Error("the state cannot go on", "error", s.fail(err))
 	}
 	for from := 0; from < len(entries); {
@@ -267,10 +267,10 @@ func (c *stateTxn) commit() error {
 	s.publish(m, c.forceChanges)
 	m.gen.keep(m.version(), c.writes)
 	linked, unlinked := c.touched()
-	s.opts.OnCut(Cut{
+	s.opts.OnCut(TransactionChanges{
 		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked,
 		ScopesChanged: c.changed[risk.TableScopes], EpochsChanged: c.changed[risk.TableEpochs],
-		RulesChanged: c.changed[risk.TableRulesHead] || c.changed[risk.TableRulesForce] || c.changed[risk.TableStagedRules], NodesChanged: c.changed[risk.TableNodes],
+		RulesChanged: c.changed[risk.TableRulesHead] || c.changed[risk.TableRulesActivation] || c.changed[risk.TableStagedRules], NodesChanged: c.changed[risk.TableNodes],
 		RevocationsChanged: c.changed[risk.TableRevocations], InstitutionsChanged: c.changed[risk.TableInstitutions],
 		PolicyChanged:      c.changed[risk.TablePolicy] || c.changed[risk.TableNetwork], // the protocol determines the built-in policy
 		ProtectionsChanged: c.changed[risk.TableProtections],
@@ -300,12 +300,12 @@ func (s *Store) Verify(signed *risk.Signed, at int64) (command *risk.Command, er
 	return command, err
 }
 
-// Known returns what the state remembers of a command, and the head of this state; see
-// [risk.Known].
-func (s *Store) Known(id risk.Hash, notAfter int64) (found *risk.Remembered, head risk.Head, err error) {
+// LookupOutcome returns what the state remembers of a command, and the head of this state; see
+// [risk.LookupOutcome].
+func (s *Store) LookupOutcome(id risk.Hash, notAfter int64) (found *risk.CommandOutcome, head risk.Head, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		head = m.head
-		found, err = risk.Known(&reader{meta: m, txn: txn}, id, notAfter)
+		found, err = risk.LookupOutcome(&reader{meta: m, txn: txn}, id, notAfter)
 		return err
 	})
 	return found, head, err

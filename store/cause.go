@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Why returns the reason given when the listing was last lifted, suspended or resumed. It returns
+// ChangeReason returns the reason given when the listing was last lifted, suspended or resumed. It returns
 // "" if no reason was given or the text has been deleted.
-func (r *Reader) Why(version uint64, l *risk.Listing) (text string, err error) {
+func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err error) {
 	if l.Cause == (risk.ItemID{}) {
 		return "", nil
 	}

@@ -15,7 +15,7 @@ import (
 
 // An institution can have many listings (blacklist entries) about one subject, because it may
 // report the subject under every list and risk code. Ended listings also stay in the state for half
-// a year. A payment check uses at most risk.MaxVoices listings per reporting institution. It
+// a year. A payment check uses at most risk.MaxListingsPerReporter listings per reporting institution. It
 // prefers listings that are in force, and among these the most serious.
 //
 // Making this choice requires reading all of the subject's listings. The choice is therefore cached
@@ -57,8 +57,8 @@ func (c *choiceCache) save(k Key, choice *chosenListings) {
 }
 
 // chooseListings returns the listings that a check uses for a token. It is called only if some
-// reporter has more than risk.MaxVoices listings for the token.
-func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.Standing, error) {
+// reporter has more than risk.MaxListingsPerReporter listings for the token.
+func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.ListingDetail, error) {
 	var links []link
 	linksSum := uint64(0)
 	err := walk(txn, subjectPrefix(k.Kind, k.Token), func(item *badger.Item) error {
@@ -88,7 +88,7 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.S
 	}
 	choice := &chosenListings{linksSum: linksSum}
 	choice.from, choice.until = unchangedPeriod(all, now)
-	var chosen []risk.Standing
+	var chosen []risk.ListingDetail
 	for start := 0; start < len(all); {
 		end := start + 1
 		for end < len(all) && links[end].key.Reporter == links[start].key.Reporter {
@@ -104,8 +104,8 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.S
 	return chosen, nil
 }
 
-func readLinkedListings(txn *badger.Txn, links []link) ([]risk.Standing, error) {
-	list := make([]risk.Standing, 0, len(links))
+func readLinkedListings(txn *badger.Txn, links []link) ([]risk.ListingDetail, error) {
+	list := make([]risk.ListingDetail, 0, len(links))
 	for i := range links {
 		standing, err := standingBehind(txn, &links[i])
 		if err != nil {
@@ -117,7 +117,7 @@ func readLinkedListings(txn *badger.Txn, links []link) ([]risk.Standing, error) 
 }
 
 // unchangedPeriod returns the period around now during which no listing takes effect or expires.
-func unchangedPeriod(list []risk.Standing, now int64) (from, until int64) {
+func unchangedPeriod(list []risk.ListingDetail, now int64) (from, until int64) {
 	from, until = math.MinInt64, math.MaxInt64
 	for i := range list {
 		for _, boundary := range []int64{list[i].Body.Effective, list[i].Listing.Item.Expiry} {
@@ -131,14 +131,14 @@ func unchangedPeriod(list []risk.Standing, now int64) (from, until int64) {
 	return from, until
 }
 
-// mostSerious returns the indexes of up to risk.MaxVoices preferred listings, in ascending order.
+// mostSerious returns the indexes of up to risk.MaxListingsPerReporter preferred listings, in ascending order.
 // All listings must come from the same reporter.
-func mostSerious(list []risk.Standing, now int64) []int {
+func mostSerious(list []risk.ListingDetail, now int64) []int {
 	indexes := make([]int, len(list))
 	for i := range indexes {
 		indexes[i] = i
 	}
-	if len(list) <= risk.MaxVoices {
+	if len(list) <= risk.MaxListingsPerReporter {
 		return indexes
 	}
 	rank := func(i int) (isEnded, level int) {
@@ -156,10 +156,10 @@ func mostSerious(list []risk.Standing, now int64) []int {
 		return cmp.Or(endedA-endedB, cmp.Compare(levelA, levelB),
 			cmp.Compare(list[b].Listing.Item.Expiry, list[a].Listing.Item.Expiry))
 	})
-	if first := firstDelay(list); first >= 0 && !slices.Contains(indexes[:risk.MaxVoices], first) {
-		indexes[risk.MaxVoices-1] = first
+	if first := firstDelay(list); first >= 0 && !slices.Contains(indexes[:risk.MaxListingsPerReporter], first) {
+		indexes[risk.MaxListingsPerReporter-1] = first
 	}
-	indexes = indexes[:risk.MaxVoices]
+	indexes = indexes[:risk.MaxListingsPerReporter]
 	slices.Sort(indexes)
 	return indexes
 }
@@ -167,7 +167,7 @@ func mostSerious(list []risk.Standing, now int64) []int {
 // firstDelay returns the index of the listing with the earliest settlement delay, or -1. This
 // listing is always chosen. Otherwise its reporter could hide it behind other listings and start a
 // new delay.
-func firstDelay(list []risk.Standing) int {
+func firstDelay(list []risk.ListingDetail) int {
 	first := -1
 	for i := range list {
 		if from := list[i].Listing.DelayFrom; from != 0 && (first < 0 || from < list[first].Listing.DelayFrom) {

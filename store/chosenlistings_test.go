@@ -18,7 +18,7 @@ func (log *testLog) reportCodes(a author, level uint8, lifetime int64, from, to 
 	return log.propose(a, &risk.Listings{}, items, bodies)
 }
 
-func riskCodes(list []risk.Standing) (out []uint16) {
+func riskCodes(list []risk.ListingDetail) (out []uint16) {
 	for i := range list {
 		out = append(out, list[i].Listing.Item.Code)
 	}
@@ -40,7 +40,7 @@ func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 	codesAt := func(now int64) map[uint16]bool {
 		t.Helper()
 		list, sum, err := s.Reader().StandingAt(s.Version(), risk.KindIP, tokenOf(1), now)
-		if err != nil || len(list) != risk.MaxVoices+1 {
+		if err != nil || len(list) != risk.MaxListingsPerReporter+1 {
 			t.Fatalf("%d listings, %v", len(list), err)
 		}
 		if _, sumNow, _ := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(1)); sumNow != sum {

@@ -80,9 +80,9 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 }
 
 // Holidays returns the periods during which deadlines are paused.
-func (s *Store) Holidays() (risk.ClosedDays, error) { return risk.LoadClosedDays(s.state()) }
+func (s *Store) Holidays() (risk.Holidays, error) { return risk.LoadHolidays(s.state()) }
 
 // ClosedDays is the old name of Holidays.
 //
 // Deprecated: see [Store.Holidays].
-func (s *Store) ClosedDays() (risk.ClosedDays, error) { return s.Holidays() }
+func (s *Store) ClosedDays() (risk.Holidays, error) { return s.Holidays() }

@@ -126,12 +126,12 @@ func answersOf(s *Store) (string, error) {
 	out := json.NewEncoder(hash)
 	add := func(answer any, err error) error { return errors.Join(err, out.Encode(answer)) }
 	r, version := s.Reader(), s.Version()
-	var tokens []Touched
+	var tokens []TokenChange
 	err := r.Tokens(version, func(kind risk.Kind, token risk.Token, sum uint16) error {
-		tokens = append(tokens, Touched{Key{kind, token}, sum})
+		tokens = append(tokens, TokenChange{Key{kind, token}, sum})
 		return nil
 	})
-	slices.SortFunc(tokens, func(a, b Touched) int {
+	slices.SortFunc(tokens, func(a, b TokenChange) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), bytes.Compare(a.Token[:], b.Token[:]))
 	})
 	for _, k := range tokens {

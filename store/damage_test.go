@@ -294,7 +294,7 @@ func TestASmallRecordThatIsLostStopsTheStart(t *testing.T) {
 
 func TestFailedCommitAppliesNothing(t *testing.T) {
 	log := newTestLog()
-	s := openStore(t, t.TempDir(), Options{OnCut: func(Cut) { t.Error("a cut was told of") }})
+	s := openStore(t, t.TempDir(), Options{OnCut: func(TransactionChanges) { t.Error("a cut was told of") }})
 	mustClose(t, s) // badger takes no commit any more
 	for i, r := range s.Apply(log.addOtherEntries(2)) {
 		if r.Err == nil || r.Result.Leaf {

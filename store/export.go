@@ -11,7 +11,7 @@ import (
 )
 
 // Listings is like [Store.Export] without a filter.
-func (s *Store) Listings(ctx context.Context, visit func(*risk.Standing) error) error {
+func (s *Store) Listings(ctx context.Context, visit func(*risk.ListingDetail) error) error {
 	return s.Export(ctx, func(*risk.Listing) bool { return true }, visit)
 }
 
@@ -23,7 +23,7 @@ func (s *Store) Listings(ctx context.Context, visit func(*risk.Standing) error) 
 //
 // Export scans the listings rather than the links. Links are sorted by token, so following them
 // would read a different disk block for nearly every listing.
-func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, visit func(*risk.Standing) error) error {
+func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, visit func(*risk.ListingDetail) error) error {
 	return s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		net, err := risk.LoadNetwork(&reader{meta: m})
 		if err != nil || net == nil {
@@ -45,7 +45,7 @@ type exporter struct {
 	ctx      context.Context
 	txn      *badger.Txn
 	isWanted func(*risk.Listing) bool
-	visit    func(*risk.Standing) error
+	visit    func(*risk.ListingDetail) error
 
 	now       int64  // time of the latest command
 	unlinked  uint64 // number of unlinked listings not yet seen

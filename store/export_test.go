@@ -32,8 +32,8 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 		mustApply(t, s, log.entries)
 		for _, includeEnded := range []bool{true, false} {
 			isWanted := func(l *risk.Listing) bool { return includeEnded || l.ActiveAt(log.now) }
-			got, want := map[risk.ListingID]risk.Standing{}, map[risk.ListingID]risk.Standing{}
-			err := s.Export(ctx, isWanted, func(standing *risk.Standing) error {
+			got, want := map[risk.ListingID]risk.ListingDetail{}, map[risk.ListingID]risk.ListingDetail{}
+			err := s.Export(ctx, isWanted, func(standing *risk.ListingDetail) error {
 				if _, isDuplicate := got[standing.Listing.ID]; isDuplicate {
 					return fmt.Errorf("listing %s was visited twice", standing.Listing.ID)
 				}
@@ -89,7 +89,7 @@ func TestExportOfADamagedStateFails(t *testing.T) {
 			mustApply(t, s, log.entries[:firstEntries])
 			mustApply(t, s, log.entries[firstEntries:]) // advances the version beyond the link's
 			damage(t, s, risk.ListingRecordKey(id))
-			if err := s.Listings(ctx, func(*risk.Standing) error { return nil }); !errors.Is(err, ErrDamaged) {
+			if err := s.Listings(ctx, func(*risk.ListingDetail) error { return nil }); !errors.Is(err, ErrDamaged) {
 				t.Errorf("got %v, want ErrDamaged", err)
 			}
 		})

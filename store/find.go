@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Behind calls visit for each listing whose key is greater than after, in key order, until visit
+// ListingsAfter calls visit for each listing whose key is greater than after, in key order, until visit
 // returns false. If kind is not zero, it visits only listings of that kind. The result end reports
 // whether the last listing was reached.
 //
@@ -17,9 +17,9 @@ import (
 // listings by passing the last key it saw, even across replicas or versions. A listing that does
 // not end in the meantime is visited exactly once.
 //
-// If a disk block is damaged while the node runs, Behind silently skips its keys, because Behind
+// If a disk block is damaged while the node runs, ListingsAfter silently skips its keys, because ListingsAfter
 // does not know how many keys to expect. [Store.Listings] and the next startup detect the damage.
-func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, visit func(*Place) (more bool, err error)) (end bool, err error) {
+func (r *Reader) ListingsAfter(version uint64, after risk.ListingKey, kind risk.Kind, visit func(*ListingCursor) (more bool, err error)) (end bool, err error) {
 	prefix, start := []byte{prefixLink}, []byte{prefixLink}
 	if kind != 0 {
 		prefix = append(prefix, byte(kind))
@@ -33,7 +33,7 @@ func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, v
 	err = r.gen.scan(version, func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 		defer it.Close()
-		p := &Place{gen: r.gen, txn: txn, state: cachedState{direct{reader{txn: txn}}, map[string][]byte{}}}
+		p := &ListingCursor{gen: r.gen, txn: txn, state: cachedState{direct{reader{txn: txn}}, map[string][]byte{}}}
 		defer p.close()
 		for it.Seek(start); it.Valid(); it.Next() {
 			p.item = it.Item()
@@ -48,8 +48,8 @@ func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, v
 	return end && err == nil, err
 }
 
-// Place is the current position of [Reader.Behind]. It is valid only until visit returns.
-type Place struct {
+// ListingCursor is the current position of [Reader.ListingsAfter]. It is valid only until visit returns.
+type ListingCursor struct {
 	Key risk.ListingKey
 
 	gen          *generation
@@ -59,19 +59,19 @@ type Place struct {
 	subjectLinks *badger.Iterator // reused across calls to Subject
 }
 
-func (p *Place) close() {
+func (p *ListingCursor) close() {
 	if p.subjectLinks != nil {
 		p.subjectLinks.Close()
 	}
 }
 
 // Listing returns the listing at this position.
-func (p *Place) Listing() (*risk.Standing, error) { return standingAt(p.txn, p.item) }
+func (p *ListingCursor) Listing() (*risk.ListingDetail, error) { return standingAt(p.txn, p.item) }
 
 // Subject returns the listings that a payment check would use for this listing's subject. The
-// argument standing must be the result of [Place.Listing]. [Reader.StandingAt] returns the same
+// argument standing must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the same
 // result, but is three times as expensive.
-func (p *Place) Subject(standing *risk.Standing, now int64) (list []risk.Standing, err error) {
+func (p *ListingCursor) Subject(standing *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
 	prefix := subjectPrefix(p.Key.Kind, p.Key.Token)
 	if p.subjectLinks == nil {
 		p.subjectLinks = p.txn.NewIterator(badger.IteratorOptions{Prefix: prefix[:1]})
@@ -87,7 +87,7 @@ func (p *Place) Subject(standing *risk.Standing, now int64) (list []risk.Standin
 			reporter, listingCount = linkReporter, 0
 		}
 		listingCount++
-		if maxCount = max(maxCount, listingCount); maxCount > risk.MaxVoices {
+		if maxCount = max(maxCount, listingCount); maxCount > risk.MaxListingsPerReporter {
 			continue
 		}
 		l, err := readLink(it.Item())
@@ -104,7 +104,7 @@ func (p *Place) Subject(standing *risk.Standing, now int64) (list []risk.Standin
 		}
 		list = append(list, *other)
 	}
-	if maxCount > risk.MaxVoices {
+	if maxCount > risk.MaxListingsPerReporter {
 		if list, err = p.gen.chooseListings(p.txn, Key{p.Key.Kind, p.Key.Token}, now); err != nil {
 			return nil, err
 		}

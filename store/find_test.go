@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Paging must visit the same listings as a single pass. Place.Subject must return the same listings
+// Paging must visit the same listings as a single pass. ListingCursor.Subject must return the same listings
 // as a payment check, even if a reporter has more listings about a subject than a check uses.
 func TestPagingVisitsEachListingOnce(t *testing.T) {
 	log := newTestLog()
@@ -27,7 +27,7 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 		for end := false; !end; {
 			n := 0
 			var err error
-			end, err = s.Reader().Behind(s.Version(), after, kind, func(p *Place) (bool, error) {
+			end, err = s.Reader().ListingsAfter(s.Version(), after, kind, func(p *ListingCursor) (bool, error) {
 				if n == pageSize {
 					return false, nil
 				}

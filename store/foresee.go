@@ -13,9 +13,9 @@ import (
 // errFar is returned if the entries do not fit into one transaction.
 var errFar = errors.New("the state is too far behind to foresee that; ask again when it has applied more")
 
-// ForeseeNodes returns the node records as they will be after some entries. It does not change the
+// PreviewNodes returns the node records as they will be after some entries. It does not change the
 // state, and may run at the same time as Apply. Entries that the state already has are skipped.
-func (s *Store) ForeseeNodes(entries []Entry) (nodes []*risk.PutNode, err error) {
+func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.PutNode, err error) {
 	err = s.newest(func(m *meta, _ *badger.Txn) error {
 		apart := &Store{opts: s.opts, hasher: lthash.NewHasher()} // does not share the data with which Apply works
 		apart.now.Store(m)

@@ -22,7 +22,7 @@ func TestForeseeNodesPredictsWithoutAChange(t *testing.T) {
 	log.propose(log.hub, record('n', "n:2"), nil, nil)
 	log.propose(log.acquirer, record('x', "x:1"), nil, nil) // it may not
 	log.propose(log.hub, record('m', "m:1"), nil, nil)
-	nodes, err := s.ForeseeNodes(log.entries[applied-1:]) // the first is applied already
+	nodes, err := s.PreviewNodes(log.entries[applied-1:]) // the first is applied already
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestForeseeNodesWorksBehindManyReports(t *testing.T) {
 	}
 	log.propose(log.hub, &risk.PutNode{Node: risk.ID{'n'}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h",
 		Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}, nil, nil)
-	nodes, err := s.ForeseeNodes(log.entries[applied:])
+	nodes, err := s.PreviewNodes(log.entries[applied:])
 	if err != nil || len(nodes) != 1 {
 		t.Errorf("%d nodes, %v", len(nodes), err)
 	}

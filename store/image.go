@@ -57,7 +57,7 @@ func (s *Store) OpenImage(wanted func() error) (*Image, error) {
 }
 
 func (s *Store) openImage(wanted func() error) (image *Image, of *meta, err error) {
-	if err := errors.Join(s.Sound(context.Background()), s.roomForImage()); err != nil {
+	if err := errors.Join(s.WaitForChecksums(context.Background()), s.roomForImage()); err != nil {
 		return nil, nil, fmt.Errorf("write an image: %w", err)
 	}
 	dir := filepath.Join(s.dir, imagesDir)

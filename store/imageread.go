@@ -220,12 +220,12 @@ func wellFormed(key []byte) bool {
 	case risk.TableEarlierVersions:
 		return len(key) == risk.EarlierVersionKeyBytes
 	case risk.TableActs, risk.TableFindings:
-		return len(key) == risk.TakingKeyBytes
+		return len(key) == risk.MeasureRecordKeyBytes
 	case risk.TableRuleSets:
 		return len(key) == 1+4
 	case risk.TableDaysClosed:
 		return len(key) == 1+len(risk.ID{})+4
-	case risk.TableInstitutions, risk.TableNodes, risk.TableReputations, risk.TableComplaints, risk.TableFiled, risk.TableSealingKeys:
+	case risk.TableInstitutions, risk.TableNodes, risk.TableReputations, risk.TableComplaints, risk.TableOpenComplaintCounts, risk.TableSealingKeys:
 		return len(key) == 1+len(risk.ID{})
 	case risk.TableKeys:
 		return len(key) == 1+2*len(risk.ID{})

@@ -64,15 +64,15 @@ func (f *inForce) reset() {
 	f.lastCount, f.runningCount = inForceCount{}, nil
 }
 
-// InForce returns the number of listings in force at the given time, in Unix milliseconds. If the
+// CountInForce returns the number of listings in force at the given time, in Unix milliseconds. If the
 // latest command is newer, its time is used instead. Listings that take effect later are included.
 //
-// If a recount is due, InForce waits until the recount finishes or ctx is done, and then returns
+// If a recount is due, CountInForce waits until the recount finishes or ctx is done, and then returns
 // the latest count. The result known is false until the first count completes.
 //
 // The count may include recently expired listings. It lags by at most 0.1 ms per listing in the
 // state, or 100 seconds for a million listings.
-func (s *Store) InForce(ctx context.Context, at int64) (n uint64, known bool) {
+func (s *Store) CountInForce(ctx context.Context, at int64) (n uint64, known bool) {
 	select {
 	case <-s.recount(at):
 	case <-ctx.Done():

@@ -11,7 +11,7 @@ import (
 
 func inForceAt(t fataler, s *Store, at int64) uint64 {
 	t.Helper()
-	n, known := s.InForce(ctx, at)
+	n, known := s.CountInForce(ctx, at)
 	if !known {
 		t.Fatalf("the number of listings in force is unknown")
 	}
@@ -80,7 +80,7 @@ func TestInForceReturnsBeforeTheFirstCountIsDone(t *testing.T) {
 	defer mustClose(t, s)
 	mustApply(t, s, log.entries)
 	s.inForce.runningCount, s.inForce.done = &inForceCount{at: log.now}, make(chan struct{}) // pretend that a recount is running
-	if n, known := s.InForce(cancelled(), log.now); known {
+	if n, known := s.CountInForce(cancelled(), log.now); known {
 		t.Errorf("got a count of %d, want unknown during the first scan", n)
 	}
 }

@@ -36,7 +36,7 @@ func noteOf(n, tokens int, at int64) *Note {
 	note := &Note{At: at, Transaction: fmt.Sprintf("T-%03d", n), Amount: 9900, Currency: "CNY", Phase: risk.PhaseIn,
 		Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: 7}
 	for i := range tokens {
-		note.Asked = append(note.Asked, risk.Asked{Kind: risk.KindPhone, Epoch: 1, Token: tokenOf(n*1000 + i)})
+		note.Asked = append(note.Asked, risk.TokenLookup{Kind: risk.KindPhone, Epoch: 1, Token: tokenOf(n*1000 + i)})
 	}
 	note.Subjects = []NoteSubject{{Kind: risk.KindPhone, Role: risk.RolePayee, Asked: tokens}}
 	return note
@@ -54,7 +54,7 @@ func findOneAlert(n *Note) ([]Alert, bool) {
 	if len(n.Told) > 0 {
 		return nil, false
 	}
-	n.Told = []Told{{Listing: risk.ListingID{Leaf: 9, Item: 1}, Advice: risk.Deny, Level: 1, List: risk.ListBlack, Code: 12, Expires: 99}}
+	n.Told = []NotifiedListing{{Listing: risk.ListingID{Leaf: 9, Item: 1}, Advice: risk.Deny, Level: 1, List: risk.ListBlack, Code: 12, Expires: 99}}
 	n.Size++
 	return []Alert{{At: n.At, What: Listed, Transaction: n.Transaction}}, true
 }
@@ -99,7 +99,7 @@ func FuzzNote(f *testing.F) {
 	f.Add(n.encode())
 	f.Add((&Note{}).encode())
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		if n, err := decodeNote(raw); err == nil && len(n.Asked) > risk.MaxAsked {
+		if n, err := decodeNote(raw); err == nil && len(n.Asked) > risk.MaxTokenLookups {
 			t.Errorf("%d tokens", len(n.Asked))
 		}
 	})

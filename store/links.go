@@ -196,7 +196,7 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	if err != nil {
 		return err
 	}
-	return c.linkAgain((&risk.Standing{Listing: *listing, Body: *content}).Key(), listing.ID)
+	return c.linkAgain((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
 }
 
 // linkAgain writes a link again if it leads to the given listing.
@@ -208,12 +208,12 @@ func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 }
 
 // touched returns the tokens of the links that this transaction has changed.
-func (c *stateTxn) touched() (linked, unlinked []Touched) {
-	linked = make([]Touched, 0, len(c.moved))
+func (c *stateTxn) touched() (linked, unlinked []TokenChange) {
+	linked = make([]TokenChange, 0, len(c.moved))
 	var room [risk.ListingKeyBytes + risk.ItemIDBytes]byte
 	for _, l := range c.moved {
 		raw := l.key.AppendTo(room[:0])
-		t := Touched{Key: Key{l.key.Kind, l.key.Token}}
+		t := TokenChange{Key: Key{l.key.Kind, l.key.Token}}
 		if l.version != 0 {
 			t.Delta -= linkSum(raw, l.version)
 		}

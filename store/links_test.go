@@ -68,7 +68,7 @@ func TestOlderLinksOfATokenAreRefused(t *testing.T) {
 // The token sums from a scan are the same as the sums that are updated with each transaction.
 func TestTokenSumsEqualThoseOfTheScan(t *testing.T) {
 	log, sums := newTestLog(), map[Key]uint16{}
-	s := openStore(t, t.TempDir(), Options{OnCut: func(c Cut) {
+	s := openStore(t, t.TempDir(), Options{OnCut: func(c TransactionChanges) {
 		for _, one := range slices.Concat(c.Linked, c.Unlinked) {
 			sums[one.Key] += one.Delta
 		}

@@ -87,12 +87,12 @@ func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error 
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", id, err)
 	}
-	if speaker := l.Speaker(); speaker != (risk.ItemID{}) {
+	if speaker := l.ContentItem(); speaker != (risk.ItemID{}) {
 		if said, err := readBody(s.txn, speaker); err != nil || said.Erased() {
 			return fmt.Errorf("listing %s: the body %s that speaks for it is missing: %v", id, speaker, err)
 		}
 	}
-	key := (&risk.Standing{Listing: *l, Body: *content}).Key()
+	key := (&risk.ListingDetail{Listing: *l, Body: *content}).Key()
 	if s.isLinked(id) {
 		s.add(&s.led, linkKey(key), id, version)
 		return nil
@@ -120,7 +120,7 @@ func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err 
 	if err != nil {
 		return body, fmt.Errorf("body %s: %w", l.Rev, err)
 	}
-	if !l.HoldsBody(&body) {
+	if !l.MatchesBody(&body) {
 		return body, errOtherBody(l.Rev)
 	}
 	return body, nil

@@ -65,9 +65,9 @@ func TestBadRecordBeforeManyOthersIsRefused(t *testing.T) {
 	}
 	bad := bytes.Clone(image[:head])
 	for i := range 100_000 {
-		table := byte(risk.TableRemembered) // the first cannot be read
+		table := byte(risk.TableCommandOutcomes) // the first cannot be read
 		if i > 0 {
-			table = risk.TableLives // records of this table have no due time
+			table = risk.TableMaxLifetimes // records of this table have no due time
 		}
 		key := binary.BigEndian.AppendUint64([]byte{table}, uint64(i))
 		bad = append(binary.BigEndian.AppendUint32(append(bad, table), uint32(len(key))), key...)

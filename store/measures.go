@@ -15,7 +15,7 @@ func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.
 		if err != nil || raw == nil {
 			return err
 		}
-		act, err := risk.ReadTaking(key, raw)
+		act, err := risk.ReadMeasureRecord(key, raw)
 		if err != nil {
 			return damage("a measure because of listing %s: %w", id, err)
 		}

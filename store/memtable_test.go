@@ -35,10 +35,10 @@ func (log *testLog) reviseLargest(note string) {
 // in a case with a listing that the largest command revises.
 func (log *testLog) publishCaseMembers() {
 	text := strings.Repeat("y", 300)
-	for n := range risk.MaxFollowers {
+	for n := range risk.MaxIndirectChanges {
 		item, body := log.newListing(n, text, day, 0)
 		phone, other := log.newListing(n, text, day, 0)
-		phone.Op, phone.Kind, phone.Scope = risk.ItemAlso, risk.KindPhone, risk.Scope{}
+		phone.Op, phone.Kind, phone.Scope = risk.ItemAddIdentifier, risk.KindPhone, risk.Scope{}
 		log.propose(log.acquirer, &risk.Listings{}, []risk.Item{item, phone}, []risk.Body{body, other})
 	}
 }
@@ -53,7 +53,7 @@ func TestSmallestTableInMemoryHoldsTheLargestCommand(t *testing.T) {
 	for i := range 17 {
 		log.publish(log.bank, "", subjects(512*i, 512)...)
 	}
-	if n := len(log.entries[len(newTestLog().entries)+risk.MaxFollowers].Data); n > risk.MaxEntryBytes || n < risk.MaxEntryBytes-16<<10 {
+	if n := len(log.entries[len(newTestLog().entries)+risk.MaxIndirectChanges].Data); n > risk.MaxEntryBytes || n < risk.MaxEntryBytes-16<<10 {
 		t.Fatalf("the largest command has %d bytes of %d", n, risk.MaxEntryBytes)
 	}
 	s := openStore(t, t.TempDir(), Options{MemTableBytes: MinMemTableBytes})

@@ -98,7 +98,7 @@ func TestSlowReaderDoesNotDelayAnImage(t *testing.T) {
 	sending, goOn, read := make(chan struct{}), make(chan struct{}), make(chan int)
 	go func() {
 		n := 0
-		_ = s.Listings(ctx, func(*risk.Standing) error { // the count tells
+		_ = s.Listings(ctx, func(*risk.ListingDetail) error { // the count tells
 			if n++; n == 1 {
 				close(sending)
 				<-goOn

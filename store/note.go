@@ -21,12 +21,12 @@ type Note struct {
 	Advice      risk.Advice // advice of the verdict
 
 	Subjects []NoteSubject
-	Asked    []risk.Asked // tokens of all subjects, in the order of the subjects
+	Asked    []risk.TokenLookup // tokens of all subjects, in the order of the subjects
 
 	// Told has the listings about this payment that the institution has been told of: those
 	// of the verdict, and later those of alerts. Size is the size of the ledger at that time.
 	// An older state has nothing new.
-	Told []Told
+	Told []NotifiedListing
 	Size uint64
 
 	// Since is set when the note is written: the oldest size of the ledger with which one of
@@ -41,8 +41,8 @@ type NoteSubject struct {
 	Asked int
 }
 
-// Told is a listing as the institution was told of it.
-type Told struct {
+// NotifiedListing is a listing as the institution was told of it.
+type NotifiedListing struct {
 	Listing risk.ListingID
 	Subject uint8
 	Advice  risk.Advice
@@ -122,17 +122,17 @@ func decodeNote(raw []byte) (*Note, error) {
 	n.Subjects = make([]NoteSubject, r.count(risk.MaxSubjects))
 	total := 0
 	for i := range n.Subjects {
-		n.Subjects[i] = NoteSubject{risk.Kind(r.byte()), risk.Role(r.byte()), r.count(risk.MaxAsked)}
+		n.Subjects[i] = NoteSubject{risk.Kind(r.byte()), risk.Role(r.byte()), r.count(risk.MaxTokenLookups)}
 		total += n.Subjects[i].Asked
 	}
-	n.Asked = make([]risk.Asked, r.count(risk.MaxAsked))
+	n.Asked = make([]risk.TokenLookup, r.count(risk.MaxTokenLookups))
 	for i := range n.Asked {
-		n.Asked[i] = risk.Asked{Kind: risk.Kind(r.byte()), Scope: risk.Scope{Family: risk.Family(r.byte()), Length: r.byte()},
+		n.Asked[i] = risk.TokenLookup{Kind: risk.Kind(r.byte()), Scope: risk.Scope{Family: risk.Family(r.byte()), Length: r.byte()},
 			Epoch: risk.Epoch(r.number()), Token: risk.Token(r.take(16))}
 	}
-	n.Told = make([]Told, r.count(len(r.rest)))
+	n.Told = make([]NotifiedListing, r.count(len(r.rest)))
 	for i := range n.Told {
-		n.Told[i] = Told{Listing: risk.ListingID{Leaf: r.number(), Item: uint16(r.number())}, Subject: r.byte(),
+		n.Told[i] = NotifiedListing{Listing: risk.ListingID{Leaf: r.number(), Item: uint16(r.number())}, Subject: r.byte(),
 			Advice: risk.Advice(r.byte()), Level: risk.Level(r.byte()), List: risk.List(r.byte()),
 			Code: uint16(r.number()), Expires: r.signed()}
 	}

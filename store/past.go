@@ -64,7 +64,7 @@ func readChunk(m *meta, txn *badger.Txn, before uint64) (*Chunk, error) {
 // ledger begins here, the error is [ErrNotHeld]. Any goroutine can call it, also at the same time
 // as Apply.
 func (s *Store) AddChunk(before uint64, c *Chunk) error {
-	if err := s.Sound(context.Background()); err != nil {
+	if err := s.WaitForChecksums(context.Background()); err != nil {
 		return err
 	}
 	return s.now.Load().gen.addChunk(before, c)

@@ -25,7 +25,7 @@ func (n *Note) paymentKey() []byte {
 	if n.Transaction == "" || len(n.Transaction) >= risk.MaxNameBytes {
 		return nil
 	}
-	currency, _ := risk.Currencies.Named(n.Currency)
+	currency, _ := risk.Currencies.Canonical(n.Currency)
 	payee := n.payee()
 	data := appendShort(binary.AppendVarint(make([]byte, 0, 64+len(n.Transaction)), n.Amount), cmp.Or(currency, n.Currency))
 	data = append(append(data, uint8(n.Purpose), uint8(payee.Kind)), payee.Token[:]...)
@@ -118,18 +118,18 @@ func (n *Note) join(old *Note) bool {
 	for i, s := range other.Subjects {
 		tokens := other.Asked[start : start+s.Asked]
 		start += s.Asked
-		if !slices.ContainsFunc(tokens, func(a risk.Asked) bool { return !slices.Contains(latest.Asked, a) }) {
+		if !slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return !slices.Contains(latest.Asked, a) }) {
 			continue
 		}
 		for _, t := range other.Told {
-			if int(t.Subject) == i && !slices.ContainsFunc(listings, func(o Told) bool { return o.Listing == t.Listing }) {
+			if int(t.Subject) == i && !slices.ContainsFunc(listings, func(o NotifiedListing) bool { return o.Listing == t.Listing }) {
 				t.Subject = uint8(len(subjects))
 				listings = append(listings, t)
 			}
 		}
 		subjects, lookups = append(subjects, s), append(lookups, tokens...)
 	}
-	if len(subjects) > risk.MaxSubjects || len(lookups) > risk.MaxAsked {
+	if len(subjects) > risk.MaxSubjects || len(lookups) > risk.MaxTokenLookups {
 		return false
 	}
 	n.Since = min(n.Size, old.Size)

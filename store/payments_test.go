@@ -11,7 +11,7 @@ import (
 
 func (n *Note) withSubject(kind risk.Kind, role risk.Role, token int) *Note {
 	n.Subjects = append(n.Subjects, NoteSubject{Kind: kind, Role: role, Asked: 1})
-	n.Asked = append(n.Asked, risk.Asked{Kind: kind, Epoch: 1, Token: tokenOf(token)})
+	n.Asked = append(n.Asked, risk.TokenLookup{Kind: kind, Epoch: 1, Token: tokenOf(token)})
 	return n
 }
 
@@ -91,8 +91,8 @@ func (n *Note) addSubjects(subjects int) {
 // A merged note must hold the latest answer sent to the institution. That answer comes either from
 // the newest check or from an alert sent during that check.
 func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
-	listing := func(leaf uint64, subject uint8, advice risk.Advice) Told {
-		return Told{Listing: risk.ListingID{Leaf: leaf}, Subject: subject, Advice: advice}
+	listing := func(leaf uint64, subject uint8, advice risk.Advice) NotifiedListing {
+		return NotifiedListing{Listing: risk.ListingID{Leaf: leaf}, Subject: subject, Advice: advice}
 	}
 	for name, tc := range map[string]struct {
 		sizes     [2]uint64 // ledger sizes of the older and the newer note
@@ -103,7 +103,7 @@ func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
 		"an alert during the newest check": {[2]uint64{7, 6}, "[{1.0 0 step_up} {3.0 1 limit}]", 6},
 	} {
 		older, newer := noteOf(1, 1, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 1, startTime)
-		older.Told, newer.Told = []Told{listing(1, 0, risk.StepUp), listing(3, 1, risk.Limit)}, []Told{listing(2, 0, risk.Deny)}
+		older.Told, newer.Told = []NotifiedListing{listing(1, 0, risk.StepUp), listing(3, 1, risk.Limit)}, []NotifiedListing{listing(2, 0, risk.Deny)}
 		older.Size, newer.Size = tc.sizes[0], tc.sizes[1]
 		if !newer.join(older) {
 			t.Fatalf("%s: the notes are not joined", name)

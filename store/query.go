@@ -22,18 +22,18 @@ type Reader struct{ gen *generation }
 func (s *Store) Reader() *Reader { return &Reader{s.now.Load().gen} }
 
 // Standing does the same as [Reader.StandingAt] at the network's time.
-func (r *Reader) Standing(version uint64, kind risk.Kind, token risk.Token) (list []risk.Standing, sum uint16, err error) {
+func (r *Reader) Standing(version uint64, kind risk.Kind, token risk.Token) (list []risk.ListingDetail, sum uint16, err error) {
 	return r.StandingAt(version, kind, token, 0)
 }
 
 // StandingAt returns the newest listing of each key of a token, including ended ones. It returns no
-// listing if the token has none. It returns at most risk.MaxVoices listings of each reporter. If
+// listing if the token has none. It returns at most risk.MaxListingsPerReporter listings of each reporter. If
 // there are more, it prefers listings that are in force at the given time. The time is in
 // milliseconds; if the network's time is later, that counts.
 //
 // sum is the sum over the links that were read. It differs from the token's sum if a link could not
 // be read. If a linked listing is missing or older than its link, the error is ErrDamaged.
-func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) (list []risk.Standing, sum uint16, err error) {
+func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) (list []risk.ListingDetail, sum uint16, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		var reporter risk.ID
 		voices, tooMany := 0, false
@@ -42,7 +42,7 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 			if by := risk.ParseListingKey(item.Key()[1:]).Reporter; by != reporter {
 				reporter, voices = by, 0
 			}
-			if voices++; voices > risk.MaxVoices {
+			if voices++; voices > risk.MaxListingsPerReporter {
 				tooMany = true
 				return nil
 			}
@@ -66,7 +66,7 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 
 // ByID returns a listing, even if it has ended. It returns nil if the state does not have it any
 // more.
-func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.Standing, err error) {
+func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetail, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		raw, err := get(txn, risk.ListingRecordKey(id))
 		if err != nil || raw == nil {
@@ -79,11 +79,11 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.Standing, er
 }
 
 // vouch adds to each listing the reputation of its reporter, and whether the hub has reported it.
-func vouch(txn *badger.Txn, list []risk.Standing) error {
+func vouch(txn *badger.Txn, list []risk.ListingDetail) error {
 	return vouchBy(&direct{reader{txn: txn}}, list)
 }
 
-func vouchBy(state risk.State, list []risk.Standing) error {
+func vouchBy(state risk.State, list []risk.ListingDetail) error {
 	net, err := risk.LoadNetwork(state)
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func missingLinks(n, want uint64) error {
 }
 
 // standingAt reads the listing that a link leads to, with its body.
-func standingAt(txn *badger.Txn, at *badger.Item) (*risk.Standing, error) {
+func standingAt(txn *badger.Txn, at *badger.Item) (*risk.ListingDetail, error) {
 	l, err := readLink(at)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func standingAt(txn *badger.Txn, at *badger.Item) (*risk.Standing, error) {
 	return standingBehind(txn, &l)
 }
 
-func standingBehind(txn *badger.Txn, l *link) (*risk.Standing, error) {
+func standingBehind(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
 	record, err := txn.Get(risk.ListingRecordKey(l.to))
 	switch {
 	case errors.Is(err, badger.ErrKeyNotFound):
@@ -169,7 +169,7 @@ func standingBehind(txn *badger.Txn, l *link) (*risk.Standing, error) {
 }
 
 // standingOf returns a listing from the value that is stored under its record's key.
-func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.Standing, error) {
+func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.ListingDetail, error) {
 	record, beside, err := splitListing(raw)
 	if err != nil {
 		return nil, err
@@ -191,14 +191,14 @@ func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.Standing,
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
 	}
 	content, err := risk.DecodeListingBody(body.Data)
-	if err == nil && l.Speaker() != (risk.ItemID{}) {
-		content, err = saidFor(txn, l.Speaker(), content)
+	if err == nil && l.ContentItem() != (risk.ItemID{}) {
+		content, err = saidFor(txn, l.ContentItem(), content)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
 	}
 	l.Amend(content)
-	standing := &risk.Standing{Listing: *l, Body: *content}
+	standing := &risk.ListingDetail{Listing: *l, Body: *content}
 	if l.IsLink() {
 		err = addSource(txn, standing)
 	}
@@ -219,7 +219,7 @@ func saidFor(txn *badger.Txn, speaker risk.ItemID, own *risk.ListingBody) (*risk
 	if err != nil {
 		return nil, err
 	}
-	return said.For(own), nil
+	return said.ForIdentifier(own), nil
 }
 
 // state returns the state for the functions of package risk that read small tables.
@@ -279,8 +279,10 @@ func (s *Store) Scopes() (risk.Scopes, error) { return risk.LoadScopes(s.state()
 // RulesHead returns the versions of the newest and of the active rule set.
 func (s *Store) RulesHead() (risk.RulesHead, error) { return risk.LoadRulesHead(s.state()) }
 
-// RulesForce returns since when a rule set is active, and which of its rules are off.
-func (s *Store) RulesForce() (risk.RulesForce, error) { return risk.LoadRulesForce(s.state()) }
+// RulesActivation returns since when a rule set is active, and which of its rules are off.
+func (s *Store) RulesActivation() (risk.RulesActivation, error) {
+	return risk.LoadRulesActivation(s.state())
+}
 
 // StagedRules returns the rule set that is in a stage, and how many more payments the active one
 // may stop.
@@ -297,12 +299,12 @@ func (s *Store) RulesOff() ([]risk.RuleOff, error) {
 	if err != nil || set == nil {
 		return nil, err
 	}
-	force, err := risk.LoadRulesForce(st)
+	force, err := risk.LoadRulesActivation(st)
 	if err != nil {
 		return nil, err
 	}
 	clock, err := risk.LoadClock(st)
-	return force.Of(set.Hash, clock.Time), err
+	return force.RulesOffAt(set.Hash, clock.Time), err
 }
 
 // Nodes returns the node records, sorted by name.

@@ -48,7 +48,7 @@ func (log *testLog) reportNightly(t *rapid.T, count int) {
 }
 
 // Reading ahead must not affect the outcomes, the ledger root, or the index changes reported in
-// each [Cut].
+// each [TransactionChanges].
 func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 	t.Parallel()
 	baseDir, guessedLinks := t.TempDir(), 0
@@ -60,8 +60,8 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 		defer os.RemoveAll(dir)
 		log := newTestLog()
 		log.reportNightly(t, rapid.IntRange(2, 20).Draw(t, "nights"))
-		recorder, aheadCuts, plainCuts := &cutRecorder{}, []Cut(nil), []Cut(nil)
-		aheadStore := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c Cut) {
+		recorder, aheadCuts, plainCuts := &cutRecorder{}, []TransactionChanges(nil), []TransactionChanges(nil)
+		aheadStore := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c TransactionChanges) {
 			recorder.onCut(c)
 			aheadCuts = append(aheadCuts, c)
 		}, Sum: func(version uint64, k Key) (uint16, bool) {
@@ -69,7 +69,7 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 			return recorder.sum(version, k)
 		}})
 		defer aheadStore.Close()
-		plainStore := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c Cut) { plainCuts = append(plainCuts, c) }})
+		plainStore := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c TransactionChanges) { plainCuts = append(plainCuts, c) }})
 		defer plainStore.Close()
 		for from := 0; from < len(log.entries); {
 			to := min(len(log.entries), from+rapid.IntRange(1, 5).Draw(t, "cut"))

@@ -37,7 +37,7 @@ func (e *ReplayError) Error() string { return fmt.Sprintf("leaf %d: %s", e.Leaf,
 // the whole state. The error for the first wrong leaf is a [*ReplayError]. The store must be used
 // only for replays, because its state has no position in the log.
 func (s *Store) Replay(leaves []Replayed) error {
-	if err := s.Sound(context.Background()); err != nil {
+	if err := s.WaitForChecksums(context.Background()); err != nil {
 		return err
 	}
 	for from := 0; from < len(leaves); {
@@ -138,7 +138,7 @@ func describe(o risk.Outcome) string {
 	switch o.Status {
 	case risk.Refused:
 		return o.Status.String() + " (" + o.Refusal.String() + ")"
-	case risk.Created, risk.CreatedBeside, risk.Kept:
+	case risk.Created, risk.CreatedParallel, risk.Kept:
 		return o.Status.String()
 	default:
 		return o.Status.String() + " " + o.Target.String()

@@ -23,7 +23,7 @@ type cutRecorder struct {
 	sums    map[Key]uint16
 }
 
-func (k *cutRecorder) onCut(c Cut) {
+func (k *cutRecorder) onCut(c TransactionChanges) {
 	if k.version = c.Version; k.linked == nil {
 		k.linked, k.sums = map[Key]bool{}, map[Key]uint16{}
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Seal returns a fingerprint of the state that is cheap to compute, because it does not read the
+// Fingerprint returns a fingerprint of the state that is cheap to compute, because it does not read the
 // listings. It covers the log position, the state's digest, and the records that decide whether
 // commands are accepted: institutions, keys, nodes and rules.
 //
 // A caller can save the fingerprint when it closes the store, and compare it at the next startup.
 // If the fingerprints differ, [Store.Rescan] determines whether the state is still valid.
-func (s *Store) Seal() (risk.Hash, error) {
+func (s *Store) Fingerprint() (risk.Hash, error) {
 	m := s.now.Load()
 	sum := sha256.New()
 	writePart := func(b []byte) {

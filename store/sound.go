@@ -216,9 +216,9 @@ func (s *soundness) end() {
 	}
 }
 
-// Sound waits until the checksums of all tables of the start were verified. Nothing is applied
+// WaitForChecksums waits until the checksums of all tables of the start were verified. Nothing is applied
 // before. The error is ErrDamaged, or says that the context or the store has ended meanwhile.
-func (s *Store) Sound(ctx context.Context) error {
+func (s *Store) WaitForChecksums(ctx context.Context) error {
 	for {
 		gen := s.now.Load().gen
 		err := gen.sound(ctx)

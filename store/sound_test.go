@@ -96,7 +96,7 @@ func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 			t.Errorf("applied: %v", r.Err)
 		}
 	}
-	if err := s.Sound(ctx); !errors.Is(err, ErrDamaged) || s.Position().Index != at.Index {
+	if err := s.WaitForChecksums(ctx); !errors.Is(err, ErrDamaged) || s.Position().Index != at.Index {
 		t.Errorf("it stands at %d, was at %d, and is %v", s.Position().Index, at.Index, err)
 	}
 	if _, err := s.OpenImage(ctx.Err); !errors.Is(err, ErrDamaged) {
@@ -149,7 +149,7 @@ func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 	dir := t.TempDir()
 	manyTables(t, dir)
 	s := openStore(t, dir, Options{})
-	if err := s.Sound(ctx); err != nil {
+	if err := s.WaitForChecksums(ctx); err != nil {
 		t.Fatal(err)
 	}
 	gen := s.now.Load().gen
@@ -173,7 +173,7 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 		dir := t.TempDir()
 		_, bulky, _ := manyTables(t, dir)
 		s := openStore(t, dir, Options{})
-		if err := s.Sound(ctx); err != nil {
+		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
 		gen := s.now.Load().gen
@@ -185,7 +185,7 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 		if err := gen.sound(ctx); !errors.Is(err, errMerged) {
 			t.Errorf("a table that is gone: %v", err)
 		}
-		if err := s.Sound(ctx); errors.Is(err, ErrDamaged) != damaged {
+		if err := s.WaitForChecksums(ctx); errors.Is(err, ErrDamaged) != damaged {
 			t.Errorf("damaged is %v: %v", damaged, err)
 		}
 		mustClose(t, s)
@@ -200,7 +200,7 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 		manyTables(t, dir)
 		s := openStore(t, dir, Options{})
 		gen := s.now.Load().gen
-		if err := s.Sound(ctx); err != nil {
+		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(filepath.Join(gen.dir, unreadFile)); !errors.Is(err, os.ErrNotExist) {
@@ -214,7 +214,7 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 		s = openStore(t, dir, Options{})
-		if err := s.Sound(ctx); errors.Is(err, ErrDamaged) != damaged || !damaged && err != nil {
+		if err := s.WaitForChecksums(ctx); errors.Is(err, ErrDamaged) != damaged || !damaged && err != nil {
 			t.Errorf("damaged is %v: %v", damaged, err)
 		}
 		if _, err := os.Stat(filepath.Join(gen.dir, unreadFile)); (err == nil) != damaged {
@@ -252,7 +252,7 @@ func BenchmarkOpen(b *testing.B) {
 			for b.Loop() {
 				s, err := Open(dir, Options{Logger: discardLogger})
 				if err == nil && whole {
-					err = s.Sound(ctx)
+					err = s.WaitForChecksums(ctx)
 				}
 				b.StopTimer()
 				if err := errors.Join(err, s.Close()); err != nil {
@@ -287,7 +287,7 @@ func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
 	if err := s.prove(old); !errors.Is(err, errEnded) {
 		t.Errorf("of the old state: %v", err)
 	}
-	if err := s.Sound(ctx); err != nil {
+	if err := s.WaitForChecksums(ctx); err != nil {
 		t.Errorf("of the new one: %v", err)
 	}
 }

@@ -26,14 +26,14 @@ type Options struct {
 	Logger  *slog.Logger
 	// OnCut is called after the commit of each transaction, on the goroutine that applies entries.
 	// It may be nil.
-	OnCut func(Cut)
+	OnCut func(TransactionChanges)
 	// Lacks reports whether a token had no linked listing at a version. It knows that from OnCut
 	// and OnRestore. It must return true only if this is certain, because package risk then treats
 	// the subject as new. It saves a read from disk for each new subject. Any goroutine may call
 	// it. It may be nil.
 	Lacks func(version uint64, k Key) bool
 	// Sum returns the sum over a token's links at a version, which it computes from the deltas in
-	// [Cut]. It returns false if it does not know the sum. It saves a read from disk for each
+	// [TransactionChanges]. It returns false if it does not know the sum. It saves a read from disk for each
 	// subject of a list that is reported again. It may be nil.
 	Sum func(version uint64, k Key) (sum uint16, known bool)
 	// OnRestore is called after an image has replaced the state, before Install returns. Readers of
@@ -131,7 +131,7 @@ func (o *Options) complete() error {
 		o.Logger = slog.Default()
 	}
 	if o.OnCut == nil {
-		o.OnCut = func(Cut) {}
+		o.OnCut = func(TransactionChanges) {}
 	}
 	if o.Lacks == nil {
 		o.Lacks = func(uint64, Key) bool { return false }

@@ -20,7 +20,7 @@ func TestTheLifeOfAListing(t *testing.T) {
 		t.Helper()
 		return mustApply(t, s, log.entries[len(log.entries)-1:])[0]
 	}
-	standing := func() risk.Standing {
+	standing := func() risk.ListingDetail {
 		t.Helper()
 		list, _, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(5))
 		if err != nil || len(list) != 1 {
@@ -198,8 +198,8 @@ func TestStoreStartsAfterACrash(t *testing.T) {
 
 func TestOnCutReportsTheChanges(t *testing.T) {
 	log := newTestLog()
-	var cuts []Cut
-	s := openStore(t, t.TempDir(), Options{OnCut: func(c Cut) { cuts = append(cuts, c) }})
+	var cuts []TransactionChanges
+	s := openStore(t, t.TempDir(), Options{OnCut: func(c TransactionChanges) { cuts = append(cuts, c) }})
 	defer s.Close()
 	mustApply(t, s, log.entries)
 	log.publish(log.acquirer, "", 4, 6)

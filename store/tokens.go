@@ -26,7 +26,7 @@ func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16
 		ctx, stop := context.WithCancel(context.Background())
 		defer stop()
 		readers, ctx := errgroup.WithContext(ctx)
-		read, found := atomic.Uint64{}, make(chan []Touched, 4)
+		read, found := atomic.Uint64{}, make(chan []TokenChange, 4)
 		parts := min(runtime.GOMAXPROCS(0), 4)
 		for i := range parts {
 			p := tokenPart{from: 256 * i / parts, to: 256 * (i + 1) / parts, found: found, ctx: ctx}
@@ -60,10 +60,10 @@ func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16
 // tokenPart reads the links of the tokens whose first byte is in [from, to).
 type tokenPart struct {
 	from, to int
-	found    chan<- []Touched
+	found    chan<- []TokenChange
 	ctx      context.Context
 	links    uint64
-	list     []Touched
+	list     []TokenChange
 }
 
 func (p *tokenPart) walk(gen *generation, version uint64) (err error) {
@@ -101,16 +101,16 @@ func (p *tokenPart) add(raw []byte, version uint64) error {
 		return nil
 	}
 	if len(p.list) == tokensAtOnce {
-		if err := p.hand(make([]Touched, 0, tokensAtOnce)); err != nil {
+		if err := p.hand(make([]TokenChange, 0, tokensAtOnce)); err != nil {
 			return err
 		}
 	}
-	p.list = append(p.list, Touched{k, sum})
+	p.list = append(p.list, TokenChange{k, sum})
 	return nil
 }
 
 // hand passes the found tokens to the caller, and continues with another list.
-func (p *tokenPart) hand(next []Touched) error {
+func (p *tokenPart) hand(next []TokenChange) error {
 	list := p.list
 	p.list = next
 	select {

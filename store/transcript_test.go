@@ -66,7 +66,7 @@ type transcript struct {
 	w     *testLog
 	salts uint64
 	last  *risk.Signed
-	cut   Cut
+	cut   TransactionChanges
 }
 
 func newTranscript(t *testing.T) *transcript {
@@ -79,7 +79,7 @@ func (p *transcript) reopen() {
 	if p.s != nil {
 		mustClose(p.t, p.s)
 	}
-	p.s = openStore(p.t, p.dir, Options{Network: p.w.network, OnCut: func(c Cut) { p.cut = c }})
+	p.s = openStore(p.t, p.dir, Options{Network: p.w.network, OnCut: func(c TransactionChanges) { p.cut = c }})
 }
 
 // replace continues with a new store that was made from an image of this one.
@@ -177,7 +177,7 @@ func spareKey() risk.PublicKey { return publicOf(newAuthor('s', 1).keys[0]) }
 func (p *transcript) foundNetwork(hub author) *risk.Signed {
 	known := p.w.network
 	p.w.network = risk.Hash{} // the founding command names no network
-	signed := p.w.sign(hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: 1, Threshold: 2,
+	signed := p.w.sign(hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: 1, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(hub.keys[0]), publicOf(hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 	if p.w.network = known; known.IsZero() {
 		p.w.network = signed.ID()
@@ -231,7 +231,7 @@ func (p *transcript) check(err error) {
 
 // deliver applies the newest entry, and returns its receipt, the changes and the state as text.
 func (p *transcript) deliver() string {
-	p.cut = Cut{}
+	p.cut = TransactionChanges{}
 	r := mustApply(p.t, p.s, p.w.entries[len(p.w.entries)-1:])[0]
 	return strings.Join([]string{receiptLine(&r), p.cutLine(), p.state()}, "\n")
 }

@@ -29,8 +29,8 @@ func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string
 // work on a store restored from a snapshot.
 func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	log := newTestLog()
-	var linkedTokens []Touched
-	s := openStore(t, t.TempDir(), Options{OnCut: func(cut Cut) { linkedTokens = cut.Linked }})
+	var linkedTokens []TokenChange
+	s := openStore(t, t.TempDir(), Options{OnCut: func(cut TransactionChanges) { linkedTokens = cut.Linked }})
 	defer func() { mustClose(t, s) }()
 	log.publish(log.acquirer, "true", 1, 2, 3)
 	mustApply(t, s, log.entries)
@@ -67,7 +67,7 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	}
 	requireSameState(t, "an image", snapshotStore, s)
 	for _, subject := range []int{1, 2} { // filters and caches must refresh these subjects
-		if !slices.ContainsFunc(linkedTokens, func(touched Touched) bool { return touched.Key == Key{risk.KindIP, tokenOf(subject)} }) {
+		if !slices.ContainsFunc(linkedTokens, func(touched TokenChange) bool { return touched.Key == Key{risk.KindIP, tokenOf(subject)} }) {
 			t.Errorf("the transaction does not report that subject %d has changed", subject)
 		}
 	}

@@ -18,17 +18,17 @@ import (
 // The current release never creates an unfounded state. It stops at the founding command instead;
 // see checkFounding.
 
-// Unfounded reports whether the state is empty even though commands were read from the log.
-func (s *Store) Unfounded() bool {
+// IgnoredAllCommands reports whether the state is empty even though commands were read from the log.
+func (s *Store) IgnoredAllCommands() bool {
 	m := s.now.Load()
 	return m.head.Size == 0 && m.lastAt > 0
 }
 
-// CloseUnfounded closes an unfounded state and discards it. The next Open starts with an empty
-// state, which reads the log from the beginning. If the state is not unfounded, CloseUnfounded only
+// CloseAndDiscardEmpty closes an unfounded state and discards it. The next Open starts with an empty
+// state, which reads the log from the beginning. If the state is not unfounded, CloseAndDiscardEmpty only
 // closes it and returns an error.
-func (s *Store) CloseUnfounded() error {
-	if !s.Unfounded() {
+func (s *Store) CloseAndDiscardEmpty() error {
+	if !s.IgnoredAllCommands() {
 		return errors.Join(fmt.Errorf("%s has a ledger, so it is kept", s.dir), s.Close())
 	}
 	name, err := s.nextName()
@@ -48,7 +48,7 @@ func (s *Store) checkFounding(res *risk.Result) error {
 	if res.Refusal == nil || res.Command == nil || res.ID != s.opts.Network {
 		return nil
 	}
-	if p, ok := res.Command.Params.(*risk.Found); ok && p.Protocol > risk.ProtocolVersion {
+	if p, ok := res.Command.Params.(*risk.FoundNetwork); ok && p.Protocol > risk.ProtocolVersion {
 		return &risk.TooOldError{Version: p.Protocol}
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 // version.
 func newFoundingOfNewerProtocol() (*testLog, *risk.Signed) {
 	log := &testLog{hub: newAuthor('h', 2), now: startTime}
-	return log, log.propose(log.hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
+	return log, log.propose(log.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 }
 
@@ -71,19 +71,19 @@ func TestCloseUnfoundedStartsAnEmptyState(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if applied := s.Apply(log.entries); applied[0].Err != nil || !s.Unfounded() {
+	if applied := s.Apply(log.entries); applied[0].Err != nil || !s.IgnoredAllCommands() {
 		t.Fatalf("the state is at %d: %v", s.Position().Index, applied[0].Err)
 	}
-	if err := s.CloseUnfounded(); err != nil {
+	if err := s.CloseAndDiscardEmpty(); err != nil {
 		t.Fatal(err)
 	}
 	log = newTestLog()
-	if s, err = Open(dir, Options{}); err != nil || s.Position().Index != 0 || s.Unfounded() {
+	if s, err = Open(dir, Options{}); err != nil || s.Position().Index != 0 || s.IgnoredAllCommands() {
 		t.Fatalf("the new state is at index %d: %v", s.Position().Index, err)
 	}
 	s.Apply(log.entries)
 	size := s.Head().Size
-	if err := s.CloseUnfounded(); err == nil || size == 0 {
+	if err := s.CloseAndDiscardEmpty(); err == nil || size == 0 {
 		t.Errorf("a state with %d leaves was replaced", size)
 	}
 	if s, err = Open(dir, Options{}); err != nil || s.Head().Size != size {

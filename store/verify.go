@@ -235,7 +235,7 @@ func (v *verifier) dues() error {
 	if err != nil || index == v.due {
 		return err
 	}
-	for _, table := range []byte{risk.TableListings, risk.TableRemembered} {
+	for _, table := range []byte{risk.TableListings, risk.TableCommandOutcomes} {
 		if err := v.walk([]byte{table}, v.isIndexed); err != nil {
 			return err
 		}

@@ -68,7 +68,7 @@ func TestConcurrentReadersSeeOneVersion(t *testing.T) {
 		want[log.index] = note
 	}
 	versions := make(chan uint64, cuts)
-	s := openStore(t, t.TempDir(), Options{OnCut: func(c Cut) { versions <- c.Version }})
+	s := openStore(t, t.TempDir(), Options{OnCut: func(c TransactionChanges) { versions <- c.Version }})
 	defer s.Close()
 	var group errgroup.Group
 	group.Go(func() error {
@@ -122,7 +122,7 @@ func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 	group.Go(func() error {
 		for {
 			seen := 0
-			err := s.Listings(context.Background(), func(*risk.Standing) error { seen++; return nil })
+			err := s.Listings(context.Background(), func(*risk.ListingDetail) error { seen++; return nil })
 			if err != nil || seen != 2 && seen != 3 {
 				return fmt.Errorf("%d listings, %v", seen, err)
 			}

@@ -12,7 +12,7 @@ import (
 
 // VisitListingsWithoutBody calls visit for each listing that is in force at the given time but is
 // missing a body that payment checks need. The missing body is either the listing's own, or the
-// body that overrides it; see [risk.Listing.Speaker].
+// body that overrides it; see [risk.Listing.ContentItem].
 //
 // This happens only after a replay of the ledger. A replay rebuilds an earlier state, but some
 // bodies may have been destroyed since then.
@@ -39,7 +39,7 @@ func (s *Store) VisitListingsWithoutBody(ctx context.Context, at int64, visit fu
 					return err
 				}
 				body := ownBody
-				if speaker := l.Speaker(); speaker != (risk.ItemID{}) {
+				if speaker := l.ContentItem(); speaker != (risk.ItemID{}) {
 					if body, err = readBody(txn, speaker); err != nil {
 						return err
 					}

@@ -53,7 +53,7 @@ func newTestLog() *testLog { return newTestLogOf(risk.ProtocolVersion) }
 // newTestLogOf founds a network under the given protocol, and admits two members.
 func newTestLogOf(protocol uint32) *testLog {
 	log := &testLog{hub: newAuthor('h', 2), acquirer: newAuthor('a', 1), bank: newAuthor('b', 1), now: startTime}
-	found := &risk.Found{Name: "net", Origin: "net.example/log", Protocol: protocol, Threshold: 2,
+	found := &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: protocol, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}
 	log.network = log.propose(log.hub, found, nil, nil).ID()
 	for _, a := range []author{log.acquirer, log.bank} {
@@ -155,7 +155,7 @@ func (log *testLog) report(a author, note string, source int64, subjects ...int)
 			item.Kind, item.Scope = kind, risk.Scope{}
 		}
 		if i > 0 {
-			item.Op = risk.ItemAlso
+			item.Op = risk.ItemAddIdentifier
 		}
 		items, bodies = append(items, item), append(bodies, body)
 	}
@@ -225,8 +225,8 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 	case 0:
 		return log.suspendOrResume(log.hub, rapid.SampledFrom([]risk.ItemOp{risk.ItemSuspend, risk.ItemResume}).Draw(t, "op"), id())
 	case 1:
-		lives := []risk.LongestLife{{Code: 12, Days: rapid.Uint16Range(0, 3).Draw(t, "days")}}
-		return log.propose(log.hub, &risk.SetLives{Lives: lives}, nil, nil)
+		lives := []risk.MaxLifetime{{Code: 12, Days: rapid.Uint16Range(0, 3).Draw(t, "days")}}
+		return log.propose(log.hub, &risk.SetMaxLifetimes{Lives: lives}, nil, nil)
 	case 2:
 		return log.protect(rapid.IntRange(0, 3).Draw(t, "protected"), rapid.SampledFrom([]int64{0, day, 100 * day}).Draw(t, "life"))
 	case 3:

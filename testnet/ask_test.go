@@ -56,7 +56,7 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 		{"device", "unknown", false}, // a placeholder for a missing value
 	} {
 		q := client.Question{Payment: &apiv1.Payment{Amount: 9900, Currency: "CNY"}}
-		n.must(errors.Join(q.Take("payee."+c.kind, c.value), q.Take("payer.device", "4a6f")))
+		n.must(errors.Join(q.SetLenient("payee."+c.kind, c.value), q.SetLenient("payer.device", "4a6f")))
 		want, err := asker.Check(n.ctx, &q)
 		n.must(err)
 		got, err := n.checkWithAsk(askClient, ask.Payment{Amount: 9900, Currency: "CNY", Subjects: []ask.Subject{ask.Payee(c.kind, c.value), ask.Payer("device", "4a6f")}})

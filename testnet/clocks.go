@@ -10,10 +10,10 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Later simulates the passing of time for the whole network. It stops the nodes, advances their
+// AdvanceClocks simulates the passing of time for the whole network. It stops the nodes, advances their
 // clocks, and restarts the nodes that were running. It also advances the clock of any client that
 // uses a profile in [Processes.ProfileDir].
-func (p *Processes) Later(ctx context.Context, duration time.Duration) error {
+func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) error {
 	var runningNodes []*ProcessNode
 	for i := range p.Nodes {
 		if n := &p.Nodes[i]; n.ours() {
@@ -25,7 +25,7 @@ func (p *Processes) Later(ctx context.Context, duration time.Duration) error {
 	}
 	errs := []error{wallclock.Advance(p.ProfileDir(), duration)}
 	for i := range p.Nodes {
-		errs = append(errs, node.SetAhead(p.Nodes[i].faultControl(), duration))
+		errs = append(errs, node.AdvanceClock(p.Nodes[i].faultControl(), duration))
 	}
 	for _, n := range runningNodes {
 		errs = append(errs, p.start(n))
@@ -49,5 +49,5 @@ func (p *Processes) setClockOfNewNode(n *ProcessNode) error {
 	if err != nil || offset == 0 {
 		return err
 	}
-	return node.ResetAhead(n.faultControl(), offset)
+	return node.SetClockOffset(n.faultControl(), offset)
 }

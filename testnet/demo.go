@@ -103,14 +103,14 @@ func (d *Demo) story(ctx context.Context) error {
 // say prints the title of the next step.
 func (d *Demo) say(english, chinese string, args ...any) {
 	d.step++
-	d.title, d.lastMessageAt = explain.Say(english, chinese, args...), time.Now()
+	d.title, d.lastMessageAt = explain.Textf(english, chinese, args...), time.Now()
 	fmt.Fprintf(d.Out, "\n%d. %s (%.1fs)\n", d.step, d.words(d.title), time.Since(d.begin).Seconds())
 }
 
 // tell prints a line of the current step. An empty text prints an empty line.
 func (d *Demo) tell(english, chinese string, args ...any) {
 	d.lastMessageAt = time.Now()
-	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.words(explain.Say(english, chinese, args...)), " "))
+	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.words(explain.Textf(english, chinese, args...)), " "))
 }
 
 // words puts a text into the language of the story.
@@ -133,7 +133,7 @@ func (d *Demo) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Say("every voter to get its vote", "各投票节点获得投票权"), d.net.awaitVotes); err != nil {
+	if err := d.await(ctx, explain.Textf("every voter to get its vote", "各投票节点获得投票权"), d.net.awaitVotes); err != nil {
 		return err
 	}
 	leader, err := d.awaitLeader(ctx)
@@ -150,16 +150,16 @@ func (d *Demo) start(ctx context.Context) error {
 }
 
 func (d *Demo) startNode(ctx context.Context, name string) error {
-	return d.await(ctx, explain.Say("%s to open its files", "%s 打开数据文件", name), func(ctx context.Context) error { return d.net.start(ctx, name) })
+	return d.await(ctx, explain.Textf("%s to open its files", "%s 打开数据文件", name), func(ctx context.Context) error { return d.net.start(ctx, name) })
 }
 
 func (d *Demo) awaitReady(ctx context.Context, name string) error {
-	return d.await(ctx, explain.Say("%s to be ready", "%s 就绪", name), func(ctx context.Context) error { return d.net.AwaitReady(ctx, name) })
+	return d.await(ctx, explain.Textf("%s to be ready", "%s 就绪", name), func(ctx context.Context) error { return d.net.AwaitReady(ctx, name) })
 }
 
 // awaitLeader returns the name of the leader. On a busy machine there may be none for a moment.
 func (d *Demo) awaitLeader(ctx context.Context) (leader string, err error) {
-	err = d.await(ctx, explain.Say("a node to lead", "选出主节点"), func(ctx context.Context) error {
+	err = d.await(ctx, explain.Textf("a node to lead", "选出主节点"), func(ctx context.Context) error {
 		return d.net.until(ctx, func() bool { leader = d.net.Leader(); return leader != "" })
 	})
 	return leader, err
@@ -207,7 +207,7 @@ func (d *Demo) confirm(ctx context.Context) error {
 // report reports domains to an institution's own node, and waits until all know.
 func (d *Demo) report(ctx context.Context, institution string, domains []string) error {
 	var result client.ImportResult
-	err := d.await(ctx, explain.Say("the report to be taken", "报送被受理"), func(ctx context.Context) (err error) {
+	err := d.await(ctx, explain.Textf("the report to be taken", "报送被受理"), func(ctx context.Context) (err error) {
 		result, err = d.importDomains(ctx, institution, domains)
 		return err
 	})
@@ -217,7 +217,7 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 	if err := d.awaitSize(ctx, result.Size); err != nil {
 		return err
 	}
-	d.tell("every node has %[1]s now", "每个节点都已有这 %[2]s 条新的名单记录", explain.Counted(int(result.Accepted), "new listing"), explain.Many(result.Accepted))
+	d.tell("every node has %[1]s now", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
 	return nil
 }
 
@@ -248,7 +248,7 @@ func (d *Demo) member(i int) string { return institutionOf(min(i, max(1, d.Nodes
 
 // awaitSize waits until every running node shows a size.
 func (d *Demo) awaitSize(ctx context.Context, size uint64) error {
-	return d.await(ctx, explain.Say("every node to reach size %d", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
+	return d.await(ctx, explain.Textf("every node to reach size %d", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
 		return d.net.awaitSize(ctx, size)
 	})
 }
@@ -289,16 +289,16 @@ func (d *Demo) expect(ctx context.Context, c *client.Client, name, domain string
 		return err
 	}
 	var answer *apiv1.CheckResponse
-	err := d.await(ctx, explain.Say("%s to answer a check", "%s 应答查询", name), func(ctx context.Context) (err error) {
+	err := d.await(ctx, explain.Textf("%s to answer a check", "%s 应答查询", name), func(ctx context.Context) (err error) {
 		answer, err = c.Check(ctx, &q)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	why := explain.Say("it is not listed", "不在名单上")
+	why := explain.Textf("it is not listed", "不在名单上")
 	if len(answer.Reasons) > 0 {
-		why = explain.Say(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
+		why = explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
 	}
 	const columns = "%s: %-28s %-8s %s"
 	d.tell(columns, columns, name, domain, answer.Advice, why)
@@ -347,7 +347,7 @@ func (d *Demo) publish(ctx context.Context, source []byte) (version uint32, err 
 	if err := d.command(ctx, &risk.PublishRules{Hash: sha256.Sum256(source)}, []risk.Item{item}, []risk.Body{body}); err != nil {
 		return 0, err
 	}
-	err = d.ask(ctx, explain.Say("the rule set's version", "返回规则集版本"), func(ctx context.Context, c *client.Client) error {
+	err = d.ask(ctx, explain.Textf("the rule set's version", "返回规则集版本"), func(ctx context.Context, c *client.Client) error {
 		sets, err := c.RuleSets(ctx)
 		for _, set := range sets.GetRuleSets() {
 			version = max(version, set.Version) // nobody else publishes here
@@ -363,7 +363,7 @@ func (d *Demo) publish(ctx context.Context, source []byte) (version uint32, err 
 // command has the hub send a command, and waits until every node has applied it.
 func (d *Demo) command(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	var receipt *apiv1.Receipt
-	err := d.ask(ctx, explain.Say("a leader to take the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
+	err := d.ask(ctx, explain.Textf("a leader to take the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
 		hub, err := d.reporter(ctx, c)
 		if err != nil {
 			return err
@@ -397,7 +397,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 		return err
 	}
 	d.say("kill the leader %s; the other nodes go on answering, and elect another", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
-	if err := d.awaitLocal(ctx, explain.Say("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
+	if err := d.awaitLocal(ctx, explain.Textf("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
 		return err
 	}
 	if err := d.checkAll(ctx, d.listed[42], "shop.example.org"); err != nil {
@@ -426,7 +426,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 func (d *Demo) equalRoots(ctx context.Context) error {
 	d.say("all nodes have the same ledger: one hash over all of it, the root, shows that", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
 	var heads []risk.Head
-	err := d.await(ctx, explain.Say("all nodes to be at one size", "所有节点的账本条数一致"), func(ctx context.Context) error {
+	err := d.await(ctx, explain.Textf("all nodes to be at one size", "所有节点的账本条数一致"), func(ctx context.Context) error {
 		return d.net.until(ctx, func() bool {
 			heads = d.net.heads()
 			return !slices.ContainsFunc(heads, func(h risk.Head) bool { return h.Size != heads[0].Size })

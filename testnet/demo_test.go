@@ -118,8 +118,8 @@ func TestDemoExplainsItsFigures(t *testing.T) {
 }
 
 var (
-	readyFirst = explain.Say("n1 to be ready", "n1 就绪")
-	noLeader   = explain.Say("nobody leads", "尚无主节点")
+	readyFirst = explain.Textf("n1 to be ready", "n1 就绪")
+	noLeader   = explain.Textf("nobody leads", "尚无主节点")
 )
 
 // The test replaces the network with a function that returns its state at each poll.

@@ -28,7 +28,7 @@ const (
 // fillDesks creates open tasks for each role's view (desk) in the web console.
 func (sim *simulation) fillDesks(ctx context.Context) error {
 	if sim.clockDelay.Load() > 0 {
-		if err := sim.await(ctx, explain.Say("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
+		if err := sim.await(ctx, explain.Textf("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
 			return err
 		}
 	}
@@ -38,12 +38,12 @@ func (sim *simulation) fillDesks(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.watchMerchants, sim.makePayment, sim.reportMerchant, sim.assignHold, sim.setClocksToPresent, sim.makePayment, sim.reportMerchant} {
-		if err := sim.await(ctx, explain.Say("the nodes to take the first payments", "节点受理首批交易"), step); err != nil {
+		if err := sim.await(ctx, explain.Textf("the nodes to take the first payments", "节点受理首批交易"), step); err != nil {
 			return err
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.proposeRules} {
-		if err := sim.await(ctx, explain.Say("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
+		if err := sim.await(ctx, explain.Textf("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
 			return err
 		}
 	}

@@ -104,7 +104,7 @@ func (p *demoWithPast) wantReportOfLastMonth() {
 		days, err := c.KeptDays(p.ctx, month+"-01", lastDay.Format(time.DateOnly), false)
 		return err == nil && len(days) == want
 	})
-	report, err := client.MonthOf(p.ctx, c, month, now)
+	report, err := client.BuildMonthReport(p.ctx, c, month, now)
 	p.must(err)
 	if report.Closed == 0 || len(report.Late)+len(report.Unread)+len(report.Uncommitted) > 0 {
 		p.Errorf("closed %d, late %v, unread %v, not in the ledger %v", report.Closed, report.Late, report.Unread, report.Uncommitted)

@@ -161,7 +161,7 @@ func (d *Demo) addPastPayments(context.Context) error {
 		}
 		cfg, err := node.LoadConfig(d.nodeOfInstitution(institution).Config)
 		if err == nil {
-			err = node.AddPracticePayments(cfg, institution, paymentHours)
+			err = node.AddDemoPayments(cfg, institution, paymentHours)
 		}
 		if err != nil {
 			return err
@@ -201,11 +201,11 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	}
 	for daysAgo := pastDays; daysAgo > 0; daysAgo-- {
 		d.setClockDelay(time.Duration(daysAgo) * 24 * time.Hour)
-		if err := d.await(ctx, explain.Say("the reports of an earlier day", "此前各日的报送"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
+		if err := d.await(ctx, explain.Textf("the reports of an earlier day", "此前各日的报送"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Say("the payments of the last night", "昨夜的交易"), p.makeNightPayments); err != nil {
+	if err := d.await(ctx, explain.Textf("the payments of the last night", "昨夜的交易"), p.makeNightPayments); err != nil {
 		return err
 	}
 	d.tell("for the pages at the end, the network has eight weeks of history; its reports and payments are made up",
@@ -249,21 +249,21 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 	if err != nil {
 		return err
 	}
-	text, _, err := sealer.Seal(client.Words{Text: complaintText}, sealer.Reporters...)
+	text, _, err := sealer.Seal(client.ComplaintContent{Text: complaintText}, sealer.Reporters...)
 	if err != nil {
 		return err
 	}
 	var id risk.ID
 	p.receipt, id = client.NewReceipt()
 	p.complaints[institution] = id
-	receipt, err := client.Complain(ctx, hub, []client.Complaining{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
+	receipt, err := client.Complain(ctx, hub, []client.PreparedComplaint{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
 	return errors.Join(err, refusalError(receipt))
 }
 
 // confirm has the reporter reject a complaint by confirming its listing. The hub must then decide.
 func (p *pastSimulation) confirm(ctx context.Context, reporter string) error {
 	answer := risk.ComplaintAnswer{Complaint: p.complaints[reporter], Act: risk.Confirm, Basis: risk.FactsChecked}
-	receipt, err := client.AnswerComplaints(ctx, p.reporters[reporter], []client.Answering{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	receipt, err := client.AnswerComplaints(ctx, p.reporters[reporter], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	return errors.Join(err, refusalError(receipt))
 }
 

@@ -121,7 +121,7 @@ func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress
 			if unchangedChecks++; state != lastState {
 				lastState, unchangedChecks = state, 0
 			}
-			sentence = explain.Say(", %s", "，%s", status)
+			sentence = explain.Textf(", %s", "，%s", status)
 		}
 		if unchangedChecks == maxChecksWithoutChange {
 			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",

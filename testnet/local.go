@@ -235,7 +235,7 @@ func (l *Local) progress() progressCheck {
 	nodes := maps.Clone(l.running)
 	names := slices.Sorted(maps.Keys(nodes))
 	return func() (state string, sentence explain.Text, err error) {
-		leads, first := explain.Say("no node leads", "尚无主节点"), explain.Text{}
+		leads, first := explain.Textf("no node leads", "尚无主节点"), explain.Text{}
 		for _, name := range names {
 			select {
 			case ended := <-nodes[name].done:
@@ -247,16 +247,16 @@ func (l *Local) progress() progressCheck {
 			size, why := n.Head().Size, n.Ready()
 			state += fmt.Sprintf("%s %p %d %t\n", name, n, size, why == nil)
 			if why != nil && first.String() == "" {
-				first = explain.Say("%s is %v, ", "%s 尚未就绪（%v），", name, why)
+				first = explain.Textf("%s is %v, ", "%s 尚未就绪（%v），", name, why)
 			}
 			if why != nil && size == 0 {
 				state += why.Error() // it names the nodes that the founding still waits for
 			}
 			if n.Leads() {
-				leads = explain.Say("%s leads", "主节点是 %s", name)
+				leads = explain.Textf("%s leads", "主节点是 %s", name)
 			}
 		}
-		return state, explain.Say("%s%s", "%s%s", first, leads), nil
+		return state, explain.Textf("%s%s", "%s%s", first, leads), nil
 	}
 }
 

@@ -55,7 +55,7 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	n.must(err)
 	seen, err := node.Inspect(n.ctx, cfg) // whoever only looks hears of it too
 	n.must(err)
-	if seen.Asked != (node.Asked{Nodes: 2}) {
+	if seen.Asked != (node.PeerSurvey{Nodes: 2}) {
 		t.Errorf("of a network that is down: %+v", seen.Asked)
 	}
 	if seen.State.Index >= sound.State.Index || seen.Last != seen.Log || seen.Last.Index < sound.State.Index || seen.Last.Term != sound.Last.Term {

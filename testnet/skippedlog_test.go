@@ -42,7 +42,7 @@ func (n *network) emptyState(name string) {
 		{Index: lastIndex, Term: term, Kind: store.Command, Data: entry.Encode()}}) {
 		n.must(applied.Err)
 	}
-	if !state.Unfounded() {
+	if !state.IgnoredAllCommands() {
 		n.t.Fatalf("the state is %+v, with leaves %d", state.Position(), state.Head().Size)
 	}
 	n.must(state.Close())

@@ -206,7 +206,7 @@ func (w *writer) nodeConfig(i int, tune func(*node.Config)) error {
 // institutions and the rules. The first node brings them in.
 func (w *writer) found(o Options) error {
 	hub := w.parties[hubName]
-	first := &risk.Found{Name: w.plan.Network, Origin: w.plan.origin(),
+	first := &risk.FoundNetwork{Name: w.plan.Network, Origin: w.plan.origin(),
 		Protocol: cmp.Or(o.Protocol, risk.ProtocolVersion), Threshold: 2, HubKeys: append(hub.publicKeys(), publicKey(w.spare)),
 		HubCommitment: hub.commitment(), EpochKey: risk.CommitEpochKey(w.tokenKey)}
 	founding, err := w.sign(first, nil)

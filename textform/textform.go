@@ -20,7 +20,7 @@ const (
 // AsUTF8 converts a whole text to UTF-8, and removes the byte order mark that some editors write. A text in an
 // unknown encoding is returned unchanged. Line ends stay as they are.
 func AsUTF8(text []byte) []byte {
-	_, decoder := Of(text)
+	_, decoder := Detect(text)
 	if decoder == nil {
 		return bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
 	}
@@ -31,9 +31,9 @@ func AsUTF8(text []byte) []byte {
 	return decoded
 }
 
-// Of detects the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
+// Detect detects the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
 // unknown encodings.
-func Of(head []byte) (name string, decoder encoding.Encoding) {
+func Detect(head []byte) (name string, decoder encoding.Encoding) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe")), isUTF16(head, 1):
 		return UTF16, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)

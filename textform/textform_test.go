@@ -45,7 +45,7 @@ func FuzzOf(f *testing.F) {
 	f.Add([]byte(sample))
 	f.Add([]byte("\xff\xfea\x00"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if name, decoder := textform.Of(text); (decoder == nil) != (name == textform.UTF8) {
+		if name, decoder := textform.Detect(text); (decoder == nil) != (name == textform.UTF8) {
 			t.Fatalf("%s with decoder %v", name, decoder)
 		}
 		textform.AsUTF8(text)

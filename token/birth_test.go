@@ -11,7 +11,7 @@ import (
 )
 
 // [token.Normalise] refuses an identity number with a date of birth in the future.
-// [token.NormaliseFirst] accepts it, so that listings created by the first release can still be
+// [token.NormaliseLegacy] accepts it, so that listings created by the first release can still be
 // found.
 func TestFutureDateOfBirthIsRefused(t *testing.T) {
 	const number = "CN-ID/990101203001010210"
@@ -19,7 +19,7 @@ func TestFutureDateOfBirthIsRefused(t *testing.T) {
 		if _, err := token.Normalise(risk.KindPerson, number); err == nil || !strings.Contains(err.Error(), "impossible date of birth") {
 			t.Errorf("in the year %d: got %v, want an error about the date of birth", time.Now().Year(), err)
 		}
-		if _, err := token.NormaliseFirst(risk.KindPerson, number); err != nil {
+		if _, err := token.NormaliseLegacy(risk.KindPerson, number); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(time.Until(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))

@@ -35,9 +35,9 @@ type institution struct {
 }
 
 // maxLookupNames limits the names under which a check looks up one value, so that a check needs no
-// more than risk.MaxAsked tokens. Each subject needs its tokens once per token key in use (epoch).
+// more than risk.MaxTokenLookups tokens. Each subject needs its tokens once per token key in use (epoch).
 // Two tokens are reserved for a branch code and a card number.
-const maxLookupNames = risk.MaxAsked/risk.MaxSubjects/risk.MaxLiveEpochs - 2
+const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
 // is empty.
@@ -66,7 +66,7 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCode, now int64) {
 	}
 	inst, isRetired := &institution{}, entry.Names[0].RetiredAt != 0
 	for i, name := range entry.Names {
-		if i == 0 || name.AskedAt(now) {
+		if i == 0 || name.NeedsLookupAt(now) {
 			inst.names = append(inst.names, name.Name)
 			c.names[kind][name.Name] = institutionName{inst, isRetired || name.RetiredAt != 0}
 		}
@@ -130,10 +130,10 @@ func (c *Codes) Canonical(kind risk.Kind, value string) string {
 	return name.institution.names[0] + value[slash:]
 }
 
-// Others appends to dst the non-canonical values under which a normalised value may be listed: one
+// AppendAliases appends to dst the non-canonical values under which a normalised value may be listed: one
 // for each other name of its institution, including retired names. If the value begins with a
-// branch code, Others also appends the value itself.
-func (c *Codes) Others(dst []string, kind risk.Kind, value string) []string {
+// branch code, AppendAliases also appends the value itself.
+func (c *Codes) AppendAliases(dst []string, kind risk.Kind, value string) []string {
 	name, slash := c.find(kind, value)
 	if name.institution == nil {
 		return dst
@@ -185,9 +185,9 @@ func (c *Codes) Current(kind risk.Kind, name string) string {
 	return entry.institution.names[0]
 }
 
-// Closed reports whether the directory has been declared complete. If so, new listings must use
+// IsComplete reports whether the directory has been declared complete. If so, new listings must use
 // codes from the directory.
-func (c *Codes) Closed() bool { return c != nil && c.isClosed }
+func (c *Codes) IsComplete() bool { return c != nil && c.isClosed }
 
 // InUse returns the sorted codes and names for a kind, omitting retired names.
 func (c *Codes) InUse(kind risk.Kind) (names []string) {
@@ -215,7 +215,7 @@ func (r *Keyring) WithCodes(c *Codes) *Keyring {
 
 // appendCodeTokens appends the tokens of a value under each name of its institution, beginning with
 // the main code.
-func (r *Keyring) appendCodeTokens(dst []risk.Asked, kind risk.Kind, value string) []risk.Asked {
+func (r *Keyring) appendCodeTokens(dst []risk.TokenLookup, kind risk.Kind, value string) []risk.TokenLookup {
 	name, slash := r.codes.find(kind, value)
 	if name.institution == nil {
 		return ask(r, dst, kind, risk.Scope{}, value)
@@ -232,7 +232,7 @@ func (r *Keyring) appendCodeTokens(dst []risk.Asked, kind risk.Kind, value strin
 
 // appendCardTokens appends card tokens if the account number is a valid card number. Many banks use
 // the card number as the account number, so a listing of the card also applies to the account.
-func (r *Keyring) appendCardTokens(dst []risk.Asked, account string) []risk.Asked {
+func (r *Keyring) appendCardTokens(dst []risk.TokenLookup, account string) []risk.TokenLookup {
 	if number, isCard := accountAsCard(account); isCard {
 		return ask(r, dst, risk.KindCard, risk.Scope{}, number)
 	}

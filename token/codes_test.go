@@ -64,7 +64,7 @@ func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
 		{risk.KindAccount, "GB82WEST12345698765432", "GB82WEST12345698765432", "", token.CodeKnown},
 		{risk.KindPhone, "+8613800138000", "+8613800138000", "", token.CodeKnown},
 	} {
-		canonical, others := codes.Canonical(c.kind, c.value), strings.Join(codes.Others(nil, c.kind, c.value), " ")
+		canonical, others := codes.Canonical(c.kind, c.value), strings.Join(codes.AppendAliases(nil, c.kind, c.value), " ")
 		state, code := codes.StateOf(c.kind, c.value)
 		if canonical != c.canonical || others != c.others || state != c.state || !strings.HasPrefix(c.value, code) {
 			t.Errorf("%s %s: got canonical %s, others %q, state %d, code %q", c.kind, c.value, canonical, others, state, code)
@@ -74,7 +74,7 @@ func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
 		t.Errorf("InUse returned %q", got)
 	}
 	expiredCodes := token.NewCodes(newDirectory(), retiredAt+risk.MaxListingMillis)
-	if others := expiredCodes.Others(nil, risk.KindMerchant, "48021000/7"); slices.Contains(others, "OLD/7") {
+	if others := expiredCodes.AppendAliases(nil, risk.KindMerchant, "48021000/7"); slices.Contains(others, "OLD/7") {
 		t.Errorf("got %q, want no name whose listings have all expired", others)
 	}
 }
@@ -96,7 +96,7 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 					if err != nil || askErr != nil || !slices.Contains(tokens, listing) {
 						t.Errorf("%s %s does not look up %s: %v, %v", kind, checked, listed, err, askErr)
 					}
-					if len(tokens) > risk.MaxAsked/risk.MaxSubjects {
+					if len(tokens) > risk.MaxTokenLookups/risk.MaxSubjects {
 						t.Errorf("%s %s looks up %d tokens", kind, checked, len(tokens))
 					}
 				}
@@ -129,7 +129,7 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 		t.Skip("the race detector allocates")
 	}
 	ring := ringOf(t, 1).WithCodes(token.NewCodes(newDirectory(), retiredAt))
-	dst := make([]risk.Asked, 0, 64)
+	dst := make([]risk.TokenLookup, 0, 64)
 	for _, c := range []struct {
 		kind  risk.Kind
 		value string
@@ -143,8 +143,8 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 
 func TestEmptyDirectoryIsNil(t *testing.T) {
 	emptyCodes := token.NewCodes(&risk.InstitutionCodes{}, 0)
-	if state, _ := emptyCodes.StateOf(risk.KindMerchant, "A/1"); emptyCodes != nil || state != token.CodeKnown || emptyCodes.Closed() || emptyCodes.InUse(risk.KindMerchant) != nil ||
-		emptyCodes.Canonical(risk.KindMerchant, "A/1") != "A/1" || emptyCodes.Others(nil, risk.KindMerchant, "A/1") != nil {
+	if state, _ := emptyCodes.StateOf(risk.KindMerchant, "A/1"); emptyCodes != nil || state != token.CodeKnown || emptyCodes.IsComplete() || emptyCodes.InUse(risk.KindMerchant) != nil ||
+		emptyCodes.Canonical(risk.KindMerchant, "A/1") != "A/1" || emptyCodes.AppendAliases(nil, risk.KindMerchant, "A/1") != nil {
 		t.Error("an empty directory has codes")
 	}
 }
@@ -185,7 +185,7 @@ func BenchmarkAskWithCodes(b *testing.B) {
 		ring := ring.WithCodes(codes)
 		for _, value := range []string{"48021000/880000", "OTHER/880000"} {
 			b.Run(fmt.Sprintf("%s/%t", value, codes != nil), func(b *testing.B) {
-				dst := make([]risk.Asked, 0, 64)
+				dst := make([]risk.TokenLookup, 0, 64)
 				b.ReportAllocs()
 				for b.Loop() {
 					ring.AskSubject(dst, token.Subject{Kind: risk.KindMerchant, Value: value}, token.ScopesInUse{})
@@ -214,19 +214,19 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		if err := directory.Check(); err != nil {
 			t.Fatal(err)
 		}
-		ring := ringWithoutCodes.Under(3).WithCodes(token.NewCodes(directory, 0))
+		ring := ringWithoutCodes.ForProtocol(3).WithCodes(token.NewCodes(directory, 0))
 		institution := rapid.SampledFrom(directory.List).Draw(t, "institution")
 		listed, checked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "asked").Name
 		tokens, err := ring.Ask(nil, kind, checked+"/4111111111111111", token.ScopesInUse{})
-		if err != nil || len(tokens) > risk.MaxAsked/risk.MaxSubjects+risk.MaxLiveEpochs {
+		if err != nil || len(tokens) > risk.MaxTokenLookups/risk.MaxSubjects+risk.MaxLiveEpochs {
 			t.Fatalf("%s looks up %d tokens, %v", checked, len(tokens), err)
 		}
-		for _, listingRing := range []*token.Keyring{ringWithoutCodes, ringWithoutCodes.Under(3), ring} {
+		for _, listingRing := range []*token.Keyring{ringWithoutCodes, ringWithoutCodes.ForProtocol(3), ring} {
 			if listing, err := listingRing.List(kind, listed+"/4111111111111111"); err != nil || !slices.Contains(tokens, listing) {
 				t.Fatalf("%s does not look up %s (%v) in %+v", checked, listed, err, directory.List)
 			}
 		}
-		seen := map[risk.Asked]bool{}
+		seen := map[risk.TokenLookup]bool{}
 		for _, q := range tokens {
 			if seen[q] {
 				t.Fatalf("%s looks up a token twice in %+v", checked, directory.List)

@@ -31,9 +31,9 @@ func firstForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err 
 	return value, scope, nil
 }
 
-// NormaliseFirst returns the normal form under which the first release listed an identifier. Use it
+// NormaliseLegacy returns the normal form under which the first release listed an identifier. Use it
 // only to find older listings, because it accepts some values that [Normalise] refuses.
-func NormaliseFirst(kind risk.Kind, raw string) (Subject, error) {
+func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 	raw, err := readIdentifier(kind, raw)
 	if err != nil {
 		return Subject{}, err

@@ -64,7 +64,7 @@ func TestFrozenVectors(t *testing.T) {
 	var out strings.Builder
 	fmt.Fprintf(&out, "# normaliser %d; secret = 32 bytes 0x01\n# commitment %s\n", token.Version, key.Commitment())
 	for _, v := range vectors {
-		s, err := token.NormaliseFirst(v.kind, v.raw)
+		s, err := token.NormaliseLegacy(v.kind, v.raw)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +173,7 @@ func TestTokensAllocateNothing(t *testing.T) {
 	}
 	ring := ringOf(t, 1, 2)
 	h := token.NewHasher(token.NewKey(1, secretOf(1)))
-	dst := make([]risk.Asked, 0, risk.MaxAsked)
+	dst := make([]risk.TokenLookup, 0, risk.MaxTokenLookups)
 	none := func(what string, f func()) {
 		if n := testing.AllocsPerRun(200, f); n != 0 {
 			t.Errorf("%s: %v allocations", what, n)

@@ -38,10 +38,10 @@ func NewKeyring(keys ...Key) (*Keyring, error) {
 	return ring, nil
 }
 
-// Under returns the keyring for a network with this protocol in force. Below protocol 3, and
-// without a call of Under, listings use the normal form of the first release, because some programs
+// ForProtocol returns the keyring for a network with this protocol in force. Below protocol 3, and
+// without a call of ForProtocol, listings use the normal form of the first release, because some programs
 // know no other.
-func (r *Keyring) Under(protocol uint32) *Keyring {
+func (r *Keyring) ForProtocol(protocol uint32) *Keyring {
 	return &Keyring{hashers: r.hashers, newForms: protocol >= newFormsProtocol, codes: r.codes}
 }
 
@@ -59,18 +59,18 @@ func (r *Keyring) Epochs() []risk.Epoch {
 
 // List returns the token and the scope for a listing of an identifier, in the newest epoch. The
 // error is that of [Normalise].
-func (r *Keyring) List(kind risk.Kind, raw string) (risk.Asked, error) {
+func (r *Keyring) List(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	subject, err := Normalise(kind, raw)
 	if err != nil {
-		return risk.Asked{}, err
+		return risk.TokenLookup{}, err
 	}
 	return r.ListSubject(subject), nil
 }
 
 // ListSubject is [Keyring.List] for an identifier in normal form.
-func (r *Keyring) ListSubject(s Subject) risk.Asked {
+func (r *Keyring) ListSubject(s Subject) risk.TokenLookup {
 	h := r.hashers[0]
-	return risk.Asked{Kind: s.Kind, Scope: s.Scope, Epoch: h.epoch, Token: h.Token(s.Kind, r.listedAs(&s))}
+	return risk.TokenLookup{Kind: s.Kind, Scope: s.Scope, Epoch: h.epoch, Token: h.Token(s.Kind, r.listedAs(&s))}
 }
 
 // listedAs returns the value under which a new listing is made.
@@ -81,9 +81,9 @@ func (r *Keyring) listedAs(s *Subject) string {
 	return r.codes.Canonical(s.Kind, s.Value)
 }
 
-// Listed returns the token of a new listing, and the tokens of the same value under the other
+// ListingTokens returns the token of a new listing, and the tokens of the same value under the other
 // epochs in use.
-func (r *Keyring) Listed(s Subject) []risk.Asked {
+func (r *Keyring) ListingTokens(s Subject) []risk.TokenLookup {
 	return ask(r, nil, s.Kind, s.Scope, r.listedAs(&s))
 }
 
@@ -98,14 +98,14 @@ func (r *Keyring) Marks(name string) []risk.ID {
 	return marks
 }
 
-// Replaced returns the tokens of older listings that end when their reporter lists the subject
+// ReplacedTokens returns the tokens of older listings that end when their reporter lists the subject
 // again. They are under other epochs, or under other values that the first release made of the subject.
-func (r *Keyring) Replaced(s Subject) []risk.Asked {
+func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	if !r.newForms {
-		return r.Listed(s)[1:]
+		return r.ListingTokens(s)[1:]
 	}
 	now := r.ListSubject(s)
-	return slices.DeleteFunc(r.Itself(s), func(a risk.Asked) bool { return a == now })
+	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == now })
 }
 
 // Ask appends all tokens that a check of an identifier must look up, under each epoch in use. They
@@ -124,7 +124,7 @@ func (r *Keyring) Replaced(s Subject) []risk.Asked {
 // The error is that of [Normalise]. But Ask accepts phone numbers that are not in another country's
 // plan. Together with an error, it may append the token of the first release, because older
 // listings can have it.
-func (r *Keyring) Ask(dst []risk.Asked, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.Asked, error) {
+func (r *Keyring) Ask(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
 	if kind == risk.KindIP { // this saves making the normal form and reading it again
 		prefix, err := prefixOf(raw)
 		if err != nil {
@@ -139,7 +139,7 @@ func (r *Keyring) Ask(dst []risk.Asked, kind risk.Kind, raw string, inUse Scopes
 }
 
 // askText is Ask for identifiers that are not an ip. It accepts all spellings.
-func (r *Keyring) askText(dst []risk.Asked, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.Asked, error) {
+func (r *Keyring) askText(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
 	text, err := readIdentifier(kind, raw)
 	if err != nil {
 		return dst, err
@@ -159,11 +159,11 @@ func (r *Keyring) askText(dst []risk.Asked, kind risk.Kind, raw string, inUse *S
 }
 
 // AskSubject is [Keyring.Ask] for an identifier in normal form.
-func (r *Keyring) AskSubject(dst []risk.Asked, s Subject, inUse ScopesInUse) []risk.Asked {
+func (r *Keyring) AskSubject(dst []risk.TokenLookup, s Subject, inUse ScopesInUse) []risk.TokenLookup {
 	return r.askSubject(dst, &s, &inUse)
 }
 
-func (r *Keyring) askSubject(dst []risk.Asked, s *Subject, inUse *ScopesInUse) []risk.Asked {
+func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesInUse) []risk.TokenLookup {
 	first := len(dst)
 	dst = r.askValue(dst, s.Kind, s.Value, inUse)
 	if s.Former != "" {
@@ -184,7 +184,7 @@ func (r *Keyring) askSubject(dst []risk.Asked, s *Subject, inUse *ScopesInUse) [
 
 // withoutTwins removes tokens after from that are also between first and from: two spellings of one
 // mailbox have the same domain. Tokens before first belong to other subjects.
-func withoutTwins(asked []risk.Asked, first, from int) []risk.Asked {
+func withoutTwins(asked []risk.TokenLookup, first, from int) []risk.TokenLookup {
 	kept := from
 	for _, a := range asked[from:] {
 		if !slices.Contains(asked[first:from], a) {
@@ -196,7 +196,7 @@ func withoutTwins(asked []risk.Asked, first, from int) []risk.Asked {
 }
 
 // askValue appends the tokens of one value, and of the values around it.
-func (r *Keyring) askValue(dst []risk.Asked, kind risk.Kind, value string, inUse *ScopesInUse) []risk.Asked {
+func (r *Keyring) askValue(dst []risk.TokenLookup, kind risk.Kind, value string, inUse *ScopesInUse) []risk.TokenLookup {
 	switch kind {
 	case risk.KindIP:
 		return r.askPrefixes(dst, netip.MustParsePrefix(value), inUse)
@@ -224,7 +224,7 @@ func (r *Keyring) askValue(dst []risk.Asked, kind risk.Kind, value string, inUse
 	return dst
 }
 
-func (r *Keyring) askPrefixes(dst []risk.Asked, p netip.Prefix, inUse *ScopesInUse) []risk.Asked {
+func (r *Keyring) askPrefixes(dst []risk.TokenLookup, p netip.Prefix, inUse *ScopesInUse) []risk.TokenLookup {
 	var text [64]byte
 	scope := scopeOf(p)
 	for length := inUse.below(scope.Family, p.Bits()); length >= 0; length = inUse.below(scope.Family, length-1) {
@@ -236,7 +236,7 @@ func (r *Keyring) askPrefixes(dst []risk.Asked, p netip.Prefix, inUse *ScopesInU
 	return dst
 }
 
-func (r *Keyring) askParents(dst []risk.Asked, name string, inUse *ScopesInUse) []risk.Asked {
+func (r *Keyring) askParents(dst []risk.TokenLookup, name string, inUse *ScopesInUse) []risk.TokenLookup {
 	for labels := 1 + strings.Count(name, "."); ; labels-- {
 		scope := risk.Scope{Family: risk.FamilyDomain, Length: uint8(labels)}
 		if inUse.Has(scope) {
@@ -249,19 +249,19 @@ func (r *Keyring) askParents(dst []risk.Asked, name string, inUse *ScopesInUse) 
 	}
 }
 
-func ask[T string | []byte](r *Keyring, dst []risk.Asked, kind risk.Kind, scope risk.Scope, value T) []risk.Asked {
+func ask[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind risk.Kind, scope risk.Scope, value T) []risk.TokenLookup {
 	for _, h := range r.hashers {
-		dst = append(dst, risk.Asked{Kind: kind, Scope: scope, Epoch: h.epoch, Token: hashed(h, kind, value)})
+		dst = append(dst, risk.TokenLookup{Kind: kind, Scope: scope, Epoch: h.epoch, Token: hashed(h, kind, value)})
 	}
 	return dst
 }
 
-// Itself returns the tokens of an identifier without those of the values around it. It has one for
+// ExactTokens returns the tokens of an identifier without those of the values around it. It has one for
 // each epoch in use and each value under which the identifier may be listed.
-func (r *Keyring) Itself(s Subject) []risk.Asked {
+func (r *Keyring) ExactTokens(s Subject) []risk.TokenLookup {
 	var scopes ScopesInUse
 	scopes.Set(s.Scope)
-	return slices.DeleteFunc(r.AskSubject(nil, s, scopes), func(a risk.Asked) bool {
+	return slices.DeleteFunc(r.AskSubject(nil, s, scopes), func(a risk.TokenLookup) bool {
 		return a.Kind != s.Kind || a.Scope != s.Scope
 	})
 }

@@ -47,7 +47,7 @@ func TestKeyringRefuses(t *testing.T) {
 func TestListingIsMadeInTheNewestEpoch(t *testing.T) {
 	for _, ring := range []*token.Keyring{ringOf(t, 4, 5), ringOf(t, 5, 4)} {
 		got, err := ring.List(risk.KindIP, "192.0.2.0/24")
-		want := risk.Asked{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: plainToken(secretOf(5), risk.KindIP, "192.0.2.0/24")}
+		want := risk.TokenLookup{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: plainToken(secretOf(5), risk.KindIP, "192.0.2.0/24")}
 		if err != nil || got != want || ring.Newest() != 5 || !slices.Equal(ring.Epochs(), []risk.Epoch{5, 4}) {
 			t.Errorf("got %+v, %v", got, err)
 		}
@@ -94,14 +94,14 @@ func TestAsk(t *testing.T) {
 		"any other kind asks itself": {risk.KindCard, "4111 1111 1111 1111", []plainQuestion{{risk.KindCard, exact, "4111111111111111"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var want []risk.Asked
+			var want []risk.TokenLookup
 			for _, q := range c.want {
 				for _, epoch := range []risk.Epoch{8, 7} {
-					want = append(want, risk.Asked{Kind: q.kind, Scope: q.scope, Epoch: epoch, Token: plainToken(secretOf(byte(epoch)), q.kind, q.value)})
+					want = append(want, risk.TokenLookup{Kind: q.kind, Scope: q.scope, Epoch: epoch, Token: plainToken(secretOf(byte(epoch)), q.kind, q.value)})
 				}
 			}
-			before := risk.Asked{Epoch: 99}
-			got, err := ringOf(t, 7, 8).Ask([]risk.Asked{before}, c.kind, c.raw, inUse)
+			before := risk.TokenLookup{Epoch: 99}
+			got, err := ringOf(t, 7, 8).Ask([]risk.TokenLookup{before}, c.kind, c.raw, inUse)
 			if err != nil || len(got) == 0 || got[0] != before || !slices.Equal(got[1:], want) {
 				t.Errorf("got %v, %v\nwant %v", got, err, want)
 			}
@@ -110,7 +110,7 @@ func TestAsk(t *testing.T) {
 }
 
 func TestAskRefusesAndAppendsNothing(t *testing.T) {
-	got, err := ringOf(t, 1).Ask(make([]risk.Asked, 3), risk.KindCard, "4111111111111112", token.AllScopes())
+	got, err := ringOf(t, 1).Ask(make([]risk.TokenLookup, 3), risk.KindCard, "4111111111111112", token.AllScopes())
 	if err == nil || len(got) != 3 {
 		t.Errorf("got %v, %v", got, err)
 	}
@@ -210,7 +210,7 @@ func BenchmarkAsk(b *testing.B) {
 		{kind: risk.KindCompany, value: "91350100M000100Y43"}, {kind: risk.KindPerson, value: "CN-ID/11010519491231002X"}, {kind: risk.KindWallet, value: "0x52908400098527886e0f7030069857d2e4169ee7"},
 	} {
 		b.Run(c.kind.String(), func(b *testing.B) {
-			dst := make([]risk.Asked, 0, 64)
+			dst := make([]risk.TokenLookup, 0, 64)
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := ring.Ask(dst, c.kind, c.value, inUse); err != nil {

@@ -10,39 +10,39 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Nobody is the reason why an identifier does not identify a single party. A listing of such a
+// NonIdentifyingReason is the reason why an identifier does not identify a single party. A listing of such a
 // value would affect all parties that have the value, such as all customers without a device id, or
 // all companies below com.cn.
-type Nobody uint8
+type NonIdentifyingReason uint8
 
 const (
-	Somebody     Nobody = iota // the identifier belongs to a single party
-	Placeholder                // marks a missing value: NULL, zeros, 无
-	Unrouted                   // a private address: 10.0.0.6, 127.0.0.1
-	PublicSuffix               // anybody registers names below it: com.cn, github.io
-	MailProvider               // anybody can open a mailbox there: qq.com
+	Identifying  NonIdentifyingReason = iota // the identifier belongs to a single party
+	Placeholder                              // marks a missing value: NULL, zeros, 无
+	Unrouted                                 // a private address: 10.0.0.6, 127.0.0.1
+	PublicSuffix                             // anybody registers names below it: com.cn, github.io
+	MailProvider                             // anybody can open a mailbox there: qq.com
 	nobodyCount
 )
 
 var nobodyTexts = [nobodyCount]struct{ description, zh, cure string }{
-	Somebody:     {"names somebody", "指向特定主体", ""},
+	Identifying:  {"names somebody", "指向特定主体", ""},
 	Placeholder:  {"is a placeholder for a missing value", "是缺失值的占位符", "take it out of the list"},
 	Unrouted:     {"is an address inside a private network", "是内部网络地址", "list the address that the internet sees"},
 	PublicSuffix: {"is a suffix below which anybody can register a name", "是公共域名后缀", "list the names below it one by one"},
 	MailProvider: {"is a public mail provider", "是公共邮箱服务商", "list the mailboxes one by one"},
 }
 
-func (n Nobody) String() string { return nobodyTexts[min(n, nobodyCount-1)].description }
+func (n NonIdentifyingReason) String() string { return nobodyTexts[min(n, nobodyCount-1)].description }
 
 // Chinese returns the reason in Chinese.
-func (n Nobody) Chinese() string { return nobodyTexts[min(n, nobodyCount-1)].zh }
+func (n NonIdentifyingReason) Chinese() string { return nobodyTexts[min(n, nobodyCount-1)].zh }
 
-// Cure returns advice on what to do instead of listing the value.
-func (n Nobody) Cure() string { return nobodyTexts[min(n, nobodyCount-1)].cure }
+// Suggestion returns advice on what to do instead of listing the value.
+func (n NonIdentifyingReason) Suggestion() string { return nobodyTexts[min(n, nobodyCount-1)].cure }
 
-// NobodyOf returns the reason why an identifier should not be listed, or Somebody if it can be
+// WhyNonIdentifying returns the reason why an identifier should not be listed, or Identifying if it can be
 // listed.
-func NobodyOf(s Subject) Nobody {
+func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 	switch s.Kind {
 	case risk.KindIP:
 		if prefix, err := netip.ParsePrefix(s.Value); err == nil && isUnrouted(prefix) {
@@ -93,16 +93,16 @@ func NobodyOf(s Subject) Nobody {
 			return Placeholder
 		}
 	}
-	return Somebody
+	return Identifying
 }
 
-// NobodyAsked is like [NobodyOf] for one of the tokens that a check of s looks up. It returns the
-// reason to ignore a listing of that token, or Somebody if the listing applies. For example, a
+// WhyLookupIgnored is like [WhyNonIdentifying] for one of the tokens that a check of s looks up. It returns the
+// reason to ignore a listing of that token, or Identifying if the listing applies. For example, a
 // listing of a mail provider does not apply to the provider's mailboxes, and a listing of a public
 // suffix does not apply to its subdomains.
-func NobodyAsked(s Subject, lookup risk.Asked) Nobody {
+func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 	if lookup.Kind != risk.KindDomain {
-		return NobodyOf(s)
+		return WhyNonIdentifying(s)
 	}
 	name := s.Value
 	switch s.Kind {
@@ -120,12 +120,12 @@ func NobodyAsked(s Subject, lookup risk.Asked) Nobody {
 	case s.Kind == risk.KindEmail && mailProviders[name]:
 		return MailProvider
 	}
-	return Somebody
+	return Identifying
 }
 
 // HasNumber reports whether the part of raw after the last slash contains two different digits and
 // is not masked. It is a fast way to rule out most placeholders. The tokens of the few placeholders
-// for which HasNumber is true are in [Keyring.NobodyTokens].
+// for which HasNumber is true are in [Keyring.NonIdentifyingTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {

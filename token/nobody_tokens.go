@@ -10,17 +10,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NobodyTokens returns the tokens (keyed hashes) of common values that do not identify a single
+// NonIdentifyingTokens returns the tokens (keyed hashes) of common values that do not identify a single
 // party, such as "null", under every key in use. A node needs them to recognise these values in a
-// check that contains only tokens. The map cannot be complete; see [Askable].
+// check that contains only tokens. The map cannot be complete; see [SubstituteNonIdentifying].
 //
 // A MailProvider token has the kind domain. A listing of that token must be ignored only in checks
 // of an e-mail address.
-func (r *Keyring) NobodyTokens() map[risk.Asked]Nobody {
+func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReason {
 	values := nobodyValues()
-	tokens := make(map[risk.Asked]Nobody, len(values))
+	tokens := make(map[risk.TokenLookup]NonIdentifyingReason, len(values))
 	for i := range values {
-		for _, lookup := range r.Itself(values[i].subject) {
+		for _, lookup := range r.ExactTokens(values[i].subject) {
 			tokens[lookup] = values[i].reason
 		}
 	}
@@ -30,10 +30,10 @@ func (r *Keyring) NobodyTokens() map[risk.Asked]Nobody {
 // nobodyValue is a normalised value that does not identify a single party.
 type nobodyValue struct {
 	subject Subject
-	reason  Nobody
+	reason  NonIdentifyingReason
 }
 
-// nobodyValues returns all values for NobodyTokens. They do not depend on the key, so they are
+// nobodyValues returns all values for NonIdentifyingTokens. They do not depend on the key, so they are
 // computed only once in a process.
 var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 	add := func(kind risk.Kind, raw string) {
@@ -41,7 +41,7 @@ var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 		if err != nil {
 			return // this kind cannot have such a value
 		}
-		if reason := NobodyOf(s); reason != Somebody {
+		if reason := WhyNonIdentifying(s); reason != Identifying {
 			values = append(values, nobodyValue{s, reason})
 		}
 	}
@@ -81,20 +81,20 @@ var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 	return values
 })
 
-// Askable returns the subject whose tokens a client should send in place of s.
+// SubstituteNonIdentifying returns the subject whose tokens a client should send in place of s.
 //
 // There are too many private addresses, masked numbers and acquirer/placeholder pairs to include in
-// [Keyring.NobodyTokens]. Askable replaces each such value with a substitute that is included, so
+// [Keyring.NonIdentifyingTokens]. SubstituteNonIdentifying replaces each such value with a substitute that is included, so
 // the node can still recognise it. The substitute for a masked mailbox is included only if the
 // domain is a public mail provider.
-func Askable(s Subject) Subject {
+func SubstituteNonIdentifying(s Subject) Subject {
 	switch s.Kind {
 	case risk.KindDevice, risk.KindMiniProgram:
 		if isDamaged(s.Value) {
 			return substitutes[s.Kind]
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		if name, isName := strings.CutPrefix(s.Value, namePrefix); NobodyOf(s) != Somebody && (!isName || !missingNames[name]) {
+		if name, isName := strings.CutPrefix(s.Value, namePrefix); WhyNonIdentifying(s) != Identifying && (!isName || !missingNames[name]) {
 			return substitutes[s.Kind]
 		}
 	case risk.KindEmail:
@@ -102,21 +102,21 @@ func Askable(s Subject) Subject {
 			return Subject{Kind: s.Kind, Value: "null" + s.Value[atSign:]} // keep the domain, which is looked up too
 		}
 	case risk.KindIP, risk.KindURL, risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
-		if NobodyOf(s) != Somebody {
+		if WhyNonIdentifying(s) != Identifying {
 			return substitutes[s.Kind]
 		}
 	}
 	return s
 }
 
-// substitutes maps each kind to its substitute; see [Askable].
+// substitutes maps each kind to its substitute; see [SubstituteNonIdentifying].
 var substitutes = func() map[risk.Kind]Subject {
 	values := map[risk.Kind]Subject{}
 	for kind, value := range map[risk.Kind]string{risk.KindIP: "0.0.0.0", risk.KindURL: "http://0.0.0.0/", risk.KindMerchant: "null/null",
 		risk.KindTerminal: "null/null", risk.KindStore: "null/null", risk.KindAccount: "null/null",
 		risk.KindDevice: "null", risk.KindMiniProgram: "null", risk.KindPerson: "name/null", risk.KindCompany: "name/null", risk.KindAgent: "name/null"} {
 		s, err := Normalise(kind, value)
-		if err != nil || NobodyOf(s) == Somebody {
+		if err != nil || WhyNonIdentifying(s) == Identifying {
 			panic("token: no substitute for kind " + kind.String())
 		}
 		values[kind] = s

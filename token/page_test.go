@@ -144,7 +144,7 @@ New listings are then made under the first code, and checks find listings under 
 		written string
 	}{{risk.KindMerchant, "jialian/880000"}, {risk.KindStore, "48021000/s-12"}, {risk.KindAccount, "ICBKCNBJXXX/622202001234"}, {risk.KindAccount, "102100099996/622202001234"}, {risk.KindWallet, "K PLUS:0812345678"}} {
 		s, _ := Normalise(e.kind, e.written)
-		fmt.Fprintf(page, "| %s `%s` | `%s` | `%s` |\n", e.kind, e.written, codes.Canonical(e.kind, s.Value), strings.Join(codes.Others(nil, e.kind, s.Value), "` `"))
+		fmt.Fprintf(page, "| %s `%s` | `%s` | `%s` |\n", e.kind, e.written, codes.Canonical(e.kind, s.Value), strings.Join(codes.AppendAliases(nil, e.kind, s.Value), "` `"))
 	}
 	page.WriteString(`
 - **A bank's branches** need no entry. A CNAPS number of 12 digits belongs to the bank that its first three name, and a BIC of 11 characters to that of its first 8. Some first digits stand for many banks, such as 313 for all city commercial banks. Add such a bank by its BIC, its name and the full numbers of its branches.
@@ -165,17 +165,17 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 | the value | 中文 | for example | instead |
 |---|---|---|---|
 `)
-	examplesByReason := map[Nobody][]string{MailProvider: {"`qq.com`"}}
+	examplesByReason := map[NonIdentifyingReason][]string{MailProvider: {"`qq.com`"}}
 	for _, doc := range kindDocs {
 		for _, value := range doc.placeholders {
 			s, _ := Normalise(doc.kind, value)
-			if reason := NobodyOf(s); len(examplesByReason[reason]) < 5 {
+			if reason := WhyNonIdentifying(s); len(examplesByReason[reason]) < 5 {
 				examplesByReason[reason] = append(examplesByReason[reason], fmt.Sprintf("%s `%s`", doc.kind, value))
 			}
 		}
 	}
 	for reason := Placeholder; reason < nobodyCount; reason++ {
-		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Cure())
+		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
 	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(missingNames), codeList(placeholderWords), minRepeated, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
@@ -196,7 +196,7 @@ func TestSpellingsOfTheIdentifiersPageAreRight(t *testing.T) {
 			}
 		}
 		for _, value := range doc.placeholders {
-			if s, err := Normalise(doc.kind, value); err != nil || NobodyOf(s) == Somebody {
+			if s, err := Normalise(doc.kind, value); err != nil || WhyNonIdentifying(s) == Identifying {
 				t.Errorf("%s: the page lists %q as a placeholder, but it is not (error: %v)", doc.kind, value, err)
 			}
 		}

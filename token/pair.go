@@ -21,7 +21,7 @@ var pairKinds = [risk.Kinds]bool{risk.KindMerchant: true, risk.KindTerminal: tru
 // appendPairTokens is a fast path for askText that allocates less. It appends the tokens of raw if
 // raw is a pair that needs no normalisation other than upper-casing, as most pairs sent by programs
 // do. Otherwise it returns false.
-func (r *Keyring) appendPairTokens(dst []risk.Asked, kind risk.Kind, raw string) (_ []risk.Asked, isPair bool) {
+func (r *Keyring) appendPairTokens(dst []risk.TokenLookup, kind risk.Kind, raw string) (_ []risk.TokenLookup, isPair bool) {
 	var buffer [64]byte
 	if !pairKinds[kind] || len(raw) > len(buffer) {
 		return dst, false

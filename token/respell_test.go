@@ -157,11 +157,11 @@ func TestOlderListingsAreFound(t *testing.T) {
 	keyring := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
 		kind, raw := drawIdentifier(t)
-		oldForm, err := token.NormaliseFirst(kind, raw)
+		oldForm, err := token.NormaliseLegacy(kind, raw)
 		if err != nil {
 			return
 		}
-		listing := risk.Asked{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
+		listing := risk.TokenLookup{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
 		lookups, askErr := keyring.Ask(nil, kind, raw, token.AllScopes())
 		if !slices.Contains(lookups, listing) {
 			t.Fatalf("%s %q: a check does not look up %q", kind, raw, oldForm.Value)
@@ -176,10 +176,10 @@ func TestOlderListingsAreFound(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if listed := keyring.Listed(s); !slices.Contains(listed, listing) {
+		if listed := keyring.ListingTokens(s); !slices.Contains(listed, listing) {
 			t.Fatalf("%s %q: a node of the first release would not find it as %q", kind, raw, oldForm.Value)
 		}
-		if firstForm, err := token.NormaliseFirst(kind, s.Value); (err != nil || firstForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
+		if firstForm, err := token.NormaliseLegacy(kind, s.Value); (err != nil || firstForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
 			t.Fatalf("%s %q: the first release computes %q from the normal form %q", kind, raw, firstForm.Value, s.Value)
 		}
 	})
@@ -188,7 +188,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 // From protocol version 3 on, all spellings share one token. A new listing replaces listings under
 // the first release's normal forms.
 func TestAllSpellingsHaveOneListing(t *testing.T) {
-	ring := ringOf(t, 1).Under(3)
+	ring := ringOf(t, 1).ForProtocol(3)
 	for kind, spellings := range map[risk.Kind][]string{
 		risk.KindEmail:   {"john.smith@example.org", "John.Smith@example.org"},
 		risk.KindPerson:  {"name/san zhang", "name/ZHANG, San", "name/Zhang San"},
@@ -196,7 +196,7 @@ func TestAllSpellingsHaveOneListing(t *testing.T) {
 		risk.KindDevice:  {"38400000-8cf0-11bd-b23e-10b96e40000d", "38400000-8CF0-11BD-B23E-10B96E40000D"},
 		risk.KindAccount: {"ICBKCNBJ/6222", "ICBKCNBJXXX/6222"},
 	} {
-		var want risk.Asked
+		var want risk.TokenLookup
 		for i, spelling := range spellings {
 			s, err := token.Normalise(kind, spelling)
 			if err != nil {
@@ -207,12 +207,12 @@ func TestAllSpellingsHaveOneListing(t *testing.T) {
 			} else if got != want {
 				t.Errorf("%s: %q and %q get different listings", kind, spelling, spellings[0])
 			}
-			oldForm, err := token.NormaliseFirst(kind, spelling)
+			oldForm, err := token.NormaliseLegacy(kind, spelling)
 			if err != nil {
 				t.Fatal(err)
 			}
-			olderListing := risk.Asked{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
-			if olderListing != want && !slices.Contains(ring.Replaced(s), olderListing) {
+			olderListing := risk.TokenLookup{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
+			if olderListing != want && !slices.Contains(ring.ReplacedTokens(s), olderListing) {
 				t.Errorf("%s: an older listing of %q would remain beside the new one", kind, spelling)
 			}
 		}

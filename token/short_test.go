@@ -60,7 +60,7 @@ func FuzzShortWays(f *testing.F) {
 		}
 		inUse := ScopesInUse{ipv4: [1]uint64{four}, ipv6: [3]uint64{six, four, 1}}
 		asked, err := ring.Ask(nil, risk.KindIP, raw, inUse)
-		var want []risk.Asked
+		var want []risk.TokenLookup
 		s, wrong := Normalise(risk.KindIP, raw)
 		if wrong == nil {
 			p, _ := parseIP(s.Value)
@@ -68,7 +68,7 @@ func FuzzShortWays(f *testing.F) {
 			for length := p.Bits(); length >= 0; length-- {
 				if scope.Length = uint8(length); inUse.Has(scope) {
 					around, _ := p.Addr().Prefix(length)
-					want = append(want, risk.Asked{Kind: risk.KindIP, Scope: scope, Epoch: 1, Token: ring.hashers[0].Token(risk.KindIP, around.String())})
+					want = append(want, risk.TokenLookup{Kind: risk.KindIP, Scope: scope, Epoch: 1, Token: ring.hashers[0].Token(risk.KindIP, around.String())})
 				}
 			}
 		}

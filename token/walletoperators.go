@@ -220,7 +220,7 @@ const minNationalDigits, maxNationalDigits = 8, 10
 
 // appendCallingCodeTokens appends the tokens for the wallet's phone number written with the country
 // calling code. The first release treated that spelling as a different wallet.
-func (r *Keyring) appendCallingCodeTokens(dst []risk.Asked, value string) []risk.Asked {
+func (r *Keyring) appendCallingCodeTokens(dst []risk.TokenLookup, value string) []risk.TokenLookup {
 	name, number, _ := strings.Cut(value, ":")
 	operator := walletOperators[name]
 	if operator == nil || operator.callingCode == "" || !isDigits(number) || !strings.HasPrefix(number, operator.trunkPrefix) {
@@ -289,7 +289,7 @@ func (c *Codes) addOperator(entry *risk.InstitutionCode, now int64) {
 	for i, name := range entry.Names {
 		lowerName := strings.ToLower(name.Name)
 		operator, builtin := parseOperator(lowerName)
-		if _, isChain := findChain(lowerName); isChain || operator == "" || i > 0 && !name.AskedAt(now) {
+		if _, isChain := findChain(lowerName); isChain || operator == "" || i > 0 && !name.NeedsLookupAt(now) {
 			continue
 		}
 		add(operator, retired || name.RetiredAt != 0)

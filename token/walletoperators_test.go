@@ -35,8 +35,8 @@ func TestSpellingsOfOperatorWallets(t *testing.T) {
 func TestPlaceholderWallets(t *testing.T) {
 	for raw, isPlaceholder := range map[string]bool{"kplus:0000000000": true, "kplus:1111111111": true, "kplus:081xxxx678": true, "kplus:0812345678": false,
 		"eth:0x0000000000000000000000000000000000000000": true, "near:1111111111": false} {
-		if s, err := token.Normalise(risk.KindWallet, raw); err != nil || (token.NobodyOf(s) == token.Placeholder) != isPlaceholder {
-			t.Errorf("%s: %v, %v", raw, token.NobodyOf(s), err)
+		if s, err := token.Normalise(risk.KindWallet, raw); err != nil || (token.WhyNonIdentifying(s) == token.Placeholder) != isPlaceholder {
+			t.Errorf("%s: %v, %v", raw, token.WhyNonIdentifying(s), err)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}
 	hasher := token.NewHasher(token.NewKey(1, secretOf(1)))
-	for _, ring := range []*token.Keyring{ringOf(t, 1), ringOf(t, 1).Under(3), ringOf(t, 1).Under(3).WithCodes(token.NewCodes(directory, 0))} {
+	for _, ring := range []*token.Keyring{ringOf(t, 1), ringOf(t, 1).ForProtocol(3), ringOf(t, 1).ForProtocol(3).WithCodes(token.NewCodes(directory, 0))} {
 		for listed, checkedSpellings := range map[string][]string{
 			"kplus:0812345678":      {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
 			"k-plus:0812345678":     {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
@@ -59,13 +59,13 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 			"my-new-pay:0812345678": {"my-new-pay:0812345678"},
 			"ecny:0022000012345678": {"数字人民币:0022000012345678"},
 		} {
-			first, err := token.NormaliseFirst(risk.KindWallet, listed)
+			first, err := token.NormaliseLegacy(risk.KindWallet, listed)
 			if err != nil || first.Value != listed {
 				t.Fatalf("the first release computed %q from %q, %v", first.Value, listed, err)
 			}
 			for _, raw := range checkedSpellings {
 				got, err := ring.Ask(nil, risk.KindWallet, raw, token.ScopesInUse{})
-				if err != nil || !slices.Contains(got, risk.Asked{Kind: risk.KindWallet, Epoch: 1, Token: hasher.Token(risk.KindWallet, listed)}) {
+				if err != nil || !slices.Contains(got, risk.TokenLookup{Kind: risk.KindWallet, Epoch: 1, Token: hasher.Token(risk.KindWallet, listed)}) {
 					t.Errorf("%q does not find %q (%v)", raw, listed, err)
 				}
 			}
@@ -78,7 +78,7 @@ func TestDirectoryNamesWalletOperators(t *testing.T) {
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}, 0)
-	ring := ringOf(t, 1).Under(3).WithCodes(codes)
+	ring := ringOf(t, 1).ForProtocol(3).WithCodes(codes)
 	for _, spellings := range [][]string{
 		{"48060001:0812345678", "48060001/0812345678", "kplus:0812345678", "K PLUS 0812345678", "泰农钱包:0812345678", "开泰银行:0812345678"},
 		{"48060002:0812345678", "my-new-pay:0812345678", "My New Pay:0812345678"},
@@ -106,7 +106,7 @@ func TestNormalWalletNeedsOneAllocation(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector allocates")
 	}
-	ring, dst := ringOf(t, 1).Under(3), make([]risk.Asked, 0, 16)
+	ring, dst := ringOf(t, 1).ForProtocol(3), make([]risk.TokenLookup, 0, 16)
 	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.Ask(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
 		t.Errorf("%v allocations; only the normal value needs one", allocs)
 	}

@@ -129,8 +129,8 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 	out := make([]AnswerReason, 0, len(list))
 	for _, r := range list {
 		reason := AnswerReason{Rule: r.Rule, Listing: r.Listing, Code: r.Code, Level: r.Level, Text: r.Text, TextZH: r.TextZh,
-			Advice: r.Advice, List: r.List, Role: r.Role, Reporter: r.Reporter, ReportedAt: Moment(r.ReportedAtMs),
-			ExpiresAt: Moment(r.ExpiresAtMs), State: r.State, Taken: TakenOf(r.Taken), Exit: ExitOf(r.Exit)}
+			Advice: r.Advice, List: r.List, Role: r.Role, Reporter: r.Reporter, ReportedAt: FormatMillis(r.ReportedAtMs),
+			ExpiresAt: FormatMillis(r.ExpiresAtMs), State: r.State, Taken: TakenOf(r.Taken), Exit: ExitOf(r.Exit)}
 		if r.Subject >= 0 {
 			reason.Subject = &r.Subject
 		}
@@ -160,8 +160,8 @@ func TakenOf(list []*Taken) map[string]uint32 {
 	return taken
 }
 
-// Moment is a time in Unix milliseconds as text, in UTC; none is empty.
-func Moment(millis int64) string {
+// FormatMillis is a time in Unix milliseconds as text, in UTC; none is empty.
+func FormatMillis(millis int64) string {
 	if millis == 0 {
 		return ""
 	}

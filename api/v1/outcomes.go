@@ -6,17 +6,17 @@ import "slices"
 // results are later findings, such as a chargeback. A payment can have one outcome of each kind.
 func EndsAuthorization(result string) bool { return result == "approved" || result == "declined" }
 
-// Authorized returns the outcome of the authorization (approved or declined), or nil if none was
+// Authorization returns the outcome of the authorization (approved or declined), or nil if none was
 // reported.
-func (x *Decision) Authorized() *PaymentOutcome { return x.lastOutcome(true) }
+func (x *Decision) Authorization() *PaymentOutcome { return x.lastOutcome(true) }
 
-// Found returns the latest finding about the payment (charged_back, confirmed_fraud or
+// LastFinding returns the latest finding about the payment (charged_back, confirmed_fraud or
 // confirmed_good), or nil.
-func (x *Decision) Found() *PaymentOutcome { return x.lastOutcome(false) }
+func (x *Decision) LastFinding() *PaymentOutcome { return x.lastOutcome(false) }
 
 // HasOutcome reports whether result is the payment's authorization outcome or its latest finding.
 func (x *Decision) HasOutcome(result string) bool {
-	return result != "" && (x.Authorized().GetResult() == result || x.Found().GetResult() == result)
+	return result != "" && (x.Authorization().GetResult() == result || x.LastFinding().GetResult() == result)
 }
 
 func (x *Decision) lastOutcome(authorization bool) *PaymentOutcome {

@@ -11,9 +11,9 @@ import (
 // payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 
-// OtherPayment reports whether two decisions with the same transaction id concern different
+// IsDifferentPayment reports whether two decisions with the same transaction id concern different
 // payments, meaning that the payer or the payee differs. Amounts are not compared.
-func (x *Decision) OtherPayment(other *Decision) bool {
+func (x *Decision) IsDifferentPayment(other *Decision) bool {
 	for _, role := range []string{"payer", "payee", ""} {
 		for _, kind := range partyKinds {
 			same, comparable := sameTokens(x.subjectTokens(role, kind), other.subjectTokens(role, kind))
@@ -28,14 +28,14 @@ func (x *Decision) OtherPayment(other *Decision) bool {
 	return false
 }
 
-// OnePayment reports whether decisions with the same transaction id can all concern one payment.
-func OnePayment(decisions []*Decision) bool {
+// AreOnePayment reports whether decisions with the same transaction id can all concern one payment.
+func AreOnePayment(decisions []*Decision) bool {
 	var distinct []*Decision // one decision for each set of subjects
 	for _, d := range decisions {
 		if slices.ContainsFunc(distinct, func(o *Decision) bool { return sameSubjects(d.Subjects, o.Subjects) }) {
 			continue
 		}
-		if slices.ContainsFunc(distinct, d.OtherPayment) {
+		if slices.ContainsFunc(distinct, d.IsDifferentPayment) {
 			return false
 		}
 		distinct = append(distinct, d)
@@ -43,32 +43,32 @@ func OnePayment(decisions []*Decision) bool {
 	return true
 }
 
-// SamePayment returns the decisions that concern the same payment as x. All decisions must have the
+// FilterSamePayment returns the decisions that concern the same payment as x. All decisions must have the
 // same transaction id. If several payments share that id, decisions that cannot be attributed to
 // one of them are omitted.
-func (x *Decision) SamePayment(decisions []*Decision) (same []*Decision) {
-	if OnePayment(decisions) {
+func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
+	if AreOnePayment(decisions) {
 		return decisions
 	}
 	var others []*Decision
 	for _, d := range decisions {
-		if x.OtherPayment(d) {
+		if x.IsDifferentPayment(d) {
 			others = append(others, d)
 		}
 	}
 	for _, d := range decisions {
-		if d.Id == x.Id || !x.OtherPayment(d) && slices.ContainsFunc(others, d.OtherPayment) {
+		if d.Id == x.Id || !x.IsDifferentPayment(d) && slices.ContainsFunc(others, d.IsDifferentPayment) {
 			same = append(same, d)
 		}
 	}
 	return same
 }
 
-// Names looks for subject in the payment. The first result reports whether the payment contains the
+// MatchSubject looks for subject in the payment. The first result reports whether the payment contains the
 // subject. The second reports whether the payment instead has a different party of the same kind
 // and role. Both are false if no comparable subject exists. A subject without a role matches any
 // role.
-func (x *Decision) Names(subject *Subject) (named, another bool) {
+func (x *Decision) MatchSubject(subject *Subject) (named, another bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {
 			continue

@@ -10,14 +10,16 @@ const (
 	maxFew = 19
 )
 
-// Known returns the number of refused payments that are known to be either fraud or legitimate.
-func (x *Refusals) Known() uint64 { return x.GetFraud().GetPayments() + x.GetGood().GetPayments() }
+// WithKnownOutcome returns the number of refused payments that are known to be either fraud or legitimate.
+func (x *Refusals) WithKnownOutcome() uint64 {
+	return x.GetFraud().GetPayments() + x.GetGood().GetPayments()
+}
 
 // FraudPercent returns the 95% Wilson interval of the fraud rate among refused payments with a
 // known outcome, in percent. Each count reported as "few" can be anything from 0 to 19, which
 // widens the interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
 func (x *Refusals) FraudPercent() (from, to int, ok bool) {
-	if x.Known() < MinKnownEnds {
+	if x.WithKnownOutcome() < MinKnownEnds {
 		return 0, 0, false
 	}
 	fraud, good := x.GetFraud(), x.GetGood()

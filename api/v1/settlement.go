@@ -14,6 +14,6 @@ type AnswerSettlement struct {
 
 // SettlementOf returns the part of a response about the payee's money.
 func SettlementOf(r *CheckResponse) AnswerSettlement {
-	return AnswerSettlement{Settlement: r.GetSettlement(), SettlementUntil: Moment(r.GetSettlementUntilMs()),
+	return AnswerSettlement{Settlement: r.GetSettlement(), SettlementUntil: FormatMillis(r.GetSettlementUntilMs()),
 		PayerWarning: r.GetPayerWarning(), PayerWarningZH: r.GetPayerWarningZh()}
 }

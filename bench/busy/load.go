@@ -51,7 +51,7 @@ func fillJournal(dir string, count int) (err error) {
 			note := &store.Note{At: now, Transaction: fmt.Sprint("J-", missing-i), Amount: 1000, Currency: "CNY",
 				Phase: risk.PhasePre, Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: journal.Cursor()}
 			for _, kind := range []risk.Kind{risk.KindDevice, risk.KindPhone, risk.KindMerchant} {
-				lookup := risk.Asked{Kind: kind, Epoch: 1}
+				lookup := risk.TokenLookup{Kind: kind, Epoch: 1}
 				_, _ = rand.Read(lookup.Token[:]) // never fails
 				note.Subjects, note.Asked = append(note.Subjects, store.NoteSubject{Kind: kind, Asked: 1}), append(note.Asked, lookup)
 			}

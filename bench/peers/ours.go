@@ -17,7 +17,7 @@ import (
 // crowd is a source of so many listed tokens, by number.
 type crowd int
 
-func (crowd) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
+func (crowd) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return nil, 0, errors.New("no benchmark asks for somebody who is listed")
 }
 
@@ -103,7 +103,7 @@ func payment() risk.Payment {
 func sixSubjects() *check.Query {
 	q := &check.Query{Payment: payment()}
 	for i, kind := range kinds {
-		q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: roles[i%len(roles)], Asked: []risk.Asked{{Kind: kind}}})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: roles[i%len(roles)], Asked: []risk.TokenLookup{{Kind: kind}}})
 	}
 	return q
 }

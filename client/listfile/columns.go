@@ -127,7 +127,7 @@ func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
 // refuseMisspelt returns an error if a title looks like a misspelt field name. It skips the test if
 // the user mapped any column, since the user has then reviewed the titles.
 func (r *RowReader) refuseMisspelt(title, field string, o *RowOptions) error {
-	similarIndex := slices.IndexFunc(o.Fields, func(f string) bool { return len(f) > 3 && Misspelt(f, field) })
+	similarIndex := slices.IndexFunc(o.Fields, func(f string) bool { return len(f) > 3 && IsWithinOneTypo(f, field) })
 	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
 	}
@@ -150,12 +150,12 @@ func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error
 // prefix, as in payee.phone. In lists they do not.
 func (o *RowOptions) field(title string) string {
 	field := FieldOf(title)
-	for _, name := range []string{PlainTitle(title), field} {
+	for _, name := range []string{NormaliseTitle(title), field} {
 		if field := o.Titles[name]; field != "" {
 			return field
 		}
 	}
-	if paymentField := paymentTitles[PlainTitle(title)]; paymentField != "" && slices.Contains(o.Fields, "payer_country") {
+	if paymentField := paymentTitles[NormaliseTitle(title)]; paymentField != "" && slices.Contains(o.Fields, "payer_country") {
 		return paymentField
 	}
 	if !slices.Contains(o.Fields, field) && o.resultForYes(title) != "" {
@@ -205,9 +205,9 @@ func isIdentifier(field string) bool {
 // Format returns the format of the file, whether specified or detected.
 func (r *RowReader) Format() Format { return r.format }
 
-// Form describes how the file was saved, such as "GB 18030, semicolons, header in line 3". It
+// DescribeLayout describes how the file was saved, such as "GB 18030, semicolons, header in line 3". It
 // returns "" for a comma-separated UTF-8 file with the header in its first line.
-func (r *RowReader) Form() string {
+func (r *RowReader) DescribeLayout() string {
 	var parts []string
 	if r.lines == nil {
 		return ""

@@ -51,7 +51,7 @@ func FindCurrencies(title string) (codes []string) {
 	hasWords := strings.ContainsFunc(normalised, unicode.IsLower) || strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
 	for _, word := range strings.FieldsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }) {
 		if isUsual := slices.Contains(usualCodes, strings.ToLower(word)); isUsual || hasWords && len(word) == 3 && word == strings.ToUpper(word) {
-			if code, ok := risk.Currencies.Named(word); ok {
+			if code, ok := risk.Currencies.Canonical(word); ok {
 				narrowTo(code)
 			}
 		}

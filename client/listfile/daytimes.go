@@ -18,7 +18,7 @@ import (
 // "order". isDate reports whether the suffix was "date" rather than "time". ok is false if the
 // title has neither suffix.
 func splitTimeTitle(title string) (prefix string, isDate, ok bool) {
-	name := PlainTitle(title)
+	name := NormaliseTitle(title)
 	for _, word := range []string{"日期", "date", "时间", "time"} {
 		if rest, found := strings.CutSuffix(name, word); found {
 			return strings.Trim(rest, "_"), word == "日期" || word == "date", true

@@ -14,7 +14,7 @@ func readTimes(t *testing.T, file string, format Format) (times []string) {
 	if err != nil {
 		t.Fatalf("%q: %v", file, err)
 	}
-	rows.Ahead()
+	rows.Peek()
 	for {
 		row, err := rows.Next()
 		if err == io.EOF {

@@ -68,7 +68,7 @@ func TestCommasAreRemovedFromIdentifiers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if row := rows.Ahead()[0]; row.Cells[0] != "13800138201" || row.Cells[1] != "4200001" {
+	if row := rows.Peek()[0]; row.Cells[0] != "13800138201" || row.Cells[1] != "4200001" {
 		t.Error(row.Cells)
 	}
 }

@@ -136,7 +136,7 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	}
 	r.remarks.titles = titles
 	for col, title := range titles {
-		if r.remarks.isIdentifierTitle(title) || rowNumberTitle.MatchString(PlainTitle(title)) {
+		if r.remarks.isIdentifierTitle(title) || rowNumberTitle.MatchString(NormaliseTitle(title)) {
 			r.remarks.identifierIndexes = append(r.remarks.identifierIndexes, col)
 		}
 	}

@@ -63,7 +63,7 @@ var codeColumns = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.K
 // helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
 // Status columns apply only to lists, because payments are checked whatever their status.
 func (o *RowOptions) helperField(title string) string {
-	name, role := PlainTitle(title), ""
+	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]
 	for _, word := range partyWords {
 		if rest, found := strings.CutPrefix(name, word.prefix); found && field == "" {

@@ -12,7 +12,7 @@ func TestHiddenRowsAreCountedOrRefused(t *testing.T) {
 		`<row hidden="true" r="4">` + lastCell("203.0.113.2") + `<row r='5' spans="1:1" hidden='1'>` + lastCell("203.0.113.3") + `<row r="6" hidden="0">` + lastCell("203.0.113.4") + `<row r="7" hidden="1"/>`}.pack(t)
 	o := RowOptions{Format: FormatCSV, Fields: []string{"ip"}}
 	rows, err := NewRowReader(bytes.NewReader(file), o)
-	if err != nil || rows.HiddenRows() != 2 || len(rows.Ahead()) != 4 {
+	if err != nil || rows.HiddenRows() != 2 || len(rows.Peek()) != 4 {
 		t.Errorf("error %v, got %d hidden rows, want 2 (non-empty rows below the header)", err, rows.HiddenRows())
 	}
 	o.RefusesHiddenRows = true

@@ -61,7 +61,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 
 // isUnitOrZone reports whether key specifies the amount unit or the time zone.
 func (o *RowOptions) isUnitOrZone(key string) bool {
-	return zoneColumn.MatchString(PlainTitle(key)) || unitTitles.MatchString(PlainTitle(key)) && slices.Contains(o.Fields, "amount")
+	return zoneColumn.MatchString(NormaliseTitle(key)) || unitTitles.MatchString(NormaliseTitle(key)) && slices.Contains(o.Fields, "amount")
 }
 
 // firstValue returns the first non-empty value of key in lines.

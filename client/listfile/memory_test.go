@@ -36,7 +36,7 @@ func TestReturnedRowsAreNotKeptInMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows.Ahead()
+	rows.Peek()
 	const maxGrowth = 8 << 20
 	before := heapInUse()
 	for read := 0; ; read++ {

@@ -93,25 +93,25 @@ func (r *RowReader) nextParty() (Row, error) {
 	return row, nil
 }
 
-// LeftOut returns the number of deliberately skipped records and identifiers, by reason. Rejected
+// SkippedByReason returns the number of deliberately skipped records and identifiers, by reason. Rejected
 // rows are not included.
-func (r *RowReader) LeftOut() map[string]int { return r.leftOut }
+func (r *RowReader) SkippedByReason() map[string]int { return r.leftOut }
 
-// Missing returns the name of a companion file of the published list that was not read, or "".
-func (r *RowReader) Missing() string {
+// MissingFile returns the name of a companion file of the published list that was not read, or "".
+func (r *RowReader) MissingFile() string {
 	if sdn, ok := r.parties.(*sdnReader); ok && !sdn.hasAliases {
 		return "alt.csv"
 	}
 	return ""
 }
 
-// Published reports whether the file is a published list, whose records have several identifiers
+// IsPublishedList reports whether the file is a published list, whose records have several identifiers
 // each.
-func (r *RowReader) Published() bool { return r.parties != nil }
+func (r *RowReader) IsPublishedList() bool { return r.parties != nil }
 
-// Watched returns the identifier kinds that may have weak (uncertain) aliases. These aliases go on
+// WeakAliasKinds returns the identifier kinds that may have weak (uncertain) aliases. These aliases go on
 // the watch list.
-func (r *RowReader) Watched() (kinds []risk.Kind) {
+func (r *RowReader) WeakAliasKinds() (kinds []risk.Kind) {
 	for _, kind := range []risk.Kind{risk.KindPerson, risk.KindCompany} {
 		if r.parties != nil && (r.onlyKind == 0 || r.onlyKind == kind) {
 			kinds = append(kinds, kind)

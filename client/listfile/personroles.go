@@ -39,7 +39,7 @@ const otherSide = "对方"
 var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
 
 // splitRole splits a title into its role prefix and the remainder.
-func splitRole(title string) (role, rest string) { return splitRoleName(PlainTitle(title)) }
+func splitRole(title string) (role, rest string) { return splitRoleName(NormaliseTitle(title)) }
 
 func splitRoleName(name string) (role, rest string) {
 	for _, word := range partyWords {
@@ -52,7 +52,7 @@ func splitRoleName(name string) (role, rest string) {
 
 // isContact reports whether a title refers to a contact person.
 func isContact(title string) bool {
-	name := PlainTitle(title)
+	name := NormaliseTitle(title)
 	return strings.HasPrefix(name, "联系") || strings.HasPrefix(name, "contact")
 }
 

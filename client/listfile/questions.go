@@ -16,7 +16,7 @@ var accusations = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗
 // questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. Without a
 // question marker, an English title is still returned as the topic, but a Chinese title yields "".
 func questionTopic(title string) string {
-	name := PlainTitle(title)
+	name := NormaliseTitle(title)
 	for _, prefix := range []string{"是否已经", "是否已", "是否为", "是否被", "是否", "is_", "was_", "has_been_"} {
 		if topic, found := strings.CutPrefix(name, prefix); found {
 			return removeNoun(topic)
@@ -88,7 +88,7 @@ func (r *RowReader) findAnswerColumns(o *RowOptions) {
 // resultFor converts "yes" to yesResult and "no" to its opposite. Other cells are returned
 // unchanged.
 func resultFor(yesResult, cell string) string {
-	switch word := PlainTitle(normaliseCell(cell)); {
+	switch word := NormaliseTitle(normaliseCell(cell)); {
 	case yesWords[word]:
 		return yesResult
 	case noWords[word]:

@@ -42,7 +42,7 @@ func (r *RowReader) findOutranked(titles []string, o *RowOptions) (outranked map
 	return outranked, nil
 }
 
-func (o *RowOptions) rank(title string) int { return o.Rank(PlainTitle(title)) }
+func (o *RowOptions) rank(title string) int { return o.Rank(NormaliseTitle(title)) }
 
 // sameFieldError returns an error for two columns that have the same field and equally good titles.
 func (r *RowReader) sameFieldError(a, b, field string) error {

@@ -12,7 +12,7 @@ import (
 // real device can be called Note12-88213, so a row is skipped only if the whole row looks like one
 // of these. The patterns are in remarks.go.
 
-// leftOutRemarks is the reason under which [RowReader.LeftOut] counts such rows.
+// leftOutRemarks is the reason under which [RowReader.SkippedByReason] counts such rows.
 const leftOutRemarks = "sums, remarks and signatures beside the rows of the table"
 
 // remarkFinder recognises rows that are not data.

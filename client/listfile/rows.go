@@ -108,7 +108,7 @@ type RowReader struct {
 	isList        bool              // the rows are being imported as a blacklist
 	headerLine    int               // CSV: line of the header
 	isDetected    bool              // the format was detected, not specified
-	firstRows     []rowOrError      // rows that Ahead has read
+	firstRows     []rowOrError      // rows that Peek has read
 	dateOrder     string            // dayFirst or monthFirst; empty if not known
 	cells         cellReader
 	unit          amountUnit
@@ -126,14 +126,14 @@ type RowReader struct {
 	emptyLines         []int          // lines of the empty records that are returned next
 	recordAfterEmpty   *record        // the record after the empty records
 	refusesUnknownKeys bool           // NDJSON: an unknown key is an error
-	ignoresDuplicates  bool           // see Once
+	ignoresDuplicates  bool           // see IgnoresDuplicates
 	identity           string         // see RowOptions.Identity
 	kind               risk.Kind      // kind of identifiers in a list without columns; may be 0
 	parties            partyReader    // replaces lines for a sanctions list
 	queuedRows         []Row          // remaining rows of the current party
 	onlyKind           risk.Kind      // see RowOptions.Only
 	leftOut            map[string]int // number of records that were left out, by reason
-	createdAt          string         // see Made
+	createdAt          string         // see CreatedAt
 }
 
 // RowOptions describes the records of a file.
@@ -144,7 +144,7 @@ type RowOptions struct {
 	Columns []Column
 	// Fields are the names of the fields to which a column can be mapped.
 	Fields []string
-	// Titles maps additional titles to fields. The keys must be normalised with [PlainTitle].
+	// Titles maps additional titles to fields. The keys must be normalised with [NormaliseTitle].
 	Titles map[string]string
 	// Rank chooses between columns that map to the same field. The title with the lowest rank wins,
 	// and a tie is an error. If Rank is nil, the first column wins. Set it where picking the wrong
@@ -251,15 +251,15 @@ func (r *RowReader) LineOf(row Row) int {
 	return r.lines.number + 1
 }
 
-// Once reports whether duplicate records for an identifier should be ignored. This applies to
+// IgnoresDuplicates reports whether duplicate records for an identifier should be ignored. This applies to
 // sanctions lists and to files with listing or delisting dates, which may repeat a record.
-func (r *RowReader) Once() bool { return r.ignoresDuplicates }
+func (r *RowReader) IgnoresDuplicates() bool { return r.ignoresDuplicates }
 
-// Made returns the file's creation time as stated in the file, or "".
-func (r *RowReader) Made() string { return r.createdAt }
+// CreatedAt returns the file's creation time as stated in the file, or "".
+func (r *RowReader) CreatedAt() string { return r.createdAt }
 
-// Delists reports whether the file has a column of delisting dates.
-func (r *RowReader) Delists() bool { return r.hasField("delisted") }
+// HasDelistingDates reports whether the file has a column of delisting dates.
+func (r *RowReader) HasDelistingDates() bool { return r.hasField("delisted") }
 
 func (r *RowReader) hasField(field string) bool {
 	return slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Field == field })
@@ -281,15 +281,15 @@ func (r *RowReader) Kinds(valueKind risk.Kind) (kinds []risk.Kind) {
 	return kinds
 }
 
-// Limits on the number of rows and bytes that Ahead reads.
+// Limits on the number of rows and bytes that Peek reads.
 const (
 	aheadRows  = 1000
 	aheadBytes = 4 << 20
 )
 
-// Ahead peeks at the first rows; [RowReader.Next] still returns them. Call it before the first
+// Peek peeks at the first rows; [RowReader.Next] still returns them. Call it before the first
 // Next. Repeated calls return the same rows.
-func (r *RowReader) Ahead() (rows []Row) {
+func (r *RowReader) Peek() (rows []Row) {
 	if len(r.firstRows) > 0 {
 		for _, buffered := range r.firstRows {
 			if buffered.err == nil {

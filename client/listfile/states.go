@@ -33,13 +33,13 @@ func wordSet(text string) map[string]bool {
 
 // isStateWord reports whether text, such as "active", can be a value in a status column.
 func isStateWord(text string) bool {
-	return listedStates[PlainTitle(text)] || unlistedStates[PlainTitle(text)] || accusations[PlainTitle(text)]
+	return listedStates[NormaliseTitle(text)] || unlistedStates[NormaliseTitle(text)] || accusations[NormaliseTitle(text)]
 }
 
 // isListedState reports whether a row should be imported, given its status cell. It counts skipped
 // rows and records unrecognised values.
 func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
-	word := PlainTitle(normaliseCell(cell))
+	word := NormaliseTitle(normaliseCell(cell))
 	isEnded := unlistedStates[word]
 	if helper.Field == helperEnded && (yesWords[word] || noWords[word]) {
 		isEnded = yesWords[word]

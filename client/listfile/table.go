@@ -11,7 +11,7 @@ import (
 // FieldOf returns the field for a column title. For example, "Phone Number" and 手机号 both yield
 // "phone".
 func FieldOf(title string) string {
-	name := PlainTitle(title)
+	name := NormaliseTitle(title)
 	prefix, rest, found := strings.Cut(name, ".")
 	if field := cmp.Or(fieldsByTitle[name], eventDateField(name)); field != "" {
 		return field
@@ -34,9 +34,9 @@ func FieldOf(title string) string {
 	return name
 }
 
-// PlainTitle normalises a title to lower case with underscores between words. It drops a trailing
+// NormaliseTitle normalises a title to lower case with underscores between words. It drops a trailing
 // unit or bracketed note.
-func PlainTitle(title string) string {
+func NormaliseTitle(title string) string {
 	name := strings.ToLower(strings.TrimSpace(norm.NFKC.String(title)))
 	if i := strings.IndexByte(name, '('); i > 0 { // as in amount (RMB)
 		name = name[:i]
@@ -121,9 +121,9 @@ var paymentTitles = mapTitles(map[string]string{
 	"payer_country": "付款国家 钱包国家 wallet_country",
 })
 
-// Misspelt reports whether a and b differ by at most one typo: a missing, extra or wrong letter, or
+// IsWithinOneTypo reports whether a and b differ by at most one typo: a missing, extra or wrong letter, or
 // two swapped neighbours.
-func Misspelt(a, b string) bool {
+func IsWithinOneTypo(a, b string) bool {
 	start := 0
 	for start < min(len(a), len(b)) && a[start] == b[start] {
 		start++

@@ -168,7 +168,7 @@ func isRemarkOnly(cells []string) bool {
 // unit. The currency column can serve this purpose. firstCell returns the first value in a column.
 func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) string) (unit string) {
 	for col, title := range titles {
-		hasUnitTitle := unitTitles.MatchString(PlainTitle(title))
+		hasUnitTitle := unitTitles.MatchString(NormaliseTitle(title))
 		if i := slices.Index(r.columnIndexes, col); i >= 0 && r.Columns[i].Field != "currency" {
 			continue
 		}

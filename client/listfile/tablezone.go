@@ -146,7 +146,7 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 		}
 	}
 	for col, title := range titles {
-		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneColumn.MatchString(PlainTitle(title)) {
+		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneColumn.MatchString(NormaliseTitle(title)) {
 			if declared.column = col; r.lines.rows != nil {
 				r.lines.rows.width = max(r.lines.rows.width, col+1)
 			}

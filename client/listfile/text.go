@@ -66,7 +66,7 @@ func open(in io.Reader, sheet string, isList bool, isKnownTitle func(title strin
 	case bytes.HasPrefix(head, xlsxMagic):
 		return openSheet(raw, sheet, isList, isKnownTitle)
 	}
-	name, decoder := textform.Of(head)
+	name, decoder := textform.Detect(head)
 	text := &Text{Reader: raw, Encoding: name}
 	for bytes.HasPrefix(head, utf8BOM) { // some programs write the byte order mark twice
 		_, _ = raw.Discard(len(utf8BOM))

@@ -53,7 +53,7 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 // partyPrefix returns the prefix for the titles below a group heading such as "payer". It returns
 // "" if the heading is not a known party or role.
 func partyPrefix(group string) string {
-	name := strings.TrimSuffix(PlainTitle(group), "信息")
+	name := strings.TrimSuffix(NormaliseTitle(group), "信息")
 	for _, word := range partyWords {
 		if name != "" && strings.Trim(word.prefix, "_") == name {
 			return word.prefix

@@ -57,7 +57,7 @@ func (r *RowReader) refuseUnusedParty() error {
 
 // fieldAtEnd returns the field for the longest known suffix of a title: "amount" for paid_amount.
 func fieldAtEnd(title string) string {
-	name := PlainTitle(title)
+	name := NormaliseTitle(title)
 	for i := range name {
 		if i > 0 && (name[i-1] == '_' || name[i] >= utf8.RuneSelf) && fieldsByTitle[name[i:]] != "" {
 			return fieldsByTitle[name[i:]]

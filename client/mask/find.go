@@ -16,8 +16,8 @@ import (
 // passes the Luhn check and is reported as a card, unless it starts with a date. An 11-digit number
 // may look like a Chinese mobile number. Any long number after a word such as "phone" or 账号 is
 // reported too.
-func Find(text string) []Found {
-	if !Possible(text) {
+func Find(text string) []Match {
+	if !MayContainNumber(text) {
 		return nil
 	}
 	s := newScanner(text)
@@ -26,8 +26,8 @@ func Find(text string) []Found {
 	s.findIBANs()
 	s.findForeignPhones()
 	s.findLabelled()
-	slices.SortFunc(s.found, func(a, b Found) int { return cmp.Or(a.From-b.From, b.To-a.To) })
-	var merged []Found
+	slices.SortFunc(s.found, func(a, b Match) int { return cmp.Or(a.From-b.From, b.To-a.To) })
+	var merged []Match
 	for _, f := range s.found {
 		if last := len(merged) - 1; last >= 0 && f.From < merged[last].To {
 			merged[last].To = max(merged[last].To, f.To)
@@ -43,7 +43,7 @@ func Find(text string) []Found {
 type scanner struct {
 	runes   []rune
 	offsets []int // byte offset of each rune, plus len(text)
-	found   []Found
+	found   []Match
 }
 
 func newScanner(text string) *scanner {
@@ -59,7 +59,7 @@ func newScanner(text string) *scanner {
 }
 
 func (s *scanner) add(kind risk.Kind, from, to int) {
-	s.found = append(s.found, Found{Kind: kind, From: s.offsets[from], To: s.offsets[to]})
+	s.found = append(s.found, Match{Kind: kind, From: s.offsets[from], To: s.offsets[to]})
 }
 
 func isValid(kind risk.Kind, number string) bool {

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Found is a personal number that was found in a text.
-type Found struct {
+// Match is a personal number that was found in a text.
+type Match struct {
 	Kind     risk.Kind // person, card, account, phone or email
 	From, To int       // byte offsets in the text
 }
@@ -33,9 +33,9 @@ func Text(text string) string {
 	return out.String()
 }
 
-// Whole masks text only if it consists of a single personal number. Use it for references such as
+// WholeNumber masks text only if it consists of a single personal number. Use it for references such as
 // 2026/13800138000, where the digits are part of a case number.
-func Whole(text string) string {
+func WholeNumber(text string) string {
 	trimmed := strings.TrimSpace(text)
 	if found := Find(trimmed); len(found) != 1 || found[0].From != 0 || found[0].To != len(trimmed) {
 		return text
@@ -73,8 +73,8 @@ func maskNumber(kind risk.Kind, text string) string {
 // minDigits is the length of the shortest number that is masked.
 const minDigits = 7
 
-// Possible is a fast test of whether text might contain a personal number.
-func Possible[T string | []byte](text T) bool {
+// MayContainNumber is a fast test of whether text might contain a personal number.
+func MayContainNumber[T string | []byte](text T) bool {
 	digits := 0
 	for i := range len(text) {
 		switch c := text[i]; {

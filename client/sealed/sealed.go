@@ -150,8 +150,8 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// ErrNotForYou means that none of the given keys can decrypt the body.
-var ErrNotForYou = errors.New("words: are sealed for others, or for a key that you do not have any more; see sealing_keys in your profile")
+// ErrNoMatchingKey means that none of the given keys can decrypt the body.
+var ErrNoMatchingKey = errors.New("words: are sealed for others, or for a key that you do not have any more; see sealing_keys in your profile")
 
 var errBroken = errors.New("words: are damaged; ask another node")
 
@@ -182,7 +182,7 @@ func ContentKey(body []byte, private ...[]byte) ([]byte, error) {
 			} // otherwise the wrap is for another reader
 		}
 	}
-	return nil, ErrNotForYou
+	return nil, ErrNoMatchingKey
 }
 
 // OpenWith decrypts a body with its content key.

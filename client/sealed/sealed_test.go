@@ -32,7 +32,7 @@ func TestOnlyReadersCanDecryptBody(t *testing.T) {
 			t.Errorf("reader %d reads %q, %v", i, got, err)
 		}
 	}
-	if got, err := Open(body, keys[3].private); !errors.Is(err, ErrNotForYou) {
+	if got, err := Open(body, keys[3].private); !errors.Is(err, ErrNoMatchingKey) {
 		t.Errorf("a non-reader decrypted %q, %v", got, err)
 	}
 	if bytes.Contains(body, keys[0].public) || bytes.Contains(body, []byte("申诉")) {

@@ -177,7 +177,7 @@ func (a *auditor) verify(cmd *cobra.Command, v verifyOptions) error {
 
 // addAdvice adds advice to an error that may come from damage in the directory of --keep.
 func (v *verifyOptions) addAdvice(err error) error {
-	_, isKeptError := errors.AsType[*audit.KeptError](err)
+	_, isKeptError := errors.AsType[*audit.SavedStateError](err)
 	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
 	switch {
 	case isKeptError:

@@ -84,22 +84,22 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 	if address == "" {
 		address = a.Profile.Endpoint
 	}
-	exchange, err := signers.ReadBoth(cmd.Context(), address, o.id, audit.AskAs(a.Profile))
+	exchange, err := signers.ReadBothSides(cmd.Context(), address, o.id, audit.NewMessageReader(a.Profile))
 	if err != nil {
 		return err
 	}
-	if !signers.Know(exchange) { // a node may have joined while the ledger was read
+	if !signers.CoversExchange(exchange) { // a node may have joined while the ledger was read
 		if signers, err = o.readSigners(cmd, a); err != nil {
 			return err
 		}
 		exchange.Size = signers.Size
 	}
-	correspondences, err := o.filterMessages(signers.Correspond(exchange), "name a node of one of the two institutions with --endpoint")
+	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "name a node of one of the two institutions with --endpoint")
 	if err != nil {
 		return err
 	}
 	if o.outFile != "" {
-		exchange.Only(correspondences)
+		exchange.RetainThreads(correspondences)
 		if err := writeMessages(o.outFile, exchange); err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.Si
 	defer stop()
 	options.Keep = o.stateDir
 	signers, err := audit.ReadSigners(cmd.Context(), a.log, options)
-	if _, isKeptError := errors.AsType[*audit.KeptError](err); isKeptError {
+	if _, isKeptError := errors.AsType[*audit.SavedStateError](err); isKeptError {
 		err = fmt.Errorf("keep: %w; verify all again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
 	return signers, err
@@ -163,7 +163,7 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	}
 	signers := &audit.Signers{}
 	if o.stateDir != "" {
-		signers = audit.KeptSigners(o.stateDir)
+		signers = audit.LoadSavedSigners(o.stateDir)
 	}
 	if signers.Size == 0 || signers.Size < exchange.Size {
 		a, err := openAudit(cmd)
@@ -178,7 +178,7 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if exchange.Network != signers.Network {
 		return fmt.Errorf("verify: %s is of network %s, and the ledger is of %s", o.fileToVerify, exchange.Network, signers.Network)
 	}
-	correspondences, err := o.filterMessages(signers.Correspond(exchange), "the file has others")
+	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "the file has others")
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 		}
 	})
 	for _, institution := range slices.Sorted(maps.Keys(unreached)) {
-		note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.WhyNot(institution))
+		note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.DescribeReadErrors(institution))
 	}
 	reportedNodes := map[string]bool{}
 	for _, r := range exchange.Readings {

@@ -54,7 +54,7 @@ type partnerMessageJSON struct {
 }
 
 func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
-	out := correspondenceJSON{About: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.Whole(),
+	out := correspondenceJSON{About: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.HasOpeningMessage(),
 		BothSides: len(c.NotAsked) == 0, NotAsked: c.NotAsked, OK: true}
 	out.From, out.To = c.Parties()
 	if c.IsWarning() {

@@ -116,7 +116,7 @@ func (a *auditor) renewCA(m *audit.Monitor) {
 		return
 	}
 	a.tls, m.Nodes = config, audit.Network{TLS: config}
-	a.log.Renew(config)
+	a.log.SetTLSConfig(config)
 }
 
 // watch looks for alarms until its time is over. If the network cannot be reached, watch prints the error
@@ -165,7 +165,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	case total > 0:
 		return fmt.Errorf("audit: %s", countText(total, "alarm"))
 	case o.once && failed != nil:
-		if kept, ok := errors.AsType[*audit.KeptError](failed); ok {
+		if kept, ok := errors.AsType[*audit.SavedStateError](failed); ok {
 			return fmt.Errorf("keep: %w; remove that directory, and the monitor begins again", kept)
 		}
 		return failed

@@ -151,7 +151,7 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 	if err != nil {
 		return err
 	}
-	past, err := replica.Then(cmd.Context(), keys, o.at)
+	past, err := replica.StateAt(cmd.Context(), keys, o.at)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 // pastWriter prints the answers of an earlier time, and marks the answers that are no longer known.
 type pastWriter struct {
 	answerWriter
-	past *audit.Then
+	past *audit.PastState
 
 	notKnown *audit.UnknownAnswerError // why the next answer is not known; nil if it is known
 	count    int                       // number of answers that are not known

@@ -115,7 +115,7 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 			return err
 		}
 	}
-	setField := o.question.Take
+	setField := o.question.SetLenient
 	if o.file != "" { // every row would have the fault
 		setField = o.question.Set
 	}
@@ -141,7 +141,7 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	if payment := o.question.Payment; (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {
 		return bilingualUsage("金额缺少币种：请加 --currency，例如 --currency CNY", "currency: is missing; an amount needs one, such as --currency CNY")
 	}
-	return o.question.Valid()
+	return o.question.Validate()
 }
 
 func isKind(name string) bool { _, err := risk.ParseKind(name); return err == nil }

@@ -100,7 +100,7 @@ func (o *checkOptions) refuseUnclearAmounts(file io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := (&client.Checker{Template: o.question}).AmountsAreClear(lines); err != nil {
+	if err := (&client.Checker{Template: o.question}).ValidateAmountUnit(lines); err != nil {
 		return err
 	}
 	_, err = seeker.Seek(0, io.SeekStart)

@@ -42,7 +42,7 @@ and every older program refuses it.`,
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			network, err := c.Network(cmd.Context())
 			if err == nil && !*anyway && network.Protocol < *raise {
-				err = explain.EveryNodeApplies(cmd.Context(), c, *raise)
+				err = explain.VerifyNodesSupportProtocol(cmd.Context(), c, *raise)
 			}
 			if err != nil {
 				return err

@@ -46,7 +46,7 @@ type complaintStepJSON struct {
 
 func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
 	out := complaintJSON{ID: c.Id, Listing: c.Listing, Reporter: c.Reporter, Name: names[c.Reporter], Ground: c.Ground, State: c.State, Basis: c.Basis,
-		WaitsFor: c.WaitsFor, Due: apiv1.Moment(c.DueMs), Ends: apiv1.Moment(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
+		WaitsFor: c.WaitsFor, Due: apiv1.FormatMillis(c.DueMs), Ends: apiv1.FormatMillis(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
 	return out
 }
 
@@ -60,8 +60,8 @@ func (j *complaintJSON) stateText() string {
 
 // addSteps adds each step with its decrypted text.
 func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
-	for i, opened := range p.OpenSteps(c) {
-		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.Moment(c.Steps[i].AtMs)}
+	for i, opened := range p.DecryptSteps(c) {
+		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.FormatMillis(c.Steps[i].AtMs)}
 		switch {
 		case opened.Err != nil:
 			step.Sealed = opened.Err.Error()
@@ -157,7 +157,7 @@ receipt, and nothing else.`,
 				if complaint, err = c.ComplaintOf(cmd.Context(), *receipt); err != nil {
 					return err
 				}
-				out := receiptJSON{complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.Moment(complaint.DueMs), complaint.Late}
+				out := receiptJSON{complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.FormatMillis(complaint.DueMs), complaint.Late}
 				return emit(cmd, out, out.print)
 			} else {
 				complaint, err = c.Complaint(cmd.Context(), args[0], 0)

@@ -50,12 +50,12 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		statement := client.Words{Text: o.note, Papers: papers}
+		statement := client.ComplaintContent{Text: o.note, Papers: papers}
 		noteAuditors(cmd, sealer, statement)
 		if o.receipt != "" {
 			return o.sendToHub(cmd, c, signer, sealer, statement)
 		}
-		var answers []client.Answering
+		var answers []client.PreparedAct
 		for _, id := range ids {
 			complaint, err := c.Complaint(cmd.Context(), id.String(), 0)
 			if err != nil {

@@ -34,7 +34,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 		if len(args) == 0 && !*removeAll {
 			return showClosedPeriods(cmd)
 		}
-		params := &risk.SetClosedDays{Periods: []risk.ClosedPeriod{}}
+		params := &risk.SetHolidays{Periods: []risk.ClosedPeriod{}}
 		for _, arg := range args {
 			period, err := parsePeriod(arg)
 			if err != nil {

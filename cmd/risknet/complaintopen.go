@@ -111,7 +111,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 
 // maxComplaintsPerBatch is how many complaints of maximum length fit in one command or request. The
 // factor 3/4 accounts for base64 encoding.
-const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxWordsBytes + 256)
+const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxSealedTextBytes + 256)
 
 // openComplaints sends the complaints in batches. After an error, it still prints the receipts of
 // earlier batches.
@@ -161,7 +161,7 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 	if err != nil {
 		return nil, err
 	}
-	return client.OpenListings(d)
+	return client.DisclosableListings(d)
 }
 
 // newComplaints creates the complaints, and encrypts their texts for the institutions that may read
@@ -177,9 +177,9 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 	}
 	if !o.printedAuditorNote {
 		o.printedAuditorNote = true
-		noteAuditors(cmd, sealer, client.Words{Text: o.note, Papers: papers})
+		noteAuditors(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
 	}
-	return sealer.Object(ids, ground, client.Words{Text: o.note, Papers: papers}, func(reporter string) {
+	return sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
 		if !slices.Contains(o.readersWithoutKey, reporter) {
 			o.readersWithoutKey = append(o.readersWithoutKey, reporter)
 			noteMissingKey(cmd, sealer)(reporter)
@@ -210,7 +210,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 		if info, err := f.Stat(); err == nil && info.Size() == 0 {
 			note(cmd, "paper %s is empty; see that it is the right file", filepath.Base(file))
 		}
-		paper, err := client.PaperOf(filepath.Base(file), f, c.Profile().Institution)
+		paper, err := client.NewPaper(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return nil, err
 		}
@@ -220,7 +220,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 }
 
 // noteAuditors warns the user that auditors can read the text.
-func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, content client.Words) {
+func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
 	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
 		note(cmd, inLocale("the auditor can read the text, too (%s)", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
 	}
@@ -243,8 +243,8 @@ func noteMissingKey(cmd *cobra.Command, sealer *client.Sealer) func(reporter str
 
 // writeRequest saves the complaints to a file for the user to hand to the hub, as an alternative to
 // sending them through nodes.
-func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.Complaining, out openedComplaintsJSON) error {
-	text, err := json.MarshalIndent(client.RequestOf(signer.Network, c.Profile().Reporter, complaints), "", "  ")
+func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.PreparedComplaint, out openedComplaintsJSON) error {
+	text, err := json.MarshalIndent(client.NewComplaintRequest(signer.Network, c.Profile().Reporter, complaints), "", "  ")
 	if err != nil {
 		return err
 	}

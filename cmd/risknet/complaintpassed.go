@@ -32,7 +32,7 @@ type passedAnswerJSON struct {
 
 // sendToHub asks the hub to forward an answer to a complaint that the hub filed for this
 // institution. The network accepts such answers only from the filer.
-func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.Words) error {
+func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}

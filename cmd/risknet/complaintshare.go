@@ -74,12 +74,12 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 		if err != nil {
 			return nil, err
 		}
-		if !sharer.Has(reporter) {
+		if !sharer.HasKey(reporter) {
 			return nil, fmt.Errorf("with: %s has no sealing key; it makes one with risknet key seal", name)
 		}
 		sharer.readers = append(sharer.readers, reporter)
 	}
-	if !sharer.Has(sharer.Own) {
+	if !sharer.HasKey(sharer.Own) {
 		return nil, errors.New("profile: your institution has no sealing key; make one with risknet key seal")
 	}
 	return sharer, nil
@@ -87,7 +87,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 
 // prepareShares re-encrypts the texts of the complaints in args. If args is empty, it selects every
 // open complaint that the institution's newest key cannot decrypt yet.
-func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers []client.Answering, err error) {
+func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers []client.PreparedAct, err error) {
 	selectAll := len(args) == 0
 	if selectAll {
 		if args, err = s.findOpenComplaints(cmd); err != nil {
@@ -104,7 +104,7 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers [
 			return nil, fmt.Errorf("complaint %s: %w", id, err)
 		}
 		if selectAll {
-			lacksKey, isUndecryptable, err := s.client.Profile().KeyLacks(complaint, s.Key(s.Own))
+			lacksKey, isUndecryptable, err := s.client.Profile().KeyCoverage(complaint, s.Key(s.Own))
 			if err != nil {
 				return nil, err
 			}
@@ -138,7 +138,7 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 }
 
 // sendAnswers sends answers to complaints, and prints the result for each complaint.
-func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.Answering) error {
+func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
 	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {
 		return err
@@ -152,7 +152,7 @@ func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, ans
 		} else if current, err := c.Complaint(cmd.Context(), answer.ID, size); err == nil {
 			answer.State = current.State
 		}
-		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(answers, func(a client.Answering) bool { return a.Act == risk.Concede }) {
+		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(answers, func(a client.PreparedAct) bool { return a.Act == risk.Concede }) {
 			answer.Holds, holdsErr = withdrawConcededHolds(cmd, c, answer.ID)
 		}
 		out.Complaints = append(out.Complaints, answer)

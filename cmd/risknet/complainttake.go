@@ -52,7 +52,7 @@ func readComplaintRequest(path string) ([]byte, error) {
 // openPassedComplaints submits the complaints and answers that are waiting at the hub's node.
 func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &takenComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
-	waitingCount, err := client.OpenPassed(cmd.Context(), c, func(request *client.PassedRequest) error {
+	waitingCount, err := client.HandlePassedRequests(cmd.Context(), c, func(request *client.PassedRequest) error {
 		oldCount := len(out.Complaints)
 		if err := out.sendRequest(cmd, signer, request.Text); err != nil {
 			return err

@@ -75,8 +75,8 @@ func newConsole(ctx context.Context, c *client.Client, profile string) (*console
 		return nil, nil, fmt.Errorf("console: no port is free on 127.0.0.1: %w", err)
 	}
 	server := console.New(c, listener.Addr().String(), filepath.Dir(profile))
-	server.ProfileIs(profile)
-	server.PersonIs(os.Getenv("USER"))
+	server.SetProfilePath(profile)
+	server.SetUserName(os.Getenv("USER"))
 	return server, listener, nil
 }
 

@@ -37,10 +37,10 @@ func (f *customerFile) kindOrDefault() (risk.Kind, error) {
 // customerList holds the customers read from a file. Their identifiers never leave this machine;
 // nodes receive only tokens, which are keyed hashes.
 type customerList struct {
-	names      client.Named // identifiers by token; set with keepIdentifiers
-	tokens     []risk.Asked // set without keepIdentifiers
-	lineErrors []string     // errors of the first unreadable lines
-	errorCount int          // number of unreadable lines
+	names      client.IdentifiersByToken // identifiers by token; set with keepIdentifiers
+	tokens     []risk.TokenLookup        // set without keepIdentifiers
+	lineErrors []string                  // errors of the first unreadable lines
+	errorCount int                       // number of unreadable lines
 
 	creditCodes *client.CreditCodes // merchants' codes; set without keepIdentifiers
 }
@@ -70,7 +70,7 @@ func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, k
 		}
 	}
 	if keepIdentifiers {
-		customers.names, err = c.ReadNamed(cmd.Context(), kind, rows, *f.exact, reject)
+		customers.names, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.exact, reject)
 	} else {
 		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
 	}

@@ -299,7 +299,7 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		for _, r := range d.Answer.GetReasons() {
 			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 		}
-		outcome := strings.TrimSpace(d.Authorized().GetResult() + " " + d.Found().GetResult())
+		outcome := strings.TrimSpace(d.Authorization().GetResult() + " " + d.LastFinding().GetResult())
 		amount := ""
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)

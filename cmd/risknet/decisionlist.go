@@ -102,7 +102,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 				decisions, lastPage = append(decisions, page.Decisions...), page
 				return nil
 			})
-			if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Misused() {
+			if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
 				return usageError{callErr}
 			}
 			if err != nil && len(decisions) == 0 {

@@ -204,7 +204,7 @@ func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fil
 		_ = file.Close()
 		return nil, nil, nil, err
 	}
-	rows.Ahead() // look ahead to detect the order of day and month
+	rows.Peek() // look ahead to detect the order of day and month
 	return rows, knownOutcomes, func() { _ = file.Close() }, nil
 }
 

@@ -74,7 +74,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	}
 	if signer != nil && len(ids) > 0 {
 		receipts, err := client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) {
-			return client.Found(cmd.Context(), signer, risk.FoundClean, batch...)
+			return client.SendFinding(cmd.Context(), signer, risk.FoundClean, batch...)
 		}, func(int) {})
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ type member struct {
 	certificates []issuedCertificate // still-valid certificates, if the institution has left
 }
 
-func (m *member) String() string { return explain.WhoIs(m.name, m.Reporter).String() }
+func (m *member) String() string { return explain.InstitutionText(m.name, m.Reporter).String() }
 
 // loadMembers returns all institutions with their names and nodes.
 func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
@@ -46,7 +46,7 @@ func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
 	members := make([]member, len(institutions))
 	for i, entry := range institutions {
 		members[i].Institution = entry
-		members[i].name = client.NameOf(openings, entry)
+		members[i].name = client.InstitutionName(openings, entry)
 		for _, n := range network.Nodes {
 			if members[i].name != "" && n.Institution == members[i].name {
 				members[i].nodes = append(members[i].nodes, n.Name)

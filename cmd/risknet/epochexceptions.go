@@ -47,5 +47,5 @@ func refuseLostListings(cmd *cobra.Command, c *client.Client, epoch uint32) erro
 	if err != nil {
 		return err
 	}
-	return explain.NothingLeftBehind(cmd.Context(), c, openings, epoch)
+	return explain.VerifyNoListingInEpoch(cmd.Context(), c, openings, epoch)
 }

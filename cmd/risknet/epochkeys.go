@@ -46,6 +46,6 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 				note(cmd, "%s runs an older program, which does not say which key of epoch %d it holds; compare the line there", n.Name, epoch)
 			}
 		}
-		return explain.UnlikeKeys(nodes, epoch, commitment)
+		return explain.VerifyNodesHaveKey(nodes, epoch, commitment)
 	})
 }

@@ -30,7 +30,7 @@ func TestEpochNeedsTheSameKeyOnAllNodes(t *testing.T) {
 		{"an older program, which does not report its keys", newRow("n2", []uint32{1, 2}), ""},
 		{"down", &apiv1.StatusRow{Name: "n2", Role: "down"}, ""},
 	} {
-		err := explain.UnlikeKeys([]*apiv1.StatusRow{newRow("n1", []uint32{1, 2}, otherCommitment, commitment), c.newRow}, 2, commitment)
+		err := explain.VerifyNodesHaveKey([]*apiv1.StatusRow{newRow("n1", []uint32{1, 2}, otherCommitment, commitment), c.newRow}, 2, commitment)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}

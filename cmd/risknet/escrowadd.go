@@ -161,7 +161,7 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	if err != nil {
 		return nil, err
 	}
-	rows.Ahead()
+	rows.Peek()
 	var table []client.Row
 	for {
 		row, err := rows.Next()
@@ -245,5 +245,5 @@ func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.N
 	if err := fields.EscrowOrderForm.Read(o, texts); err != nil {
 		return o, err
 	}
-	return o, cmp.Or(client.PersonalOrder(o.Order), escrow.ValidateNewOrder(o))
+	return o, cmp.Or(client.RefusePersonalOrderNumber(o.Order), escrow.ValidateNewOrder(o))
 }

@@ -20,7 +20,7 @@ type commandEffectJSON struct {
 	Trial    string   `json:"trial,omitempty"` // past payments that a rule set or policy would have stopped
 }
 
-func newCommandEffectJSON(d *explain.Deed) commandEffectJSON {
+func newCommandEffectJSON(d *explain.Effect) commandEffectJSON {
 	out := commandEffectJSON{ID: d.ID, Kind: d.Kind, Does: explain.Strings(d.Does), Warnings: explain.Strings(d.Warnings)}
 	switch {
 	case d.Set != 0:
@@ -74,7 +74,7 @@ func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjec
 		if err != nil {
 			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
 		}
-		subjectToken, err := keys.Listed(kind, value)
+		subjectToken, err := keys.ListingToken(kind, value)
 		if err != nil {
 			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
 		}

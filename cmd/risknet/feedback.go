@@ -68,7 +68,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 		var all changedListings
 		if result != 0 {
 			resultCommand := &listingCommand{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
-				return client.Found(cmd.Context(), signer, result, part...)
+				return client.SendFinding(cmd.Context(), signer, result, part...)
 			}}
 			if all, err = resultCommand.run(ids, false); err != nil {
 				return err
@@ -76,7 +76,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 		}
 		if action != 0 {
 			actionCommand := &listingCommand{cmd, c, "action", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
-				return client.Tell(cmd.Context(), signer, action, part...)
+				return client.SendFeedback(cmd.Context(), signer, action, part...)
 			}}
 			if all, err = actionCommand.run(ids, false); err != nil {
 				return err

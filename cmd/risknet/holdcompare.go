@@ -107,7 +107,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 // firstDifference returns the first field in which the line differs from h, and a description of
 // h's value.
 func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
-	text, reference := client.KeptWords(line.request.Words, line.request.Reference)
+	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
 	hours := line.request.Hours
 	if hours == 0 && reference == "" {
 		hours = partner.MaxHours

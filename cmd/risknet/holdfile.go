@@ -103,7 +103,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 		return nil, err
 	}
 	f.header = rows.Columns
-	rows.Ahead() // look ahead to detect the order of day and month
+	rows.Peek() // look ahead to detect the order of day and month
 	var allRows []client.Row
 	for {
 		row, err := rows.Next()

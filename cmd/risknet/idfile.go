@@ -126,7 +126,7 @@ func (f *idFile) findIDColumn(line string) (separator rune, column int) {
 	for _, separator := range ",;\t" {
 		var titles []string
 		for cell := range strings.SplitSeq(line, string(separator)) {
-			title := listfile.PlainTitle(strings.Trim(cell, "\" \r\n"))
+			title := listfile.NormaliseTitle(strings.Trim(cell, "\" \r\n"))
 			if field := fieldByTitle[title]; field != "" {
 				title = field
 			}

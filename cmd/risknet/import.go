@@ -171,7 +171,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		return err
 	}
 	out := importOf(result, rejects, time.Since(start))
-	out.LeftOut, out.Paid = lines.LeftOut(), paidResult
+	out.LeftOut, out.Paid = lines.SkippedByReason(), paidResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
 	if unlifted != nil {
 		return errors.Join(unlifted, err)
@@ -192,7 +192,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 	if err != nil {
 		return nil, nil, err
 	}
-	if o.sync || lines.Delists() {
+	if o.sync || lines.HasDelistingDates() {
 		im.Standing = c
 	}
 	comparison, err := o.comparePaid(cmd, c, im, lines, in)
@@ -205,7 +205,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 // onlyLiftsMissing reports whether the import did everything except lifting the listings that the file does not name.
 func onlyLiftsMissing(err error) bool {
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)
-	_, isUnread := errors.AsType[*client.UnreadError](err)
+	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
 	return isShrunk || isUnread
 }
 
@@ -249,7 +249,7 @@ func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in
 // unknownKindError is the error for a file that does not say which kind of subjects it names. If its first lines have
 // equally many separators, it is probably a table without a known title.
 func unknownKindError(lines *client.RowReader) error {
-	rows := lines.Ahead()
+	rows := lines.Peek()
 	for _, separator := range []string{",", ";", "\t"} {
 		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) && strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
 			return bilingualUsage("未识别出标识所在的列：请用 --column 指明，如 --column '联系号码=phone'；如每行为一个标识，请用 --kind 指明类型",
@@ -332,7 +332,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 // fitExpiry calls [client.Client.FitLife], and names --expires in its error.
 func fitExpiry(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
-	if lifeErr, ok := errors.AsType[*client.LifeError](err); ok {
+	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
 		return bilingualUsage("风险类型 %d 的名单记录在本网络最长 %d 天，请将 --expires 设为 %dd 或更短", "expires: a listing of code %d can last %d days at most in this network; give --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
 	}
 	return err

@@ -96,11 +96,11 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 // in that file.
 func noteLeftOut(cmd *cobra.Command, lines *client.RowReader, result client.ImportResult) {
 	noteRows(cmd, lines)
-	if missingFile := lines.Missing(); missingFile != "" {
+	if missingFile := lines.MissingFile(); missingFile != "" {
 		note(cmd, "%s is missing, which has most aliases; name it after the first file", missingFile)
 	}
 	if result.Elsewhere > 0 {
-		note(cmd, "%s that the file does not name were kept, because %s may name them", countText(result.Elsewhere, "listing"), lines.Missing())
+		note(cmd, "%s that the file does not name were kept, because %s may name them", countText(result.Elsewhere, "listing"), lines.MissingFile())
 	}
 }
 

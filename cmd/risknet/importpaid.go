@@ -36,7 +36,7 @@ type paymentComparison struct {
 // comparePaidDryRun is like comparePaid, but for a dry run without --sync. Dry runs do not require
 // a profile; without one, the comparison is skipped.
 func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
-	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Ahead()) < minRecordsToCompare {
+	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
 	dryImporter := *baseImporter
@@ -59,7 +59,7 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 // comparePaid compares a list with the institution's own payments before anything is sent. At a terminal it asks
 // whether an unusual list is right. If the list cannot be compared, it prints the reason and returns nil.
 func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
-	if len(rows.Ahead()) < minRecordsToCompare {
+	if len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
 	file, ok := in.(io.ReadSeeker)

@@ -78,14 +78,14 @@ type inboxJSON struct {
 	texts []explain.Text
 }
 
-func newInboxJSON(e *apiv1.InboxEntry, names client.Named) inboxJSON {
-	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.Moment(e.AtMs), Kind: e.Kind, Value: names.Of(e), Listing: e.Listing,
-		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.Moment(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
+func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSON {
+	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.FormatMillis(e.AtMs), Kind: e.Kind, Value: names.Lookup(e), Listing: e.Listing,
+		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.FormatMillis(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
 		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
 		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
-		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
+		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
-		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
+		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
 		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: linkRow(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 
@@ -190,7 +190,7 @@ but each node has its own cursors.`,
 	customers := customerFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			var identifiersByToken client.Named
+			var identifiersByToken client.IdentifiersByToken
 			if *names != "" {
 				identifiers, err := customers.read(cmd, c, *names, true)
 				if err != nil {
@@ -209,7 +209,7 @@ but each node has its own cursors.`,
 	return cmd
 }
 
-func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.Named) error {
+func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken) error {
 	format, err := formatOf(cmd)
 	if err != nil {
 		return err
@@ -298,7 +298,7 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 			id := idArg.text
 			req.Id = id
 			showProgress(i)
-			e, err := client.SettleEntry(cmd.Context(), c, req, actionTaken)
+			e, err := client.CloseEntry(cmd.Context(), c, req, actionTaken)
 			switch {
 			case err == nil:
 				entries = append(entries, newInboxJSON(e, nil))

@@ -107,7 +107,7 @@ func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.
 	}
 	rows, err := o.table.openQuietly(bytes.NewReader(text), openInspections)
 	if err == nil {
-		err = template.Latest(rows)
+		err = template.ScanLatestInspections(rows)
 	}
 	if err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.
 func openInspections(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	rows, err := client.OpenInspections(in, options)
 	if err == nil {
-		rows.Ahead() // look ahead to detect the order of day and month
+		rows.Peek() // look ahead to detect the order of day and month
 	}
 	return rows, err
 }

@@ -182,7 +182,7 @@ names, separated by commas.`,
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
 				if *replaces != "" {
-					if err := change.Succeed(*replaces, names[0]); err != nil {
+					if err := change.MoveToSuccessor(*replaces, names[0]); err != nil {
 						return nil, err
 					}
 				}
@@ -244,7 +244,7 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 			for _, name := range args {
 				institution := (*risk.InstitutionCode)(nil)
 				if *isWrong {
-					institution, err = change.Forget(name)
+					institution, err = change.Remove(name)
 				} else {
 					institution, err = change.Retire(name, now)
 				}

@@ -40,15 +40,15 @@ type linkJSON struct {
 	link *apiv1.MerchantLink
 }
 
-func linkRow(link *apiv1.MerchantLink, names client.Named) *linkJSON {
+func linkRow(link *apiv1.MerchantLink, names client.IdentifiersByToken) *linkJSON {
 	if link == nil {
 		return nil
 	}
-	return &linkJSON{ID: link.Id, State: link.State, Value: names.Of(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
+	return &linkJSON{ID: link.Id, State: link.State, Value: names.Lookup(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
 		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsOwnCode: link.IsOwnCode, link: link}
 }
 
-func linkRows(links []*apiv1.MerchantLink, names client.Named) []*linkJSON {
+func linkRows(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*linkJSON {
 	rows := []*linkJSON{}
 	for _, link := range links {
 		rows = append(rows, linkRow(link, names))

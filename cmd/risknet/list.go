@@ -148,7 +148,7 @@ func newListGetCommand() *cobra.Command {
 				out.Listed = out.Listed || client.InForce(l, wallclock.Now())
 				out.Listings = append(out.Listings, names.listing(l))
 			}
-			related, err := c.Around(cmd.Context(), kind, args[0])
+			related, err := c.EnclosingListings(cmd.Context(), kind, args[0])
 			if err != nil {
 				return err
 			}

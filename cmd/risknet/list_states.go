@@ -117,7 +117,7 @@ Existing listings keep their expiry.`,
 				return err
 			}
 			return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-				if _, err := signer.Do(cmd.Context(), &risk.SetLives{Lives: lives}, nil, nil); err != nil {
+				if _, err := signer.Do(cmd.Context(), &risk.SetMaxLifetimes{Lives: lives}, nil, nil); err != nil {
 					return err
 				}
 				return emitLives(cmd, lives, otherDays)
@@ -128,7 +128,7 @@ Existing listings keep their expiry.`,
 }
 
 // changeLives returns the table after the changes.
-func changeLives(lives []risk.LongestLife, changes []string) ([]risk.LongestLife, error) {
+func changeLives(lives []risk.MaxLifetime, changes []string) ([]risk.MaxLifetime, error) {
 	for _, change := range changes {
 		name, text, _ := strings.Cut(change, "=")
 		code, err := strconv.ParseUint(name, 10, 16)
@@ -140,16 +140,16 @@ func changeLives(lives []risk.LongestLife, changes []string) ([]risk.LongestLife
 		if err != nil || duration < 0 || duration%(24*time.Hour) != 0 || days > 0xffff {
 			return nil, usagef("set: %q must be whole days, such as %s=180d, or %s=0", change, name, name)
 		}
-		lives = slices.DeleteFunc(lives, func(l risk.LongestLife) bool { return l.Code == uint16(code) })
+		lives = slices.DeleteFunc(lives, func(l risk.MaxLifetime) bool { return l.Code == uint16(code) })
 		if days > 0 {
-			lives = append(lives, risk.LongestLife{Code: uint16(code), Days: uint16(days)})
+			lives = append(lives, risk.MaxLifetime{Code: uint16(code), Days: uint16(days)})
 		}
 	}
-	slices.SortFunc(lives, func(a, b risk.LongestLife) int { return int(a.Code) - int(b.Code) })
+	slices.SortFunc(lives, func(a, b risk.MaxLifetime) int { return int(a.Code) - int(b.Code) })
 	return lives, nil
 }
 
-func emitLives(cmd *cobra.Command, lives []risk.LongestLife, otherDays uint32) error {
+func emitLives(cmd *cobra.Command, lives []risk.MaxLifetime, otherDays uint32) error {
 	out := livesJSON{Lives: []lifeJSON{}, Others: otherDays}
 	var lines []table.Row
 	for _, l := range lives {

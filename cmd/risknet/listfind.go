@@ -145,7 +145,7 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 	if progress != nil {
 		progress.finish()
 	}
-	if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Misused() {
+	if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
 		err = usageError{callErr}
 	}
 	return next, err

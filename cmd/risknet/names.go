@@ -32,7 +32,7 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 	institutions, err := c.Institutions(cmd.Context())
 	names := knownNames{}
 	for _, institution := range institutions {
-		if name := client.NameOf(openings, institution); name != "" {
+		if name := client.InstitutionName(openings, institution); name != "" {
 			names[institution.Reporter] = name
 		}
 	}
@@ -141,7 +141,7 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			}
 			out, lines := []nameJSON{}, []table.Row{}
 			for _, institution := range institutions {
-				row := nameJSON{institution.Reporter, client.NameOf(openings, institution), institution.Role, institution.Stage}
+				row := nameJSON{institution.Reporter, client.InstitutionName(openings, institution), institution.Role, institution.Stage}
 				out, lines = append(out, row), append(lines, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
 			}
 			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, lines) }); err != nil {
@@ -153,7 +153,7 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 					note(cmd, "the ledger has no institution %s yet, which is %s by this file", opening.Reporter, oneLine(opening.Name))
 					continue
 				}
-				if !slices.ContainsFunc(institutions, opening.Opens) {
+				if !slices.ContainsFunc(institutions, opening.Matches) {
 					return fmt.Errorf("openings: %s says that %s is %q, and the ledger's commitment is to another name; ask the hub", file, opening.Reporter, oneLine(opening.Name))
 				}
 			}

@@ -22,7 +22,7 @@ type foundedNetworkJSON struct {
 }
 
 func newNetworkNewCommand() *cobra.Command {
-	o := enrol.FoundOptions{}
+	o := enrol.CreateNetworkOptions{}
 	noRules := false
 	cmd := &cobra.Command{
 		Use:   "new --name NAME --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
@@ -40,7 +40,7 @@ would end the hub's powers for good. Keep the CA's key and the spare keys offlin
 			if o.Now = time.Now(); !noRules {
 				o.Rules = industry.Source
 			}
-			founded, err := enrol.Found(o)
+			founded, err := enrol.CreateNetwork(o)
 			if err != nil {
 				return usageError{err}
 			}

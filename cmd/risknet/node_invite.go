@@ -131,7 +131,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	if err != nil {
 		return nil, err
 	}
-	if err := hub.Vouches(authority, network); err != nil {
+	if err := hub.VerifyCA(authority, network); err != nil {
 		return nil, err
 	}
 	records, err := c.Network(cmd.Context())

@@ -39,12 +39,12 @@ func readDraft(file string) (*client.CommandDraft, error) {
 
 // openNodeDrafts gives access to the drafts on the hub's node. It requires one of the hub's signing
 // keys.
-func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*client.KeptDrafts, error) {
+func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*client.DraftStore, error) {
 	keys, err := signingKeys(c.Profile(), keyFiles)
 	if err != nil {
 		return nil, err
 	}
-	return c.KeptDrafts(cmd.Context(), keys[0])
+	return c.DraftStore(cmd.Context(), keys[0])
 }
 
 // fetch reads a draft from the node.
@@ -64,15 +64,15 @@ func (d *openedDraft) fetch(cmd *cobra.Command, keyFiles []string) (err error) {
 }
 
 // findDraft returns the draft with the given name. It fails unless exactly one draft matches.
-func findDraft(cmd *cobra.Command, nodeDrafts *client.KeptDrafts, name string) (client.KeptDraft, error) {
+func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (client.StoredDraft, error) {
 	drafts, err := nodeDrafts.List(cmd.Context())
 	if err != nil {
-		return client.KeptDraft{}, err
+		return client.StoredDraft{}, err
 	}
 	prefix := strings.TrimPrefix(name, nodeDraftPrefix)
-	drafts = slices.DeleteFunc(drafts, func(d client.KeptDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
+	drafts = slices.DeleteFunc(drafts, func(d client.StoredDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
 	if len(drafts) != 1 {
-		return client.KeptDraft{}, fmt.Errorf("draft: the node has %s with the name %s; see risknet draft list", countText(len(drafts), "draft"), name)
+		return client.StoredDraft{}, fmt.Errorf("draft: the node has %s with the name %s; see risknet draft list", countText(len(drafts), "draft"), name)
 	}
 	return drafts[0], nil
 }
@@ -141,7 +141,7 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 		}}
 }
 
-func newNodeDraftJSON(stored client.KeptDraft) nodeDraftJSON {
+func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 	row := nodeDraftJSON{File: nodeDraftName(stored.ID), Does: []string{}, SignedBy: []string{}, ToSign: []string{}}
 	if stored.Err != nil {
 		row.Error = stored.Err.Error()
@@ -149,14 +149,14 @@ func newNodeDraftJSON(stored client.KeptDraft) nodeDraftJSON {
 	}
 	signed, missing := stored.Draft.Signers()
 	row.SignedBy, row.ToSign = idTexts(signed), idTexts(missing)
-	_, row.Comment = client.OpeningsIn(stored.Draft.Comment)
+	_, row.Comment = client.ParseOpenings(stored.Draft.Comment)
 	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind
 	for _, command := range commands {
 		if kind := command.Params.Kind(); !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
-			row.Does = append(row.Does, kind.Deed())
+			row.Does = append(row.Does, kind.Description())
 		}
 	}
 	return row

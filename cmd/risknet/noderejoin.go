@@ -25,11 +25,11 @@ type rejoinJSON struct {
 	Commands    int                  `json:"commands"` // total for all institutions
 	OwnCommands []missingCommandJSON `json:"own"`      // from the institution that runs the node
 
-	Others              []node.LackedCount `json:"others"` // from other institutions
-	Done                bool               `json:"done"`
-	SavedDir            string             `json:"aside,omitempty"`   // where the old data was moved
-	MissingCommandsFile string             `json:"file,omitempty"`    // input for `risknet list republish`
-	EarlierFiles        []string           `json:"earlier,omitempty"` // left by earlier runs of `risknet node rejoin`
+	Others              []node.MissingCount `json:"others"` // from other institutions
+	Done                bool                `json:"done"`
+	SavedDir            string              `json:"aside,omitempty"`   // where the old data was moved
+	MissingCommandsFile string              `json:"file,omitempty"`    // input for `risknet list republish`
+	EarlierFiles        []string            `json:"earlier,omitempty"` // left by earlier runs of `risknet node rejoin`
 }
 
 // missingCommandJSON is a lost command that the institution must send again.
@@ -44,7 +44,7 @@ type missingCommandJSON struct {
 	Sources []string  `json:"sources"`
 }
 
-func newMissingCommandJSON(c *node.LackedCommand) (missingCommandJSON, error) {
+func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 	signed, err := risk.DecodeSigned(c.Signed)
 	if err != nil {
 		return missingCommandJSON{}, err
@@ -154,7 +154,7 @@ ready. If the command is interrupted, run it again.`,
 			}
 			out := &rejoinJSON{Node: cfg.Name, Commands: info.Commands, OwnCommands: make([]missingCommandJSON, len(info.OwnCommands)), Others: info.Others, Done: info.Server != "", SavedDir: info.SavedDir, MissingCommandsFile: info.File, EarlierFiles: info.EarlierFiles}
 			if out.Others == nil {
-				out.Others = []node.LackedCount{}
+				out.Others = []node.MissingCount{}
 			}
 			for i := range info.OwnCommands {
 				if out.OwnCommands[i], err = newMissingCommandJSON(&info.OwnCommands[i]); err != nil {
@@ -198,7 +198,7 @@ Sending a file twice changes nothing.`,
 }
 
 func readMissingCommands(path string) ([]client.LostCommand, error) {
-	commands, err := node.ReadLacked(path)
+	commands, err := node.ReadMissingCommands(path)
 	if err != nil {
 		return nil, err
 	}

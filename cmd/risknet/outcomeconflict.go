@@ -30,7 +30,7 @@ func (o *outcomeOptions) findContradictions(file io.ReadSeeker) (fileOutcomes, e
 	if err != nil {
 		return nil, err
 	}
-	rows.Ahead() // look ahead to detect the order of day and month
+	rows.Peek() // look ahead to detect the order of day and month
 	for {
 		row, err := rows.Next()
 		if err != nil {

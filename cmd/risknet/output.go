@@ -126,10 +126,10 @@ func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // timeText formats a time in Unix milliseconds. Zero becomes an empty text.
-func timeText(millis int64) string { return apiv1.Moment(millis) }
+func timeText(millis int64) string { return apiv1.FormatMillis(millis) }
 
 // formatCount writes a number with separators: 120,430.
-func formatCount[N ~int | ~int64 | ~uint64](n N) string { return explain.Many(n) }
+func formatCount[N ~int | ~int64 | ~uint64](n N) string { return explain.FormatNumber(n) }
 
 // countText writes a number with its noun: 1 rule, 23 rules.
-func countText(n int, noun string) string { return explain.Counted(n, noun) }
+func countText(n int, noun string) string { return explain.FormatCount(n, noun) }

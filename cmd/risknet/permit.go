@@ -154,7 +154,7 @@ func findAcquirer(cmd *cobra.Command, c *client.Client, name string) (string, er
 	if err != nil {
 		return "", err
 	}
-	code, err := client.AcquirerNamed(directory, name)
+	code, err := client.FindAcquirer(directory, name)
 	if err != nil {
 		return "", usageError{err}
 	}
@@ -274,7 +274,7 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		row := permitChangeJSON{Product: item.Product, Acquirer: item.Acquirer, Act: item.Act.String(), Until: timeText(item.Until)}
 		if item.Reason != 0 {
 			row.Reason = item.Reason.String()
-			row.NextStep, _ = item.Reason.WayOut()
+			row.NextStep, _ = item.Reason.NextStep()
 		}
 		out.Changes = append(out.Changes, row)
 	}

@@ -67,7 +67,7 @@ back.`,
 				return err
 			}
 			notePolicy(cmd, active, policy)
-			signer.NoteTrial(previewPolicy(cmd, policy))
+			signer.AttachTrial(previewPolicy(cmd, policy))
 			if err := confirm(cmd, *yes, "Every answer in the network follows policy %d from then on. Put it in force?", policy.Version); err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ least. The protection ends by itself within a year.`,
 				return err
 			}
 			until := wallclock.Now().Add(time.Duration(*expires))
-			id, receipt, err := client.Protect(cmd.Context(), signer, keys, client.Protectee{Kind: kind, Value: args[0],
+			id, receipt, err := client.Protect(cmd.Context(), signer, keys, client.ProtectionSubject{Kind: kind, Value: args[0],
 				Until: until, Covers: *covers, Comment: *comment})
 			if err != nil {
 				return err

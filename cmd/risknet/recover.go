@@ -61,7 +61,7 @@ type recoverMoreJSON struct {
 	Forked      bool   `json:"forked"`
 }
 
-func recoverMoreOf(m *node.LackedData) *recoverMoreJSON {
+func recoverMoreOf(m *node.MissingData) *recoverMoreJSON {
 	if m.Node == "" {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (out *recoverJSON) otherNodesText() string {
 // missingDecisionError names the missing flag or decision, after a call without --yes.
 func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if o == (node.RecoverOptions{}) {
-		return info.LackedDataError()
+		return info.MissingDataError()
 	}
 	if info.Asked.Live || info.Asked.Refused > 0 {
 		return nil // already reported, and --yes does not help

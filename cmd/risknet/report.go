@@ -40,12 +40,12 @@ type closeOptions struct {
 }
 
 type closedDaysJSON struct {
-	Read     int              `json:"read"`
-	Twice    int              `json:"twice"`
-	Declined int              `json:"declined"`
-	Refunds  int              `json:"refunds"`
-	Days     []client.Closing `json:"days"`
-	Faults   []rowFaultJSON   `json:"faults"`
+	Read     int                     `json:"read"`
+	Twice    int                     `json:"twice"`
+	Declined int                     `json:"declined"`
+	Refunds  int                     `json:"refunds"`
+	Days     []client.CloseDayResult `json:"days"`
+	Faults   []rowFaultJSON          `json:"faults"`
 }
 
 type rowFaultJSON struct {
@@ -97,7 +97,7 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	out := &closedDaysJSON{Days: []client.Closing{}, Faults: []rowFaultJSON{}}
+	out := &closedDaysJSON{Days: []client.CloseDayResult{}, Faults: []rowFaultJSON{}}
 	for _, path := range o.files {
 		settlement.Reject = func(line int, err error) { out.Faults = append(out.Faults, rowFaultJSON{path, line, err.Error()}) }
 		if err := o.addFile(cmd, settlement, path); err != nil {
@@ -170,22 +170,22 @@ func noteWallets(cmd *cobra.Command, namer *client.WalletNamer) {
 
 // compareWithClosed returns what closing each day would change. If no node answers, it returns only
 // the totals from the files.
-func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.Closing {
+func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.CloseDayResult {
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
 		err = canonicalizeWalletNames(cmd, c, days)
 	}
 	if err == nil {
-		var closings []client.Closing
+		var closings []client.CloseDayResult
 		if closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err == nil {
 			return closings
 		}
 	}
 	note(cmd, "not compared with the days that are closed already: %v", err)
-	out := []client.Closing{}
+	out := []client.CloseDayResult{}
 	for i := range days {
-		out = append(out, client.Closing{Date: days[i].Date, Payments: days[i].Payments(), Amounts: days[i].Amounts(), AmountsBefore: []figures.Sum{}, State: "not compared"})
+		out = append(out, client.CloseDayResult{Date: days[i].Date, Payments: days[i].Payments(), Amounts: days[i].Amounts(), AmountsBefore: []figures.Sum{}, State: "not compared"})
 	}
 	return out
 }
@@ -227,10 +227,10 @@ func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	return days, nil
 }
 
-func (o *closeOptions) newSettlement() (*client.Settled, error) {
-	settlement := &client.Settled{Several: len(o.files) > 1}
+func (o *closeOptions) newSettlement() (*client.SettlementReader, error) {
+	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
-	if settlement.Currency, ok = risk.Currencies.Named(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
+	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
 		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use a code of ISO 4217, such as CNY", o.currency)
 	}
 	var err error
@@ -245,7 +245,7 @@ func (o *closeOptions) newSettlement() (*client.Settled, error) {
 	return settlement, nil
 }
 
-func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.Settled, path string) error {
+func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.SettlementReader, path string) error {
 	file, _, _, err := openInput(cmd, path)
 	if err != nil {
 		return err
@@ -257,7 +257,7 @@ func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.Settled, p
 	if err != nil {
 		return err
 	}
-	err = settlement.Take(rows)
+	err = settlement.ReadPayments(rows)
 	noteRows(cmd, rows)
 	noteZone(cmd, nil, rows.AssumedZone())
 	return err
@@ -337,7 +337,7 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG name
 			return bilingualUsage("文件名 %s 须以 .html、.xlsx 或 .csv 结尾", "out: %s must end with .html, .xlsx or .csv", *file)
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			month, err := client.MonthOf(cmd.Context(), c, args[0], wallclock.Now())
+			month, err := client.BuildMonthReport(cmd.Context(), c, args[0], wallclock.Now())
 			if err != nil {
 				return err
 			}
@@ -348,12 +348,12 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG name
 			if err != nil {
 				return err
 			}
-			if err := client.NothingClosed(month); err != nil {
+			if err := client.ExplainEmptyMonth(month); err != nil {
 				return err
 			}
-			if month.Known, err = client.KnownOf(cmd.Context(), c, args[0]); err != nil {
+			if month.Known, err = client.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
 				note(cmd, "the checks, listings and complaints of the month are missing: %v", err)
-				month.Known = []figures.Known{}
+				month.Known = []figures.RiskStatistic{}
 			}
 			if *file != "" {
 				return writeMonth(cmd, month, lang, *file)

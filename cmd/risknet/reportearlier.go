@@ -87,7 +87,7 @@ func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) 
 }
 
 func (o *earlierOptions) enter(cmd *cobra.Command) error {
-	if err := o.totals.ValidDates(); err != nil {
+	if err := o.totals.ValidateDates(); err != nil {
 		return usageError{err}
 	}
 	rowErrs, err := o.readTotals(cmd)

@@ -26,7 +26,7 @@ func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []s
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	for _, institution := range institutions {
-		if slices.ContainsFunc(openings, func(o client.NamedOpening) bool { return o.Opens(institution) }) {
+		if slices.ContainsFunc(openings, func(o client.NamedOpening) bool { return o.Matches(institution) }) {
 			ids = append(ids, institution.Reporter)
 		}
 	}

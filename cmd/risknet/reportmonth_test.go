@@ -95,10 +95,10 @@ func TestMonthOfTheHubIsTheSumOfAllMembers(t *testing.T) {
 	}
 	hub, now := newNode("hub"), time.Date(2027, 1, 1, 8, 0, 0, 0, time.Local)
 	for i := range files {
-		settlement := &client.Settled{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
+		settlement := &client.SettlementReader{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
 		rows, err := client.NewRowReader(&files[i], client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil {
-			err = settlement.Take(rows)
+			err = settlement.ReadPayments(rows)
 		}
 		if err == nil {
 			_, err = client.CloseDays(t.Context(), newNode("member-"+strconv.Itoa(i)), settlement.Book.Days(), false, now)
@@ -108,7 +108,7 @@ func TestMonthOfTheHubIsTheSumOfAllMembers(t *testing.T) {
 		}
 	}
 
-	month, err := client.MonthOf(t.Context(), hub, "2026-12", now)
+	month, err := client.BuildMonthReport(t.Context(), hub, "2026-12", now)
 	if err != nil {
 		t.Fatal(err)
 	}

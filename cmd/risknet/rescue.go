@@ -126,7 +126,7 @@ func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruct
 	if err != nil {
 		return err
 	}
-	out := rescueJSON{File: file, Code: code, Missing: append([]string{}, rescue.Missing()...)}
+	out := rescueJSON{File: file, Code: code, Missing: append([]string{}, rescue.MissingSigners()...)}
 	return emit(cmd, out, func(w io.Writer) {
 		fmt.Fprintf(w, "code: %s\n", out.Code)
 		if len(out.Missing) == 0 {
@@ -154,7 +154,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("log_key: %w", err)
 	}
-	if err := rescue.Agree(config.ID, network, key); err != nil {
+	if err := rescue.Sign(config.ID, network, key); err != nil {
 		return fmt.Errorf("agree: %w", err)
 	}
 	code, err := rescue.Code()
@@ -186,7 +186,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 	for _, file := range o.send[1:] {
 		other, err := readRescue(file)
 		if err == nil {
-			err = rescue.Join(other)
+			err = rescue.MergeSignatures(other)
 		}
 		if err != nil {
 			return fmt.Errorf("send: %s: %w", file, err)

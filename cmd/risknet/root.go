@@ -150,7 +150,7 @@ func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 		c.Close()
 		return nil, nil, err
 	}
-	for _, keyErr := range c.Profile().LostKeys() {
+	for _, keyErr := range c.Profile().SigningKeyErrors() {
 		note(cmd, "warning: %v. The other keys still sign. That is enough for commands that need one key", keyErr)
 	}
 	setPatience(cmd, a)

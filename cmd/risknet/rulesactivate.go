@@ -84,13 +84,13 @@ func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, s
 	}
 	if program, err := rules.Compile(source); err == nil {
 		noteWarnings(cmd, fmt.Sprintf("rule set %d", version), warningsOf(program))
-		for _, warning := range explain.ComeBack(sets, version, program.Rules()) {
+		for _, warning := range explain.ReenabledRuleWarnings(sets, version, program.Rules()) {
 			note(cmd, "warning: %s", warning)
 		}
 	}
 	noteRuleChanges(cmd, c, sets.Active, source)
 	trial := tryOnPastDay(cmd, source)
-	signer.NoteTrial(trial)
+	signer.AttachTrial(trial)
 	warnAboveStopLimit(cmd, stopLimit, sets.Active, trial)
 	return trial
 }

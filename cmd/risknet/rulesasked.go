@@ -180,7 +180,7 @@ func (s *ruleSetCache) get(version uint32) *rules.Set {
 
 func (q *hubQuestionJSON) answerText() string {
 	if q.Trial != nil {
-		return explain.Stopped(q.Trial.result).String()
+		return explain.NewlyStopped(q.Trial.result).String()
 	}
 	if q.Hits == nil {
 		if q.Refusals != nil {

@@ -57,7 +57,7 @@ add.`,
 			return err
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			signer.NoteTrial(trial)
+			signer.AttachTrial(trial)
 			if *activate {
 				if err := verifyApproval(cmd, c, signer, source); err != nil {
 					return err
@@ -238,7 +238,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		}
 	}
 	if len(out.Replaced) > 0 {
-		note(cmd, "%s of the set in force would be replaced: %s", countText(len(out.Replaced), "rule"), explain.Named(out.Replaced))
+		note(cmd, "%s of the set in force would be replaced: %s", countText(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
@@ -248,7 +248,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 // because that change would be lost.
 func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, activate bool, trial *client.DraftTrial) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		signer.NoteTrial(trial)
+		signer.AttachTrial(trial)
 		sets, err := c.RuleSets(cmd.Context())
 		if err != nil {
 			return err

@@ -72,7 +72,7 @@ func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if rules.Alone(source) {
+	if rules.IsRulesOnly(source) {
 		merged, err := mergeWithActive(cmd, name, source)
 		return []byte(merged.Source), err
 	}

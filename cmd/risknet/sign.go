@@ -97,7 +97,7 @@ type openedDraft struct {
 	file       string
 	draft      *client.CommandDraft
 	client     *client.Client
-	nodeDrafts *client.KeptDrafts // the node that stores the draft; nil for a file
+	nodeDrafts *client.DraftStore // the node that stores the draft; nil for a file
 	out        draftJSON
 }
 
@@ -171,13 +171,13 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
 	signed, missing := d.draft.Signers()
-	_, comment := client.OpeningsIn(d.draft.Comment)
-	d.out = draftJSON{File: d.file, Author: explainer.Who(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
+	_, comment := client.ParseOpenings(d.draft.Comment)
+	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range deeds {
 		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&deeds[i]))
 	}
-	return explainer.AllMet()
+	return explainer.VerifyExpectedSubjects()
 }
 
 func (d *draftJSON) print(w io.Writer) {

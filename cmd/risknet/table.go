@@ -62,7 +62,7 @@ func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows openTable) 
 		return nil, err
 	}
 	if flag := cmd.Flags().Lookup("currency"); flag != nil && flag.Changed {
-		if code, ok := risk.Currencies.Named(strings.TrimSpace(flag.Value.String())); ok {
+		if code, ok := risk.Currencies.Canonical(strings.TrimSpace(flag.Value.String())); ok {
 			if err := rows.RefuseOtherCurrency(code); err != nil {
 				return nil, usageError{err}
 			}
@@ -115,7 +115,7 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 // first rows.
 func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	var parts []string
-	if form := rows.Form(); form != "" {
+	if form := rows.DescribeLayout(); form != "" {
 		parts = append(parts, "read as "+form)
 	}
 	if len(rows.OtherSheets) > 0 {
@@ -147,7 +147,7 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 
 // noteRows reports the rows that were skipped. Call it after the last row.
 func noteRows(cmd *cobra.Command, rows *client.RowReader) {
-	skipped := rows.LeftOut()
+	skipped := rows.SkippedByReason()
 	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
 		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
 	}

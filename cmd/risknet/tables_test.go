@@ -84,7 +84,7 @@ func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string,
 	if err != nil {
 		return nil, "", err
 	}
-	reader.Ahead()
+	reader.Peek()
 	for {
 		row, err := reader.Next()
 		if errors.Is(err, io.EOF) {

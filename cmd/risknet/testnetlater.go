@@ -41,7 +41,7 @@ their profile is in DIR/profiles. Start a running console again, so that it foll
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 		defer cancel()
-		if err := errors.Join(plan.Later(ctx, time.Duration(*duration)), wallclock.Follow(plan.ProfileDir())); err != nil {
+		if err := errors.Join(plan.AdvanceClocks(ctx, time.Duration(*duration)), wallclock.Follow(plan.ProfileDir())); err != nil {
 			return err
 		}
 		now := wallclock.Now()

@@ -135,7 +135,7 @@ func (c countJSON) String() string {
 }
 
 func (r *coverageJSON) print(w io.Writer) {
-	fmt.Fprintln(w, explain.Reach(r.reach))
+	fmt.Fprintln(w, explain.TrialCoverage(r.reach))
 	for _, gap := range explain.Gaps(r.reach) {
 		fmt.Fprintln(w, gap)
 	}
@@ -146,8 +146,8 @@ func (t *trialJSON) print(w io.Writer) {
 	if t.Institutions == 0 {
 		return
 	}
-	fmt.Fprintln(w, explain.Stopped(t.result))
-	fmt.Fprintln(w, explain.Released(t.result))
+	fmt.Fprintln(w, explain.NewlyStopped(t.result))
+	fmt.Fprintln(w, explain.NewlyAllowed(t.result))
 	if unknown := explain.UnknownPayments(t.result).String(); unknown != "" {
 		fmt.Fprintln(w, unknown)
 	}

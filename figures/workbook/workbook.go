@@ -66,7 +66,7 @@ func Write(out io.Writer, m *figures.Month, l figures.Language) error {
 	for _, table := range m.FurtherTables(l) {
 		w.addTable(title, &table)
 	}
-	for _, table := range []*figures.Table{m.KnownTable(l), m.Remarks(l)} {
+	for _, table := range []*figures.Table{m.RiskTable(l), m.Remarks(l)} {
 		if table != nil {
 			w.addTable(title, table)
 		}

@@ -16,7 +16,7 @@ import (
 func TestWorkbookHasExactNumbersPlainTextsAndCharts(t *testing.T) {
 	const formula = `=HYPERLINK("x")`
 	newFigure := func(rail, scene, wallet string, amount int64) figures.Figure {
-		return figures.Figure{Words: figures.Words{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}
+		return figures.Figure{Words: figures.Dimensions{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}
 	}
 	var days []figures.Day
 	for _, institution := range []string{"a", formula} {
@@ -29,7 +29,7 @@ func TestWorkbookHasExactNumbersPlainTextsAndCharts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.Known = []figures.Known{{What: figures.Checked, Count: 7, Least: true}}
+	m.Known = []figures.RiskStatistic{{What: figures.Checked, Count: 7, Least: true}}
 	for _, l := range []figures.Language{figures.Chinese, figures.English} {
 		var buf bytes.Buffer
 		if err := Write(&buf, m, l); err != nil {
@@ -44,7 +44,7 @@ func TestWorkbookHasExactNumbersPlainTextsAndCharts(t *testing.T) {
 			sheet, cell, want string
 			isText            bool
 		}{{railsSheet, "D3", "3000", false}, {railsSheet, "E3", "9000000000.02", false}, {railsSheet, "I3", "-0.100", false}, {railsSheet, "I4", "–", true},
-			{railsSheet, "K3", "100,019,000,000,000.02", true}, {book.GetSheetName(1), "A3", "K PLUS", true}, {institutionsSheet, "A3", formula, true}, {m.KnownTable(l).Title, "B3", "≥ 7", true}} {
+			{railsSheet, "K3", "100,019,000,000,000.02", true}, {book.GetSheetName(1), "A3", "K PLUS", true}, {institutionsSheet, "A3", formula, true}, {m.RiskTable(l).Title, "B3", "≥ 7", true}} {
 			got, err := book.GetCellValue(c.sheet, c.cell, excelize.Options{RawCellValue: true})
 			kind, _ := book.GetCellType(c.sheet, c.cell)
 			if err != nil || got != c.want || (kind == excelize.CellTypeSharedString) != c.isText {

@@ -97,9 +97,9 @@ func (f *Fraud) reason(isReportedByOthers bool) Reason {
 	return MisusedOnlyHere
 }
 
-// CaseLife returns how long a case about a place lasts under the policy, in milliseconds. Zero
+// CaseLifetime returns how long a case about a place lasts under the policy, in milliseconds. Zero
 // means forever.
-func CaseLife(p *risk.Policy) int64 {
+func CaseLifetime(p *risk.Policy) int64 {
 	for _, c := range p.Cases {
 		if c.Code == PlaceCode {
 			return int64(c.Days) * (24 * time.Hour).Milliseconds()

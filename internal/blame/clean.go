@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// End is the outcome of a payment, as far as the institution knows.
-type End uint8
+// Outcome is the outcome of a payment, as far as the institution knows.
+type Outcome uint8
 
 const (
-	EndUnknown End = iota
-	EndedWell
-	EndedAsFraud
+	OutcomeUnknown Outcome = iota
+	OutcomeGood
+	OutcomeFraud
 )
 
 // StoppedPayment is a payment that was stopped because its shop or terminal had been reported for
@@ -20,8 +20,8 @@ type StoppedPayment struct {
 	At    int64  // time of the payment, in Unix milliseconds
 	Payer string // identifies the payer
 	// Usual is set if the amount is typical of the payer; see [IsUsualAmount].
-	Usual bool
-	End   End
+	Usual   bool
+	Outcome Outcome
 }
 
 // IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
@@ -41,12 +41,12 @@ func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 		switch {
 		case p.At <= lastFraudAt:
 			earlierPayments++
-			if p.End == EndedAsFraud {
+			if p.Outcome == OutcomeFraud {
 				frauds++
 			}
-		case p.End == EndedAsFraud:
+		case p.Outcome == OutcomeFraud:
 			return false // a new fraud that is not reported yet
-		case p.End == EndedWell && p.Usual:
+		case p.Outcome == OutcomeGood && p.Usual:
 			goodPayers[p.Payer] = true
 		}
 	}

@@ -6,25 +6,25 @@ import (
 )
 
 func TestIsClean(t *testing.T) {
-	newPayment := func(at int64, payer string, end End) StoppedPayment {
-		return StoppedPayment{At: at, Payer: payer, Usual: true, End: end}
+	newPayment := func(at int64, payer string, end Outcome) StoppedPayment {
+		return StoppedPayment{At: at, Payer: payer, Usual: true, Outcome: end}
 	}
-	small := newPayment(11, "a", EndedWell)
+	small := newPayment(11, "a", OutcomeGood)
 	small.Usual = false
 	for name, c := range map[string]struct {
 		payments []StoppedPayment
 		want     bool
 	}{
 		"no payment since the last fraud":                  {nil, false},
-		"one good payment":                                 {[]StoppedPayment{newPayment(11, "a", EndedWell)}, true},
-		"a payment with an unknown outcome":                {[]StoppedPayment{newPayment(11, "a", EndUnknown)}, false},
+		"one good payment":                                 {[]StoppedPayment{newPayment(11, "a", OutcomeGood)}, true},
+		"a payment with an unknown outcome":                {[]StoppedPayment{newPayment(11, "a", OutcomeUnknown)}, false},
 		"an unusually small payment":                       {[]StoppedPayment{small}, false},
-		"only frauds, then one good payment":               {[]StoppedPayment{newPayment(8, "a", EndedAsFraud), newPayment(9, "b", EndedAsFraud), newPayment(11, "c", EndedWell)}, true},
-		"half frauds, then one good payment":               {[]StoppedPayment{newPayment(7, "a", EndedAsFraud), newPayment(8, "b", EndedWell), newPayment(9, "b", EndedWell), newPayment(11, "c", EndedWell)}, false},
-		"half frauds, then two good payments":              {[]StoppedPayment{newPayment(7, "a", EndedAsFraud), newPayment(8, "b", EndedWell), newPayment(9, "b", EndedWell), newPayment(11, "c", EndedWell), newPayment(12, "d", EndedWell)}, true},
-		"half frauds, then two good payments by one payer": {[]StoppedPayment{newPayment(7, "a", EndedAsFraud), newPayment(8, "b", EndedWell), newPayment(9, "b", EndedWell), newPayment(11, "c", EndedWell), newPayment(12, "c", EndedWell)}, false},
-		"a fraud that is not reported yet":                 {[]StoppedPayment{newPayment(11, "a", EndedWell), newPayment(12, "b", EndedAsFraud)}, false},
-		"a good payment before the last fraud only":        {[]StoppedPayment{newPayment(9, "a", EndedWell)}, false},
+		"only frauds, then one good payment":               {[]StoppedPayment{newPayment(8, "a", OutcomeFraud), newPayment(9, "b", OutcomeFraud), newPayment(11, "c", OutcomeGood)}, true},
+		"half frauds, then one good payment":               {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood)}, false},
+		"half frauds, then two good payments":              {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood), newPayment(12, "d", OutcomeGood)}, true},
+		"half frauds, then two good payments by one payer": {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood), newPayment(12, "c", OutcomeGood)}, false},
+		"a fraud that is not reported yet":                 {[]StoppedPayment{newPayment(11, "a", OutcomeGood), newPayment(12, "b", OutcomeFraud)}, false},
+		"a good payment before the last fraud only":        {[]StoppedPayment{newPayment(9, "a", OutcomeGood)}, false},
 	} {
 		if got := IsClean(c.payments, 10); got != c.want {
 			t.Errorf("%s: IsClean = %t", name, got)

@@ -7,10 +7,10 @@ type Stop struct {
 	ByListing bool
 }
 
-// IsSign reports whether a payment suggests that the card was stolen. There are two such cases:
+// SuggestsStolenCard reports whether a payment suggests that the card was stolen. There are two such cases:
 //   - The payment was stopped for its amount and is not known to be legitimate.
 //   - The payment was a fraud and no listing stopped it. If a listing did, the listed place is to
 //     blame.
-func IsSign(stop Stop, end End) bool {
-	return stop.ForAmount && end != EndedWell || end == EndedAsFraud && !stop.ByListing
+func SuggestsStolenCard(stop Stop, end Outcome) bool {
+	return stop.ForAmount && end != OutcomeGood || end == OutcomeFraud && !stop.ByListing
 }

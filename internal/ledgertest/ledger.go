@@ -52,7 +52,7 @@ func New(t testing.TB) *Ledger {
 // identifiers.
 func (l *Ledger) Found(secret [32]byte) {
 	l.t.Helper()
-	l.Network = l.Apply(l.Hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{l.Hub.Public(0), l.Hub.Public(1)}, EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
 	for _, m := range l.Members {
 		l.Apply(l.Hub, &risk.Admit{Reporter: m.ID, Role: risk.RoleMember, Keys: []risk.PublicKey{m.Public(0)}}, nil, nil)

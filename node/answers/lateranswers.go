@@ -15,7 +15,7 @@ func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit 
 	if s.Archive == nil {
 		return nil
 	}
-	return s.Archive.Advised(ctx, s.Institution(), from, to, visit)
+	return s.Archive.VisitAdvised(ctx, s.Institution(), from, to, visit)
 }
 
 // HaveLaterAnswers reports, for each answer, whether another node of the institution answered a
@@ -36,7 +36,7 @@ func (s *Service) HaveLaterAnswers(ctx context.Context, answers []*apiv1.Decisio
 	}
 	for i, d := range answers {
 		hasLater[i] = slices.ContainsFunc(otherAnswers.Of(i), func(other *apiv1.Decision) bool {
-			return (other.AtMs > d.AtMs || other.AtMs == d.AtMs && other.Id > d.Id) && !d.OtherPayment(other)
+			return (other.AtMs > d.AtMs || other.AtMs == d.AtMs && other.Id > d.Id) && !d.IsDifferentPayment(other)
 		})
 	}
 	return hasLater

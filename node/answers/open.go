@@ -46,9 +46,9 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 			return nil, err
 		}
 		s.logs = logs
-		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.NamesPerson)
+		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 	}
-	s.Recorder = decisions.NewRecorder(decisions.PartOf(e.ID), s.logs, c.Allowed)
+	s.Recorder = decisions.NewRecorder(decisions.NodePartOf(e.ID), s.logs, c.Allowed)
 	return s, nil
 }
 
@@ -59,7 +59,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return s.logs.Run(ctx) })
-	group.Go(func() error { return s.Recorder.NoteGaps(ctx, s.Now) })
+	group.Go(func() error { return s.Recorder.RecordGaps(ctx, s.Now) })
 	return group.Wait()
 }
 

@@ -62,7 +62,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		if s.Archive == nil {
 			missingReasons[i] = status.Convert(ErrDecisionsOff).Message()
 		}
-		if _, isNotKept := errors.AsType[*decisions.NotKeptError](local.Err); isNotKept {
+		if _, isNotKept := errors.AsType[*decisions.NotFoundError](local.Err); isNotKept {
 			missingReasons[i] = local.Err.Error()
 		} else if local.Err != nil {
 			response.Results[i].Error = local.Err.Error()
@@ -114,12 +114,12 @@ func (s *Service) tokenizeOutcomes(ctx context.Context, req *apiv1.ReportOutcome
 // recordLocally records outcomes for this node's answers. otherAnswers holds the other nodes'
 // answers with the same transaction ids. If this node stores no decisions, recordLocally only
 // matches the outcomes to otherAnswers.
-func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers decisions.PeerAnswers) ([]decisions.NotedWithPeers, error) {
+func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers decisions.PeerAnswers) ([]decisions.OutcomeResultWithPeers, error) {
 	if s.Archive != nil {
 		recorded, err := s.Archive.ReportWithPeers(ctx, outcomes, institution, otherAnswers)
 		return recorded, LookupError(err)
 	}
-	recorded := make([]decisions.NotedWithPeers, len(outcomes))
+	recorded := make([]decisions.OutcomeResultWithPeers, len(outcomes))
 	for i, o := range outcomes {
 		if answers := otherAnswers.Of(i); len(answers) > 0 {
 			recorded[i].PeerAnswers, recorded[i].Err = decisions.FindAnswersOf(o, answers)
@@ -180,7 +180,7 @@ func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request 
 
 // reportToSiblings forwards the outcomes to the institution's other nodes, and adds their replies
 // to results.
-func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, recorded []decisions.NotedWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
+func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, recorded []decisions.OutcomeResultWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
 	var forwarded []*apiv1.PaymentOutcome
 	var outcomeIndexes []int // index of the result for each forwarded outcome
 	for i, o := range outcomes {
@@ -221,7 +221,7 @@ func (s *Service) addUnreachableErrors(outcomes []*apiv1.PaymentOutcome, unreach
 	slices.Sort(unreachable)
 	names := strings.Join(slices.Compact(unreachable), ", ")
 	for i, result := range results {
-		if id, err := decisions.ParseID(outcomes[i].DecisionId); err == nil && (result.Decisions > 0 || id.Node() == decisions.PartOf(s.ID)) {
+		if id, err := decisions.ParseID(outcomes[i].DecisionId); err == nil && (result.Decisions > 0 || id.Node() == decisions.NodePartOf(s.ID)) {
 			continue // no other node has this answer
 		}
 		prefix := ""

@@ -63,14 +63,14 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 			return d, localErr
 		}
 	}
-	if caller.OnlyThisNode || id.Node() == decisions.PartOf(s.ID) {
+	if caller.OnlyThisNode || id.Node() == decisions.NodePartOf(s.ID) {
 		return nil, localErr
 	}
 	siblings, err := s.Siblings()
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(siblings, func(n *risk.PutNode) bool { return decisions.PartOf(n.Node) == id.Node() }); i >= 0 {
+	if i := slices.IndexFunc(siblings, func(n *risk.PutNode) bool { return decisions.NodePartOf(n.Node) == id.Node() }); i >= 0 {
 		siblings = siblings[i : i+1]
 	}
 	var notFound atomic.Pointer[error] // a NotFound error from another node
@@ -96,7 +96,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 
 // LookupError converts an error of [decisions.Archive] to a gRPC error.
 func LookupError(err error) error {
-	if _, isNotKept := errors.AsType[*decisions.NotKeptError](err); isNotKept {
+	if _, isNotKept := errors.AsType[*decisions.NotFoundError](err); isNotKept {
 		return status.Error(codes.NotFound, err.Error())
 	}
 	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -175,7 +175,7 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 	if err != nil {
 		return wire.Refuse(codes.InvalidArgument, fmt.Errorf("subject.%w", err))
 	}
-	tokens, err := s.keys.Itself(kind, subject.Value)
+	tokens, err := s.keys.ExactTokens(kind, subject.Value)
 	if err != nil {
 		return wire.Refuse(codes.InvalidArgument, fmt.Errorf("subject.value: %w", err))
 	}

@@ -33,7 +33,7 @@ import (
 // State is the part of the replicated state that the brake needs. The store implements it.
 type State interface {
 	Network() (*risk.Network, error)
-	RulesForce() (risk.RulesForce, error)
+	RulesActivation() (risk.RulesActivation, error)
 	RuleSource(version uint32) (source []byte, set *risk.RuleSet, err error)
 }
 
@@ -125,7 +125,7 @@ func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	}
 }
 
-// PrefetchPayer is called before a check. It starts to load the memory that CountPayment and LearnPayer need
+// PrefetchPayer is called before a check. It starts to load the memory that CountPayment and RecordPayer need
 // afterwards. Waiting for that memory would take a tenth of the time of a check.
 func (k *Keeper) PrefetchPayer(q *check.Query) {
 	if k != nil {
@@ -133,8 +133,8 @@ func (k *Keeper) PrefetchPayer(q *check.Query) {
 	}
 }
 
-// LearnPayer remembers the payer of an allowed payment. It is called from the check's goroutine.
-func (k *Keeper) LearnPayer(q *check.Query) {
+// RecordPayer remembers the payer of an allowed payment. It is called from the check's goroutine.
+func (k *Keeper) RecordPayer(q *check.Query) {
 	if k != nil {
 		k.payers.add(q)
 	}

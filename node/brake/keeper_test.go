@@ -45,7 +45,9 @@ type fakeState struct {
 
 func (s fakeState) Network() (*risk.Network, error) { return &risk.Network{Hub: s.hub}, nil }
 
-func (s fakeState) RulesForce() (risk.RulesForce, error) { return risk.RulesForce{}, nil }
+func (s fakeState) RulesActivation() (risk.RulesActivation, error) {
+	return risk.RulesActivation{}, nil
+}
 
 func (s fakeState) RuleSource(version uint32) ([]byte, *risk.RuleSet, error) {
 	if version > 3 {
@@ -145,13 +147,13 @@ func (node *testNode) updateOnce() {
 func newQuery(payer int) *check.Query {
 	token := risk.Token{}
 	binary.LittleEndian.PutUint64(token[:], uint64(payer))
-	return &check.Query{Payment: risk.Payment{Phase: risk.PhaseIn}, Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: risk.KindPhone, Token: token}}}}}
+	return &check.Query{Payment: risk.Payment{Phase: risk.PhaseIn}, Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: risk.KindPhone, Token: token}}}}}
 }
 
 // allowPayments simulates one allowed payment for each payer in [from, to).
 func (node *testNode) allowPayments(from, to int) {
 	for n := from; n < to; n++ {
-		node.LearnPayer(newQuery(n))
+		node.RecordPayer(newQuery(n))
 	}
 }
 

@@ -65,7 +65,7 @@ func subjectKey(s *check.Subject) uint64 {
 	if len(s.Asked) == 0 {
 		return 0
 	}
-	return brake.KeyOf(s.Asked[0].Kind, &s.Asked[0].Token)
+	return brake.TokenKey(s.Asked[0].Kind, &s.Asked[0].Token)
 }
 
 // prefetch starts to load the memory that add and has need for the payer of a payment.
@@ -94,7 +94,7 @@ func (p *payers) add(q *check.Query) {
 	s := &q.Subjects[payer]
 	for i := range s.Asked { // one token per hash key in use
 		if s.Asked[i].Kind == s.Kind {
-			table.Add(brake.KeyOf(s.Kind, &s.Asked[i].Token))
+			table.Add(brake.TokenKey(s.Kind, &s.Asked[i].Token))
 		}
 	}
 	if !p.hasUnsaved.Load() {
@@ -117,7 +117,7 @@ func isPayment(p *risk.Payment) bool {
 func (p *payers) has(s *check.Subject) bool {
 	known := p.known.Load()
 	for i := range s.Asked {
-		if s.Asked[i].Kind == s.Kind && known.Has(brake.KeyOf(s.Kind, &s.Asked[i].Token)) {
+		if s.Asked[i].Kind == s.Kind && known.Has(brake.TokenKey(s.Kind, &s.Asked[i].Token)) {
 			return true
 		}
 	}
@@ -135,7 +135,7 @@ func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
 		p.mustSaveSoon.Store(true)
 	}
 	if firstDay && p.firstDay.Load() == nil {
-		p.firstDay.Store(brake.NewPayers(p.known.Load().Places()))
+		p.firstDay.Store(brake.NewPayers(p.known.Load().Slots()))
 	}
 }
 
@@ -158,7 +158,7 @@ func (p *payers) mergeFirstDay() {
 func (p *payers) forget(now time.Time) {
 	today := now.UnixMilli() / dayMillis
 	for p.forgottenUntil = max(p.forgottenUntil, today-forgetCycleDays); p.forgottenUntil < today; p.forgottenUntil++ {
-		p.known.Load().Forget(int(p.forgottenUntil%forgetCycleDays), int(forgetCycleDays))
+		p.known.Load().ClearPart(int(p.forgottenUntil%forgetCycleDays), int(forgetCycleDays))
 		p.hasUnsaved.Store(true)
 	}
 }

@@ -74,12 +74,12 @@ func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
-	switches, err := k.state.RulesForce()
+	switches, err := k.state.RulesActivation()
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
 	b.FormerSet, b.FormerRulesOff = check.RuleSet{Version: version, Text: source}, nil
-	for _, off := range switches.Of(sha256.Sum256(source), b.Time) {
+	for _, off := range switches.RulesOffAt(sha256.Sum256(source), b.Time) {
 		b.FormerRulesOff = append(b.FormerRulesOff, check.RuleOff{Rule: off.Rule, Until: off.Until})
 	}
 	return nil

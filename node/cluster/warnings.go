@@ -99,7 +99,7 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	case len(oldEpochs) > 0:
 		condition := "when all lists are imported again"
 		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {
-			condition += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.Moment(expiry)
+			condition += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.FormatMillis(expiry)
 		}
 		tasks = append(tasks, fmt.Sprintf("close epoch %s, whose key it knows, %s (risknet epoch close)", strings.Join(oldEpochs, " and "), condition))
 	}

@@ -31,7 +31,7 @@ type State interface {
 	Institutions() ([]*risk.Institution, error)
 	Complaint(risk.ID) (c *risk.Complaint, words [][]byte, err error)
 	Complaints(context.Context, func(*risk.Complaint)) error
-	Holidays() (risk.ClosedDays, error)
+	Holidays() (risk.Holidays, error)
 	SealingKeys() ([]*risk.SealingKey, error)
 	ReporterOf(risk.ListingID) (string, error)
 	MayComplain(reporter risk.ID, listing risk.ListingID, now int64) error

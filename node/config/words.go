@@ -43,8 +43,8 @@ func (c *Words) validate() error {
 
 func isWord(text string) bool { return strings.TrimSpace(text) != "" && len(text) <= risk.MaxNameBytes }
 
-// Known reports whether a word is configured for the field "payment.channel" or "payment.scene".
-func (c *Words) Known(field, word string) bool {
+// Contains reports whether a word is configured for the field "payment.channel" or "payment.scene".
+func (c *Words) Contains(field, word string) bool {
 	words := c.Channel
 	if field == "payment.scene" {
 		words = c.Scene

@@ -8,10 +8,10 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Advised calls visit, newest first, for each answer to institution in the Advised log; see
+// VisitAdvised calls visit, newest first, for each answer to institution in the Advised log; see
 // [Logs]. It covers the interval [from, to) in Unix milliseconds, and stops when visit returns
 // false. The decisions' Outcomes are not filled in.
-func (a *Archive) Advised(ctx context.Context, institution string, from, to int64, visit func(*apiv1.Decision) bool) error {
+func (a *Archive) VisitAdvised(ctx context.Context, institution string, from, to int64, visit func(*apiv1.Decision) bool) error {
 	institutionBytes := []byte(institution)
 	return a.logs.Advised.Scan(ctx, from, to, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
 		if !bytes.Contains(record, institutionBytes) {

@@ -13,8 +13,8 @@ import (
 // count towards the limit on the hub's questions.
 var dailyAnswerKey = hashKey('q', "daily answer")
 
-// NoteDailyAnswer stores a daily answer and reports whether it succeeded.
-func (a *Archive) NoteDailyAnswer(q *apiv1.AskedQuestion) bool {
+// RecordDailyAnswer stores a daily answer and reports whether it succeeded.
+func (a *Archive) RecordDailyAnswer(q *apiv1.AskedQuestion) bool {
 	record, err := encodeQuestion(q)
 	return err == nil && a.logs.Questions.Append(q.AtMs, [2]uint64{dailyAnswerKey}, record) && a.logs.Questions.Flush() == nil
 }

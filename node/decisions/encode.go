@@ -122,7 +122,7 @@ func (e *encoder) writeSubject(s *check.Subject) {
 	e.endMessage(start)
 }
 
-func (e *encoder) writeToken(kind risk.Kind, asked *risk.Asked) {
+func (e *encoder) writeToken(kind risk.Kind, asked *risk.TokenLookup) {
 	start := e.beginMessage(4)
 	if asked.Kind != kind {
 		e.writeText(1, asked.Kind.String())
@@ -153,8 +153,8 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 
 // writeFacts writes the facts that rules saw for one role or kind, given by name. It writes nothing
 // if there are neither listings nor counted payments.
-func (e *encoder) writeFacts(name string, facts *rules.About) {
-	if !facts.Listed && facts.Moves == (rules.Moves{}) {
+func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
+	if !facts.Listed && facts.Moves == (rules.Velocity{}) {
 		return
 	}
 	start := e.beginMessage(9)

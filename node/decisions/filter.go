@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MostListed is the maximum number of decisions on a page.
-const MostListed = 100
+// MaxPageSize is the maximum number of decisions on a page.
+const MaxPageSize = 100
 
 // Limit returns the page size for a request.
 func Limit(req *apiv1.ListDecisionsRequest) int {
 	if req.Limit == 0 {
-		return MostListed
+		return MaxPageSize
 	}
-	return int(min(req.Limit, MostListed))
+	return int(min(req.Limit, MaxPageSize))
 }
 
 // Filter is a parsed request for decisions, the stored answers to checks. Results are paged in

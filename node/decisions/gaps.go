@@ -39,9 +39,9 @@ func (r *gapRecorder) record(to int64, leftOut uint64) {
 	r.from = to
 }
 
-// NoteGaps periodically writes gaps until ctx is done. Allow answers are skipped under high load.
+// RecordGaps periodically writes gaps until ctx is done. Allow answers are skipped under high load.
 // Other answers are lost only if the disk is full or too slow.
-func (r *Recorder) NoteGaps(ctx context.Context, now func() time.Time) error {
+func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	if r.logs == nil {
 		return nil
 	}

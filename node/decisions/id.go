@@ -16,8 +16,8 @@ type ID [16]byte
 // NodePart is the prefix of a node's id that an ID contains.
 type NodePart [4]byte
 
-// PartOf returns the NodePart of a node.
-func PartOf(node risk.ID) NodePart { return NodePart(node[:4]) }
+// NodePartOf returns the NodePart of a node.
+func NodePartOf(node risk.ID) NodePart { return NodePart(node[:4]) }
 
 // String returns 32 hex digits.
 func (id ID) String() string { return hex.EncodeToString(id[:]) }

@@ -40,10 +40,10 @@ func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData 
 		searches: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leaves processors for checks
 }
 
-// NotKeptError reports that a decision was not found. Its text includes the likely reason.
-type NotKeptError struct{ text string }
+// NotFoundError reports that a decision was not found. Its text includes the likely reason.
+type NotFoundError struct{ text string }
 
-func (e *NotKeptError) Error() string { return e.text }
+func (e *NotFoundError) Error() string { return e.text }
 
 const (
 	// maxWork is the work budget of one List call, and amounts to some tens of milliseconds.
@@ -104,11 +104,11 @@ func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, answeredAt i
 		reason = "; it may have been an answer of allow: this node was too busy then to store all of them"
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: keptFrom(a.logs.Allowed), AdvisedFromMs: keptFrom(a.logs.Advised)}
-		if answeredAt < a.KeptFrom() {
-			reason = "; it may be too old: " + retention.KeptSince(apiv1.Moment)
+		if answeredAt < a.CompleteSince() {
+			reason = "; it may be too old: " + retention.KeptSince(apiv1.FormatMillis)
 		}
 	}
-	return &NotKeptError{message + reason}
+	return &NotFoundError{message + reason}
 }
 
 // decodeDecision decodes a decision and restores the fields that are not stored. It returns nil for

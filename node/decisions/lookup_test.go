@@ -261,13 +261,13 @@ func TestPageCountsAnswersThatWereNotStored(t *testing.T) {
 		"answers above allow":     {&apiv1.ListDecisionsRequest{Advice: "deny"}, 0},
 	} {
 		if got := node.list(t, c.req).LeftOut; got != c.want {
-			t.Errorf("%s: unexpected LeftOut %d", name, got)
+			t.Errorf("%s: unexpected CountMissing %d", name, got)
 		}
 	}
 	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy then", startTime + 25_000: "is kept"} {
 		id, _ := ParseID(firstIDAt(answeredAt))
 		_, err := node.Get(t.Context(), id, "acme")
-		if _, isNotKept := errors.AsType[*NotKeptError](err); !isNotKept || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {
+		if _, isNotKept := errors.AsType[*NotFoundError](err); !isNotKept || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {
 			t.Errorf("%d: %v", answeredAt, err)
 		}
 	}

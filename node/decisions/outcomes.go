@@ -71,27 +71,27 @@ func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	return err
 }
 
-// Noted is the result of recording an outcome. Decisions is the number of stored answers that
+// OutcomeResult is the result of recording an outcome. Decisions is the number of stored answers that
 // received the outcome. Err is set if some or all of them did not.
-type Noted struct {
+type OutcomeResult struct {
 	Decisions uint32
-	Err       error // a [NotKeptError] if there is no matching answer
+	Err       error // a [NotFoundError] if there is no matching answer
 }
 
-// NotedWithPeers is the result of recording an outcome at one of several nodes. PeerAnswers holds
+// OutcomeResultWithPeers is the result of recording an outcome at one of several nodes. PeerAnswers holds
 // the other nodes' answers for the same payment. The caller must forward the outcome to those
 // nodes.
-type NotedWithPeers struct {
-	Noted
+type OutcomeResultWithPeers struct {
+	OutcomeResult
 	PeerAnswers []*apiv1.Decision
 }
 
 // Report records the outcomes of an institution's payments. It returns a result for each outcome.
-func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string) ([]Noted, error) {
+func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string) ([]OutcomeResult, error) {
 	results, err := a.ReportWithPeers(ctx, outcomes, institution, PeerAnswers{})
-	list := make([]Noted, len(results))
+	list := make([]OutcomeResult, len(results))
 	for i, result := range results {
-		list[i] = result.Noted
+		list[i] = result.OutcomeResult
 	}
 	return list, err
 }
@@ -114,10 +114,10 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 
 // ReportWithPeers is like Report, but also considers the other nodes' answers. They are needed to
 // pick the right payment, because payments at different nodes can share a transaction id.
-func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]NotedWithPeers, error) {
+func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]OutcomeResultWithPeers, error) {
 	a.reportLock.Lock()
 	defer a.reportLock.Unlock()
-	list, gaps := make([]NotedWithPeers, len(outcomes)), newGapReader(0)
+	list, gaps := make([]OutcomeResultWithPeers, len(outcomes)), newGapReader(0)
 	for i, o := range outcomes {
 		if list[i].Err = a.validateOutcome(o); list[i].Err == nil && peerAnswers.Faults[i] != "" {
 			list[i].Err = errors.New(peerAnswers.Faults[i])
@@ -151,7 +151,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	}
 	// Rules count a payment once, using the last answer before its authorization.
 	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(preAuthorizationTime(a), preAuthorizationTime(b)) })
-	if earlierFinding := last.Found(); earlierFinding == nil || o.AtMs == 0 || o.AtMs >= earlierFinding.AtMs {
+	if earlierFinding := last.LastFinding(); earlierFinding == nil || o.AtMs == 0 || o.AtMs >= earlierFinding.AtMs {
 		a.OnFinding(last, o.Result)
 	}
 	return count, nil
@@ -236,20 +236,20 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 // noPaymentError returns the error for a transaction id without answers, with possible reasons.
 func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
 	since, reason := a.now()-maxPaymentAgeMillis, ""
-	if from := max(since, a.KeptFrom()); from > 0 {
-		reason = "; answers are kept since " + apiv1.Moment(from)
+	if from := max(since, a.CompleteSince()); from > 0 {
+		reason = "; answers are kept since " + apiv1.FormatMillis(from)
 	}
 	leftOut, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if leftOut > 0 {
 		reason += fmt.Sprintf("; %d answers of allow were not stored, because this node was too busy", leftOut)
 	}
-	return cmp.Or(err, error(&NotKeptError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
+	return cmp.Or(err, error(&NotFoundError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
 }
 
 // recordOutcome adds an outcome to a decision, unless the decision has this outcome already. It
 // returns false if the outcome cannot be stored.
 func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcome) bool {
-	authorization, finding := d.Authorized(), d.Found()
+	authorization, finding := d.Authorization(), d.LastFinding()
 	identifiesPaymentExactly := reported.DecisionId != "" || len(reported.Subjects) > 0 || hasPaymentTime(reported)
 	for _, existing := range d.Outcomes {
 		isLatest := existing == authorization || existing == finding

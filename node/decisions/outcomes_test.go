@@ -155,7 +155,7 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer of this id is kept", true},
 	} {
 		n, err := node.report(t, c.outcome)
-		_, isNotKept := errors.AsType[*NotKeptError](err)
+		_, isNotKept := errors.AsType[*NotFoundError](err)
 		if n != 0 || err == nil || !strings.HasPrefix(err.Error(), c.want) || isNotKept != c.isNotKept {
 			t.Errorf("%s: %d, %v", name, n, err)
 		}
@@ -171,7 +171,7 @@ func TestCommonTransactionIDIsRefused(t *testing.T) {
 	if _, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "test", Result: "approved"}); err == nil || !strings.Contains(err.Error(), "does not identify a payment") {
 		t.Error(err)
 	}
-	if page := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "test"}); len(page.Decisions) != MostListed || page.Next == "" {
+	if page := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "test"}); len(page.Decisions) != MaxPageSize || page.Next == "" {
 		t.Errorf("%d decisions, next %q", len(page.Decisions), page.Next)
 	}
 }

@@ -24,20 +24,20 @@ func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || 
 // subjects.
 func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
 	isContradicted := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.Names(s); return hasOtherSubject })
+		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.MatchSubject(s); return hasOtherSubject })
 	}
 	hasSubject := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { hasSubject, _ := d.Names(s); return hasSubject })
+		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { hasSubject, _ := d.MatchSubject(s); return hasSubject })
 	}
 	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
 	switch {
 	case len(candidates) == 0:
 		return nil, fmt.Errorf("subjects: the payment %q names others than these; correct the payer or payee, or the number", o.TransactionId)
-	case len(candidates) == len(answers) && apiv1.OnePayment(answers):
+	case len(candidates) == len(answers) && apiv1.AreOnePayment(answers):
 		return answers, nil
 	}
 	selected := filterAnswers(candidates, hasSubject)
-	if hasPaymentTime(o) && (len(selected) == 0 || !apiv1.OnePayment(selected)) {
+	if hasPaymentTime(o) && (len(selected) == 0 || !apiv1.AreOnePayment(selected)) {
 		if len(selected) == 0 {
 			selected = candidates
 		}
@@ -45,7 +45,7 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 			return nil, fmt.Errorf("paid_from_ms: no answer about %q is from the time given for the payment; correct the time, or specify the payer or payee", o.TransactionId)
 		}
 	}
-	if len(selected) == 0 || !apiv1.OnePayment(selected) {
+	if len(selected) == 0 || !apiv1.AreOnePayment(selected) {
 		return nil, fmt.Errorf("transaction_id: several payments have the number %q, with different payers or payees; say also whom the payment names, such as payee.merchant, or when it was made", o.TransactionId)
 	}
 	return selected, nil

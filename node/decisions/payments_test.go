@@ -107,7 +107,7 @@ func TestPaymentsAtTwoNodesWithSameTransactionIDAreDistinguished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report := func(peerAnswers PeerAnswers, subjects ...*apiv1.Subject) NotedWithPeers {
+	report := func(peerAnswers PeerAnswers, subjects ...*apiv1.Subject) OutcomeResultWithPeers {
 		t.Helper()
 		list, err := node.ReportWithPeers(t.Context(), []*apiv1.PaymentOutcome{{TransactionId: "42", Result: "confirmed_fraud", Subjects: subjects}}, "acme", peerAnswers)
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 // questionKey is the index key of all questions.
 var questionKey = hashKey('q', "question")
 
-// NoteQuestion stores a question with its reply, and reports whether it succeeded.
-func (a *Archive) NoteQuestion(q *apiv1.AskedQuestion) bool {
+// RecordQuestion stores a question with its reply, and reports whether it succeeded.
+func (a *Archive) RecordQuestion(q *apiv1.AskedQuestion) bool {
 	record, err := encodeQuestion(q)
 	return err == nil && a.logs.Questions.Append(q.AtMs, [2]uint64{questionKey}, record) && a.logs.Questions.Flush() == nil
 }

@@ -31,7 +31,7 @@ func TestLongestQuestionIsStored(t *testing.T) {
 		{Answer: &apiv1.MembersAnswer{Hits: hits}},
 	} {
 		question.AtMs = node.now + int64(i)
-		if !node.NoteQuestion(question) {
+		if !node.RecordQuestion(question) {
 			t.Fatalf("question %d, of %d bytes, was not stored", i, proto.Size(question))
 		}
 		list, err := node.Questions(t.Context(), question.AtMs, 1)

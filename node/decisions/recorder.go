@@ -14,7 +14,7 @@ import (
 )
 
 // Recorder assigns ids to answers and writes the answers to the logs. It samples answers with the
-// advice allow, and stores all others. Each goroutine that answers checks needs its own [Turn].
+// advice allow, and stores all others. Each goroutine that answers checks needs its own [RequestState].
 type Recorder struct {
 	node      NodePart
 	logs      *Logs // nil if this node keeps no decisions
@@ -23,7 +23,7 @@ type Recorder struct {
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.
 	_          [64]byte
-	lastNumber atomic.Uint64 // the highest number that a Turn has reserved
+	lastNumber atomic.Uint64 // the highest number that a RequestState has reserved
 	// reservedUntil implements the rate limit for allow answers. It is a Unix time in nanoseconds.
 	// Each grant advances it by grantTime, and a grant is denied if that would move it into the
 	// future.
@@ -41,12 +41,12 @@ func NewRecorder(node NodePart, logs *Logs, allowedPerSecond int) *Recorder {
 	return r
 }
 
-// Keeps reports whether the recorder stores answers.
-func (r *Recorder) Keeps() bool { return r.logs != nil }
+// IsEnabled reports whether the recorder stores answers.
+func (r *Recorder) IsEnabled() bool { return r.logs != nil }
 
-// Turn is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
-// reuse its Turn for the next request.
-type Turn struct {
+// RequestState is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
+// reuse its RequestState for the next request.
+type RequestState struct {
 	now         time.Time
 	nowMillis   int64  // now in Unix ms; 0 until an answer has an id
 	idText      IDText // the newest id
@@ -58,19 +58,19 @@ type Turn struct {
 	encoder     encoder
 }
 
-// grantSize is how many id counter values, or how many allow answers, a Turn reserves at once.
+// grantSize is how many id counter values, or how many allow answers, a RequestState reserves at once.
 // Reserving in batches avoids contention on the shared atomics.
 const grantSize = 64
 
 // Begin must be called before the first answer to a request. now is the time of all its answers.
-func (t *Turn) Begin(now time.Time) { t.now, t.nowMillis, t.isOverLimit = now, 0, false }
+func (t *RequestState) Begin(now time.Time) { t.now, t.nowMillis, t.isOverLimit = now, 0, false }
 
 // IDText is the buffer for an id's text. It must not change while the answer with that id is in
 // use.
 type IDText [32]byte
 
-// Name assigns an id to answer. The id's string points into buffer.
-func (r *Recorder) Name(t *Turn, answer *apiv1.CheckResponse, buffer *IDText) {
+// AssignID assigns an id to answer. The id's string points into buffer.
+func (r *Recorder) AssignID(t *RequestState, answer *apiv1.CheckResponse, buffer *IDText) {
 	if t.number++; t.numbersLeft == 0 || t.nowMillis == 0 || t.number&0xff == 0 {
 		t.formatID(r)
 	}
@@ -81,9 +81,9 @@ func (r *Recorder) Name(t *Turn, answer *apiv1.CheckResponse, buffer *IDText) {
 	answer.DecisionId = unsafe.String(&buffer[0], len(buffer)) // see IDText
 }
 
-// formatID writes a complete id to t.idText. For subsequent answers, Name updates only the last two
+// formatID writes a complete id to t.idText. For subsequent answers, AssignID updates only the last two
 // digits.
-func (t *Turn) formatID(r *Recorder) {
+func (t *RequestState) formatID(r *Recorder) {
 	if t.numbersLeft == 0 {
 		t.numbersLeft, t.number = grantSize, r.lastNumber.Add(grantSize)-grantSize
 	}
@@ -96,9 +96,9 @@ func (t *Turn) formatID(r *Recorder) {
 	hex.Encode(t.idText[:], id[:])
 }
 
-// Keep stores an answer with its query. The answer goes to the Allowed log if isAllowed is true, and
-// to the Advised log otherwise. Call Name first.
-func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
+// Record stores an answer with its query. The answer goes to the Allowed log if isAllowed is true, and
+// to the Advised log otherwise. Call AssignID first.
+func (r *Recorder) Record(t *RequestState, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
 	if r.logs == nil {
 		return
 	}
@@ -111,7 +111,7 @@ func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answ
 	}
 	var id ID
 	if _, err := hex.Decode(id[:], unsafe.Slice(unsafe.StringData(answer.DecisionId), len(answer.DecisionId))); err != nil {
-		return // unreachable: Name wrote a valid id
+		return // unreachable: AssignID wrote a valid id
 	}
 	t.encoder.data = append(t.encoder.data[:0], kindDecision)
 	t.encoder.writeDecision(caller, q, answer)
@@ -119,7 +119,7 @@ func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answ
 }
 
 // reserve reports whether the rate limit permits storing one more allow answer.
-func (r *Recorder) reserve(t *Turn) bool {
+func (r *Recorder) reserve(t *RequestState) bool {
 	if t.allowedLeft > 0 {
 		t.allowedLeft--
 		return true
@@ -143,7 +143,7 @@ func (r *Recorder) reserve(t *Turn) bool {
 }
 
 // End must be called after the last answer to a request.
-func (r *Recorder) End(t *Turn) {
+func (r *Recorder) End(t *RequestState) {
 	if t.leftOut > 0 {
 		r.leftOutSinceGap.Add(t.leftOut)
 		r.leftOutTotal.Add(t.leftOut)

@@ -55,8 +55,8 @@ func newAnsweredQuery(tb testing.TB) (*check.Query, *apiv1.CheckResponse) {
 	}
 	q := &check.Query{Payment: risk.Payment{TransactionID: "T-1", Time: 1_790_000_000_000, Amount: 50_000, Currency: "CNY", MCC: "5411", Phase: risk.PhasePre, Purpose: risk.PurposeScreening},
 		Subjects: []check.Subject{
-			{Kind: risk.KindIP, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: risk.KindIP, Epoch: 3, Token: risk.Token{1}}, {Kind: risk.KindIP, Scope: risk.Scope{Family: 1, Length: 24}, Epoch: 3, Token: risk.Token{2}}}},
-			{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: risk.KindMerchant, Epoch: 3, Token: risk.Token{4}}}},
+			{Kind: risk.KindIP, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: risk.KindIP, Epoch: 3, Token: risk.Token{1}}, {Kind: risk.KindIP, Scope: risk.Scope{Family: 1, Length: 24}, Epoch: 3, Token: risk.Token{2}}}},
+			{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Epoch: 3, Token: risk.Token{4}}}},
 		}}
 	var verdict risk.Verdict
 	if err := checker.Check(q, &verdict); err != nil {
@@ -70,7 +70,7 @@ func newAnsweredQuery(tb testing.TB) (*check.Query, *apiv1.CheckResponse) {
 
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return nil, 0, nil
 }
 func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
@@ -78,16 +78,16 @@ func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) 
 func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
-	var turn Turn
+	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
+	var turn RequestState
 	var buffer IDText
 	now := time.UnixMilli(1_790_000_000_123)
 	turn.Begin(now)
-	r.Name(&turn, answer, &buffer)
-	r.Keep(&turn, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
+	r.AssignID(&turn, answer, &buffer)
+	r.Record(&turn, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
 	r.End(&turn)
 	id, err := ParseID(answer.DecisionId)
-	if err != nil || id.Time() != now.UnixMilli() || id.Node() != PartOf(nodeID) {
+	if err != nil || id.Time() != now.UnixMilli() || id.Node() != NodePartOf(nodeID) {
 		t.Fatalf("id %s: %v", answer.DecisionId, err)
 	}
 	want := &apiv1.Decision{
@@ -115,15 +115,15 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 }
 
 func TestDecisionIDsAreUnique(t *testing.T) {
-	r := NewRecorder(PartOf(nodeID), nil, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), nil, allowedPerSecond)
 	seen := map[string]bool{}
 	now := time.Now()
 	for range 3 {
-		var turn Turn
+		var turn RequestState
 		turn.Begin(now)
 		for range 200 {
 			answer, buffer := &apiv1.CheckResponse{}, IDText{}
-			r.Name(&turn, answer, &buffer)
+			r.AssignID(&turn, answer, &buffer)
 			if seen[answer.DecisionId] {
 				t.Fatalf("the id %s was used twice", answer.DecisionId)
 			}
@@ -137,17 +137,17 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
-	var turn Turn
+	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
+	var turn RequestState
 	now := time.Now()
 	const answerCount = 50_000 // answers of each kind, in one second
 	for i := range answerCount {
 		var buffer IDText
 		turn.Begin(now.Add(time.Duration(i) * time.Second / answerCount))
-		r.Name(&turn, answer, &buffer)
-		r.Keep(&turn, &identity.Identity{}, q, answer, true)
-		r.Name(&turn, answer, &buffer)
-		r.Keep(&turn, &identity.Identity{}, q, answer, false)
+		r.AssignID(&turn, answer, &buffer)
+		r.Record(&turn, &identity.Identity{}, q, answer, true)
+		r.AssignID(&turn, answer, &buffer)
+		r.Record(&turn, &identity.Identity{}, q, answer, false)
 		r.End(&turn)
 		if i%1000 == 0 {
 			if err := logs.Advised.Flush(); err != nil { // the disk can be slower than the test
@@ -167,7 +167,7 @@ func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if err := r.NoteGaps(ctx, time.Now); err != nil {
+	if err := r.RecordGaps(ctx, time.Now); err != nil {
 		t.Fatal(err)
 	}
 	var counted uint64
@@ -189,19 +189,19 @@ func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
 func BenchmarkKeep(b *testing.B) {
 	logs := startLogs(b)
 	q, answer := newAnsweredQuery(b)
-	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
 	for name, allowed := range map[string]bool{"allow, rate limited": true, "deny, all stored": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
-			var turn Turn
+			var turn RequestState
 			var buffer IDText
 			turn.Begin(time.Now())
 			for i := 0; b.Loop(); i++ {
 				if i%64 == 0 {
 					turn.Begin(time.Now())
 				}
-				r.Name(&turn, answer, &buffer)
-				r.Keep(&turn, &identity.Identity{}, q, answer, allowed)
+				r.AssignID(&turn, answer, &buffer)
+				r.Record(&turn, &identity.Identity{}, q, answer, allowed)
 			}
 		})
 	}

@@ -29,7 +29,7 @@ func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 		}
 	})
 	node.Archive = NewArchive(logs, "n1", func() int64 { return node.now }, func(string) bool { return false })
-	return node, NewRecorder(PartOf(risk.ID{1}), logs, allowedPerSecond)
+	return node, NewRecorder(NodePartOf(risk.ID{1}), logs, allowedPerSecond)
 }
 
 // recordAnswers stores perHour answers of 10,000 bytes in each of the next hours.
@@ -75,7 +75,7 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	if page := node.list(t, &apiv1.ListDecisionsRequest{Advice: "deny"}); page.KeptFromMs != 0 || page.AllowedFromMs != 0 {
 		t.Errorf("a list of denied payments has the age of other answers: %v", page)
 	}
-	want := fmt.Sprintf("it may be too old: answers of allow are kept since %s; all others are still there", apiv1.Moment(page.AllowedFromMs))
+	want := fmt.Sprintf("it may be too old: answers of allow are kept since %s; all others are still there", apiv1.FormatMillis(page.AllowedFromMs))
 	if _, err := node.Get(t.Context(), removedID, "acme"); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a removed answer: %v; want %q", err, want)
 	}

@@ -35,9 +35,9 @@ const (
 	maxStretchRecords = 10_000
 )
 
-// Enter waits until no other walk is running. Walks are serialised because each caller may collect
+// LockWalk waits until no other walk is running. Walks are serialised because each caller may collect
 // data on a million payments. Call leave after releasing that data.
-func (a *Archive) Enter(ctx context.Context) (leave func(), err error) {
+func (a *Archive) LockWalk(ctx context.Context) (leave func(), err error) {
 	select {
 	case a.walks <- struct{}{}:
 		return func() { <-a.walks }, nil
@@ -117,12 +117,14 @@ func (a *Archive) oldestKept() int64 {
 	return oldest
 }
 
-// KeptFrom returns the time since which all answers are stored, in Unix milliseconds. The time is
+// CompleteSince returns the time since which all answers are stored, in Unix milliseconds. The time is
 // zero if no answer was removed.
-func (a *Archive) KeptFrom() int64 { return max(keptFrom(a.logs.Allowed), keptFrom(a.logs.Advised)) }
+func (a *Archive) CompleteSince() int64 {
+	return max(keptFrom(a.logs.Allowed), keptFrom(a.logs.Advised))
+}
 
-// LeftOut returns the number of answers that are missing between two times.
-func (a *Archive) LeftOut(ctx context.Context, from, to int64) (uint64, error) {
+// CountMissing returns the number of answers that are missing between two times.
+func (a *Archive) CountMissing(ctx context.Context, from, to int64) (uint64, error) {
 	allowed, err := a.countMissing(ctx, a.logs.Allowed, from, to)
 	if err != nil {
 		return 0, err

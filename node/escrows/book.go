@@ -168,7 +168,7 @@ func (b *book) computeOrder(number string) {
 	if len(order.events) == 0 {
 		delete(b.orders, number)
 	}
-	add, _ := escrow.AddOf(order.events)
+	add, _ := escrow.FindAddEvent(order.events)
 	if add == nil {
 		return
 	}

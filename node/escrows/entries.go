@@ -50,8 +50,8 @@ func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *api
 	// closeEntry resets SinceMs. A person who closes the entry does not, so the two cases can be told apart.
 	isNewTask := old.GetSinceMs() == 0 || old.DueMs != task.DueMs
 	isOverdue := task.DueMs != 0 && now >= task.DueMs
-	needsAction := isNewTask || old.State == inbox.Done && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
-		(isOverdue || old.State == inbox.Done) && now-old.AtMs >= (24*time.Hour).Milliseconds()
+	needsAction := isNewTask || old.State == inbox.StateDone && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
+		(isOverdue || old.State == inbox.StateDone) && now-old.AtMs >= (24*time.Hour).Milliseconds()
 	if !needsAction && old.Count == task.Count {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 		return nil
 	}
 	return s.Inbox.Put(old.Id, func(e *apiv1.InboxEntry) bool {
-		e.State, e.SinceMs, e.DueMs = inbox.Done, 0, 0
+		e.State, e.SinceMs, e.DueMs = inbox.StateDone, 0, 0
 		return false
 	})
 }
@@ -109,7 +109,7 @@ const evaluationInterval = time.Minute
 // to permit one. The inbox changes the merchant's own entry with each new listing, so only changed entries need to be
 // read.
 func (s *Service) updatePossibleEntries() error {
-	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.Most, nil)
+	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.MaxEntries, nil)
 	for _, e := range changed {
 		s.inboxCursor = max(s.inboxCursor, e.Cursor)
 		if e.Kind == risk.KindMerchant.String() && e.Token != nil && isAboutWatchedSubject(e) {
@@ -149,7 +149,7 @@ func (s *Service) updatePossibleEntry(id string, c *candidate) error {
 		return nil
 	}
 	if old.GetSinceMs() != 0 {
-		if old.State == inbox.Done { // a person has decided against an escrow
+		if old.State == inbox.StateDone { // a person has decided against an escrow
 			delete(s.candidates, id)
 		}
 		return nil

@@ -44,7 +44,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 		if err != nil {
 			return nil, err
 		}
-		if err := listings.Missing(); err != nil {
+		if err := listings.ValidateForEscrow(); err != nil {
 			return nil, withStatus(err)
 		}
 		if len(s.book.escrows) >= maxEscrows {

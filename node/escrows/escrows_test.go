@@ -56,7 +56,7 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 	listings := &escrow.Listings{Policy: risk.DefaultPolicy(), Now: now}
 	for i, state := range n.states {
 		if slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == n.epoch }) {
-			listings.All = append(listings.All, &risk.Standing{Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
+			listings.All = append(listings.All, &risk.ListingDetail{Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
 				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: cmp.Or(n.expiries[i], now+400*day.Milliseconds()), Origin: risk.Origin{Kind: risk.OriginOwn}}}})
 		}
 	}
@@ -155,7 +155,7 @@ func (n *testNode) after(d time.Duration, want string) {
 	if v, err := n.viewEscrow(n.id); err == nil {
 		got = []string{v.State, fmt.Sprint(v.Sums[0].Open)}
 	}
-	entries, _ := n.box.After(0, 100, []string{inbox.New, inbox.Taken})
+	entries, _ := n.box.After(0, 100, []string{inbox.StateNew, inbox.StateTaken})
 	for _, e := range entries {
 		got = append(got, e.What)
 	}
@@ -168,7 +168,7 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	n := newTestNode(t)
 	n.after(26*day, "running 2000")
 	n.after(day, "running 2000 escrow_decide")
-	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.Done, "li", "") // a node of an older release allows that
+	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // a node of an older release allows that
 	n.must(err)
 	n.after(10*day, "running 2000 escrow_decide")
 	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}

@@ -34,7 +34,7 @@ type Merchants interface {
 
 // Checks validates the subjects of a request as a check does. [serving.Service] implements it.
 type Checks interface {
-	Bears(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
+	StrictestListingAdvice(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
 
 // Network finds merchants in the replicated state of a node.
@@ -54,7 +54,7 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	if merchant.GetKind() != risk.KindMerchant.String() || merchant.Unread != "" || merchant.Value == "" && len(merchant.Tokens) == 0 || len(merchant.Tokens) > maxTokens || len(merchant.Acquirer) > risk.MaxInstitutionNameBytes {
 		return nil, "", status.Error(codes.InvalidArgument, `merchant: must be one merchant, such as {"kind": "merchant", "value": "0102/4711"}`)
 	}
-	if _, _, err := n.Checks.Bears(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{merchant}, ScopesVersion: scopesVersion}, n.Env.Caller(ctx)); err != nil {
+	if _, _, err := n.Checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{merchant}, ScopesVersion: scopesVersion}, n.Env.Caller(ctx)); err != nil {
 		return nil, "", err
 	}
 	if merchant.Value != "" {
@@ -71,7 +71,7 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 
 // tokensOf makes the tokens of a raw identifier, with all token keys of the node.
 func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer string, err error) {
-	asked, err := n.Keys.Itself(risk.KindMerchant, value)
+	asked, err := n.Keys.ExactTokens(risk.KindMerchant, value)
 	if err == nil {
 		acquirer, err = serving.AcquirerOf(value)
 	}
@@ -91,7 +91,7 @@ func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listi
 		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || isRead[risk.Token(t.Token)] {
 			continue // checks do not find the listings of a closed epoch either
 		}
-		asked := risk.Asked{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
+		asked := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
 		list, _, err := reader.StandingAt(view.Version, asked.Kind, asked.Token, listings.Now)
 		if err != nil {
 			return nil, 0, env.InternalError(err)

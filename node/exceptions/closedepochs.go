@@ -130,7 +130,7 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 // Tokens of different epochs cannot be compared, so equal content is the only sign that two tokens
 // may belong to the same identifier.
 func contentKey(e *check.Exception, epoch risk.Epoch) check.Exception {
-	if e.WithListing() { // omit the expiry, which every import changes
+	if e.HasListing() { // omit the expiry, which every import changes
 		return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Reporter: e.Reporter}
 	}
 	return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Expires: e.Expires, Comment: e.Comment}

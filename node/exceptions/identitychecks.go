@@ -69,7 +69,7 @@ func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, exp
 		}
 		tokens, hasValidCheck := map[risk.Epoch][]risk.Token{}, false
 		for _, k := range keys {
-			if old := set.Of(k.Key); old != nil {
+			if old := set.Lookup(k.Key); old != nil {
 				hasValidCheck = hasValidCheck || old.InForce(now)
 				entry.Changed = max(entry.Changed, old.Changed+1) // another node's clock may be ahead
 			}

@@ -13,7 +13,7 @@ import (
 // identityKeys returns the keys of a payer with two identifiers on one device.
 func identityKeys(institution string) []check.IdentityKey {
 	newSubject := func(kind risk.Kind, role risk.Role, number byte) check.Subject {
-		return check.Subject{Kind: kind, Role: role, Asked: []risk.Asked{{Kind: kind, Epoch: 1, Token: risk.Token{number}}, {Kind: kind, Epoch: 2, Token: risk.Token{number, 1}}}}
+		return check.Subject{Kind: kind, Role: role, Asked: []risk.TokenLookup{{Kind: kind, Epoch: 1, Token: risk.Token{number}}, {Kind: kind, Epoch: 2, Token: risk.Token{number, 1}}}}
 	}
 	return check.IdentityKeys(institution, []check.Subject{newSubject(risk.KindPhone, risk.RolePayer, 1), newSubject(risk.KindCard, risk.RolePayer, 2),
 		newSubject(risk.KindDevice, risk.RoleOther, 3), newSubject(risk.KindMerchant, risk.RolePayee, 4)})
@@ -22,7 +22,7 @@ func identityKeys(institution string) []check.IdentityKey {
 // countValid returns how many keys have a valid identity check.
 func (node *testNode) countValid(keys []check.IdentityKey) (n int) {
 	for _, k := range keys {
-		if e := node.identities.currentSet().Of(k.Key); e != nil && e.InForce(node.now.UnixMilli()) {
+		if e := node.identities.currentSet().Lookup(k.Key); e != nil && e.InForce(node.now.UnixMilli()) {
 			n++
 		}
 	}

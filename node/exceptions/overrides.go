@@ -64,11 +64,11 @@ func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse,
 		e.Reporter, _ = parseReporter(override)
 		e.Leaf = override.ListedAtLeaf
 		for _, t := range override.Tokens {
-			old := set.Of(tokenKey(e.Kind, t))
-			if !e.WithListing() || old == nil || !old.InForce(now) {
+			old := set.Lookup(tokenKey(e.Kind, t))
+			if !e.HasListing() || old == nil || !old.InForce(now) {
 				continue
 			}
-			if !old.WithListing() {
+			if !old.HasListing() {
 				return false
 			}
 			e.Expires = max(e.Expires, old.Expires) // an import never shortens a listing
@@ -135,7 +135,7 @@ func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(*check.Except
 			for _, t := range override.Tokens {
 				// The new change must sort after the previous change, even if that came from a node
 				// whose clock is ahead.
-				if old := set.Of(tokenKey(kind, t)); old != nil {
+				if old := set.Lookup(tokenKey(kind, t)); old != nil {
 					changedAt = max(changedAt, old.Changed+1)
 				}
 			}
@@ -243,7 +243,7 @@ func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchRespon
 	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
 		e.Keep = now + risk.RetentionMillis
 		for _, t := range override.Tokens {
-			old := set.Of(tokenKey(e.Kind, t))
+			old := set.Lookup(tokenKey(e.Kind, t))
 			switch {
 			case old != nil && old.InForce(now) && (override.Reporter == "" || override.Reporter == old.Reporter.String()):
 				changed = true
@@ -301,7 +301,7 @@ func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) b
 	tokens := map[*check.Exception][]risk.Token{}
 	var matching []*check.Exception
 	for token, exception := range set.All() {
-		if !exception.InForce(now) || exception.WithListing() != withListing {
+		if !exception.InForce(now) || exception.HasListing() != withListing {
 			continue
 		}
 		if tokens[exception] == nil {

@@ -53,7 +53,7 @@ func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	if e.Scope != (risk.Scope{}) {
 		g.Scope = wire.Scope(e.Scope)
 	}
-	if e.WithListing() {
+	if e.HasListing() {
 		g.Reporter = e.Reporter.String()
 	}
 	if e.Advice != 0 {

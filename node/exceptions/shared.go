@@ -35,7 +35,7 @@ type sharedSet struct {
 
 // newSharedSet returns an empty set. loadFile fills it.
 func newSharedSet(e *env.Env, checker *check.Checker, fileName string) *sharedSet {
-	return &sharedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.NoExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
+	return &sharedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
 }
 
 // maxExceptions is the maximum number of tokens. It allows for a million identifiers with two
@@ -45,7 +45,7 @@ const maxExceptions = 3 << 20
 // loadFile loads the set from its file. It returns the scopes in use, and the size of an ignored
 // incomplete frame at the end of the file.
 func (s *sharedSet) loadFile(now int64) (scopes scopeSet, dropped int64, err error) {
-	s.set = s.checker.NoExceptions()
+	s.set = s.checker.EmptyExceptions()
 	dropped, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
 		s.set, _ = s.set.With(now, changes)

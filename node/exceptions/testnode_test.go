@@ -70,7 +70,7 @@ func (node *testNode) Epochs() (risk.Epochs, error) { return node.epochs, nil }
 // emptySource is a [check.Source] without listings.
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return nil, 0, nil
 }
 

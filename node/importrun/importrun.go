@@ -47,8 +47,8 @@ func Read(ledger Leaves, index uint64) (*risk.Leaf, *risk.Command, error) {
 	return leaf, command, nil
 }
 
-// Reports summarizes the listing changes made by one command.
-type Reports struct {
+// CommandSummary summarizes the listing changes made by one command.
+type CommandSummary struct {
 	Author           risk.ID
 	At               int64            // time of the command, in Unix ms
 	ReportedListings []risk.ListingID // created, revised, renewed or resumed
@@ -57,17 +57,17 @@ type Reports struct {
 	hasLiftedError bool // some listing was lifted as a mistake
 }
 
-// ReportsOf summarizes the command at a leaf. The result is empty if the command was refused or
+// SummarizeCommand summarizes the command at a leaf. The result is empty if the command was refused or
 // does not change listings.
-func ReportsOf(index uint64, leaf *risk.Leaf, command *risk.Command) *Reports {
-	r := &Reports{At: leaf.At}
+func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *CommandSummary {
+	r := &CommandSummary{At: leaf.At}
 	if _, isListings := command.Params.(*risk.Listings); !isListings || leaf.Refusal != risk.Accepted {
 		return r
 	}
 	r.Author = command.Author
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedBeside:
+		case risk.Created, risk.CreatedParallel:
 			r.ReportedListings = append(r.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
 		case risk.Revised, risk.WasRenewed, risk.WasResumed:
 			r.ReportedListings = append(r.ReportedListings, outcome.Target)
@@ -79,17 +79,17 @@ func ReportsOf(index uint64, leaf *risk.Leaf, command *risk.Command) *Reports {
 	return r
 }
 
-// Run is an import.
-type Run struct {
+// Import is an import.
+type Import struct {
 	Reporter risk.ID
 	From, To uint64 // the leaves [From, To)
 	At, End  int64  // times of the first and the last command, in Unix ms
 	Listings int    // number of listings reported
 }
 
-// NewRun returns an import that starts with the command at index.
-func NewRun(index uint64, r *Reports) Run {
-	return Run{Reporter: r.Author, From: index, To: index + 1, At: r.At, End: r.At, Listings: len(r.ReportedListings)}
+// NewImport returns an import that starts with the command at index.
+func NewImport(index uint64, r *CommandSummary) Import {
+	return Import{Reporter: r.Author, From: index, To: index + 1, At: r.At, End: r.At, Listings: len(r.ReportedListings)}
 }
 
 // Add extends the import with the reporter's next command if the command belongs to it, and reports
@@ -97,7 +97,7 @@ func NewRun(index uint64, r *Reports) Run {
 //
 // A command that only lifts listings can also belong to the import. But it counts as a manual
 // correction if it lifts a listing as a mistake, or lifts a listing created since the import began.
-func (run *Run) Add(index uint64, r *Reports) bool {
+func (run *Import) Add(index uint64, r *CommandSummary) bool {
 	switch {
 	case len(r.ReportedListings) > 0:
 		if r.At-run.End > MaxPause {

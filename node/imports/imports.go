@@ -170,7 +170,7 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		if slices.ContainsFunc(listings, func(listing risk.Standing) bool {
+		if slices.ContainsFunc(listings, func(listing risk.ListingDetail) bool {
 			return listing.Listing.Reporter == reporterID && canStopPayments(&listing, now)
 		}) {
 			listed = append(listed, index)
@@ -181,6 +181,6 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 
 // canStopPayments reports whether a listing can currently stop payments. Watch list entries and
 // listings of victims cannot.
-func canStopPayments(listing *risk.Standing, now int64) bool {
+func canStopPayments(listing *risk.ListingDetail, now int64) bool {
 	return listing.ActiveAt(now) && listing.Listing.Item.List != risk.ListWatch && listing.Body.Part != risk.PartVictim
 }

@@ -83,7 +83,7 @@ func newTestService(t *testing.T, paidJournal *fakeJournal) *testService {
 	now := func() time.Time { return service.At }
 	checker, err := check.New(check.Config{Now: now})
 	must(err)
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.Cut) { checker.Absorb(serving.BatchOf(cut)) }})
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
 	must(err)
 	view, err := serving.WholeState(service.Store)
 	must(err)
@@ -202,7 +202,7 @@ func TestUnusualImportsAreRecognised(t *testing.T) {
 func TestConfirmedImportBecomesBaseline(t *testing.T) {
 	service := newTestService(t, nil)
 	_, entryID := service.importList(t, "a", 1000, 300, false)
-	want := &apiv1.InboxEntry{What: "import_hits_payees", State: inbox.New, Kind: "merchant", Count: 300, Subjects: 1000, SinceMs: 7}
+	want := &apiv1.InboxEntry{What: "import_hits_payees", State: inbox.StateNew, Kind: "merchant", Count: 300, Subjects: 1000, SinceMs: 7}
 	if e := service.inbox.Get(entryID); e.GetWhat() != want.What || e.State != want.State || e.Kind != want.Kind || e.Count != want.Count || e.Subjects != want.Subjects ||
 		e.SinceMs != want.SinceMs || e.UndoFrom == 0 || e.UndoTo != e.UndoFrom+6 {
 		t.Errorf("got entry %v, want %v", e, want)
@@ -210,7 +210,7 @@ func TestConfirmedImportBecomesBaseline(t *testing.T) {
 	if unusual, _ := service.importList(t, "a", 1000, 310, false); !unusual {
 		t.Error("an unconfirmed import was used as a baseline")
 	}
-	if _, err := service.inbox.Handle(entryID, inbox.Done, "Li", risk.FoundRight.String()); err != nil {
+	if _, err := service.inbox.Handle(entryID, inbox.StateDone, "Li", risk.FoundRight.String()); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 * maxSavedImports {

@@ -18,7 +18,7 @@ func (k *Keeper) purposesEvents(change *risk.SetPurposes, sizes ledgerSizes) []e
 	}
 	return []event{sizes.newEvent("purposes", func(e *apiv1.InboxEntry) bool {
 		ended := purposeNames(change.From &^ change.To)
-		if e.State != Done { // the previous change is still unhandled
+		if e.State != StateDone { // the previous change is still unhandled
 			ended = append(ended, e.EndedPurposes...)
 		}
 		e.What, e.Purposes = "purposes_changed", purposeNames(change.To)
@@ -35,7 +35,7 @@ func purposeNames(purposes risk.Purpose) []string {
 }
 
 // maxKeyAge is the age at which an auditor's key no longer produces an inbox entry. It must not
-// exceed KeepDone, or a closed entry would be deleted and then recreated.
+// exceed DoneRetention, or a closed entry would be deleted and then recreated.
 const maxKeyAge = 30 * 24 * time.Hour
 
 // auditorKeyEvents returns an event for each active auditor with a new encryption key. The

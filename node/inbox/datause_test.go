@@ -23,7 +23,7 @@ func TestEntryNamesAllEndedPurposesUntilItIsDone(t *testing.T) {
 	change(0, risk.AllPurposes, risk.PurposeAML, "[] []") // another institution
 	change(1, risk.AllPurposes, risk.PurposeAML|risk.PurposeScreening, "[transaction_screening aml] [onboarding investigation]")
 	change(1, risk.PurposeAML|risk.PurposeScreening, risk.PurposeScreening|risk.PurposeOnboarding, "[onboarding transaction_screening] [aml investigation]")
-	_, err := inbox.Handle("purposes", Done, "Li", "")
+	_, err := inbox.Handle("purposes", StateDone, "Li", "")
 	requireNoError(t, err)
 	change(1, risk.PurposeScreening|risk.PurposeOnboarding, risk.PurposeScreening, "[transaction_screening] [onboarding]")
 }
@@ -34,7 +34,7 @@ func TestEachNewKeyOfAnAuditorIsAnnouncedOnce(t *testing.T) {
 	inbox.Apply(inbox.Hub, &risk.Admit{Reporter: auditor.ID, Role: risk.RoleAuditor, Keys: []risk.PublicKey{auditor.Public(0)}}, nil, nil)
 	countNew := func() int {
 		requireNoError(t, inbox.fill(t.Context()))
-		entries, _ := inbox.After(0, Most, []string{New})
+		entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 		return len(entries)
 	}
 	inbox.Apply(inbox.Members[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: make([]byte, 32)}, nil, nil)
@@ -47,13 +47,13 @@ func TestEachNewKeyOfAnAuditorIsAnnouncedOnce(t *testing.T) {
 		if countNew() != 1 {
 			t.Fatalf("key %d has no new entry", key)
 		}
-		_, err := inbox.Handle("auditor-key-"+auditor.ID.String(), Done, "Li", "")
+		_, err := inbox.Handle("auditor-key-"+auditor.ID.String(), StateDone, "Li", "")
 		requireNoError(t, err)
 		if countNew() != 0 {
 			t.Errorf("key %d is announced again", key)
 		}
 	}
-	inbox.At = inbox.At.Add(KeepDone + time.Hour)
+	inbox.At = inbox.At.Add(DoneRetention + time.Hour)
 	inbox.removeExpired()
 	if countNew() != 0 {
 		t.Error("the key is announced again after its entry has expired")

@@ -64,7 +64,7 @@ func TestSuspendedPartnerIsIdentifiedAfterItsNodeCatchesUp(t *testing.T) {
 	partners.wantEntry("partner_suspended new", 1)
 	partners.wantEntry("partner_suspended new", 0)
 
-	_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Done, "Li", "")
+	_, err := partners.inbox.Handle(PartnerEntryID("wallet"), StateDone, "Li", "")
 	requireNoError(t, err)
 	partners.search = departureSearch{} // the node restarts
 	partners.wantEntry("partner_suspended done", 2)
@@ -74,13 +74,13 @@ func TestSuspendedPartnerIsIdentifiedAfterItsNodeCatchesUp(t *testing.T) {
 }
 
 func TestUndoneSuspensionClosesAnUntouchedEntry(t *testing.T) {
-	for state, want := range map[string]string{New: "partner_resumed done", Taken: "partner_resumed new"} {
+	for state, want := range map[string]string{StateNew: "partner_resumed done", StateTaken: "partner_resumed new"} {
 		partners := newFakePartners(t)
 		partners.setWalletStage(risk.StageSuspended)
 		partners.catchUp("wallet", "suspended")
 		partners.wantEntry("partner_suspended new", 2)
-		if state == Taken {
-			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Taken, "Li", "")
+		if state == StateTaken {
+			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), StateTaken, "Li", "")
 			requireNoError(t, err)
 		}
 		partners.setWalletStage(risk.StageLive)

@@ -12,7 +12,7 @@ const maxImportLeaves = 100_000
 // knownImport is an import found in the ledger. An import is a burst of commands with which one
 // institution creates or revises listings.
 type knownImport struct {
-	importrun.Run
+	importrun.Import
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
 	// endedFrom caches the progress of hasImportEnded: from this leaf on, none of the import's
@@ -27,12 +27,12 @@ type knownImport struct {
 
 // readReports returns the listing changes made by the command at index. It returns nil if this node
 // lacks that leaf.
-func (k *Keeper) readReports(index uint64) (*importrun.Reports, error) {
+func (k *Keeper) readReports(index uint64) (*importrun.CommandSummary, error) {
 	leaf, command, err := importrun.Read(k.state, index)
 	if err != nil || leaf == nil {
 		return nil, err
 	}
-	return importrun.ReportsOf(index, leaf, command), nil
+	return importrun.SummarizeCommand(index, leaf, command), nil
 }
 
 // findImport returns the import that contains the leaf at index. A leaf that is missing or reports
@@ -46,10 +46,10 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 		return nil, err
 	}
 	if reports == nil || len(reports.ReportedListings) == 0 {
-		k.imports[index] = &knownImport{Run: importrun.Run{From: index, To: index + 1}, isComplete: true}
+		k.imports[index] = &knownImport{Import: importrun.Import{From: index, To: index + 1}, isComplete: true}
 		return k.imports[index], nil
 	}
-	imp := &knownImport{Run: importrun.NewRun(index, reports)}
+	imp := &knownImport{Import: importrun.NewImport(index, reports)}
 	for earlier := index; earlier > 0; {
 		earlier--
 		earlierReports, err := k.readReports(earlier)
@@ -68,7 +68,7 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 			}
 			break
 		}
-		imp.Run = importrun.NewRun(earlier, earlierReports)
+		imp.Import = importrun.NewImport(earlier, earlierReports)
 	}
 	imp.nextLeaf = imp.To
 	k.imports[imp.From] = imp

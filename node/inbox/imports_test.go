@@ -50,7 +50,7 @@ func TestEachSuspendedImportHasItsOwnCommand(t *testing.T) {
 		imports[i] = inbox.reportMany(inbox.Members[0], 100*i, 30)
 	}
 	inbox.suspend(risk.ItemSuspend, append(imports[0][:30:30], imports[2]...)...)
-	entries, _ := inbox.After(0, Most, []string{New})
+	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 2 {
 		t.Fatalf("got %v", entries)
 	}
@@ -71,7 +71,7 @@ func TestPartlySuspendedImportOffersNoCommand(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	listings := inbox.reportMany(inbox.Members[0], 0, 40)
 	inbox.suspend(risk.ItemSuspend, listings[:30]...)
-	entries, _ := inbox.After(0, Most, []string{New})
+	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 1 || entries[0].Count != 30 || entries[0].UndoTo != 0 {
 		t.Fatalf("got %v", entries)
 	}
@@ -98,7 +98,7 @@ func TestRevisionIsUndoneWithoutOlderImport(t *testing.T) {
 	inbox.Report(inbox.Members[0], 1, phoneTokens(0, 30)...)
 	revision := inbox.Store.Head().Size - 1
 	inbox.suspend(risk.ItemSuspend, olderListings...)
-	entries, _ := inbox.After(0, Most, []string{New})
+	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 1 || entries[0].UndoFrom != revision || entries[0].UndoTo != revision+1 {
 		t.Errorf("got %v, want only the command of leaf %d", entries, revision)
 	}

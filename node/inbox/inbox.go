@@ -49,18 +49,18 @@ import (
 
 // The states of an entry.
 const (
-	New   = "new"
-	Taken = "taken"
-	Done  = "done"
+	StateNew   = "new"
+	StateTaken = "taken"
+	StateDone  = "done"
 )
 
 const (
-	// Keep is how long an entry is retained after its last change. KeepDone applies instead to
-	// entries in state Done.
-	Keep, KeepDone = 180 * 24 * time.Hour, 30 * 24 * time.Hour
-	// Most is the maximum number of entries. Beyond it, the oldest entries are deleted, starting
-	// with those in state Done.
-	Most = 20_000
+	// Retention is how long an entry is retained after its last change. DoneRetention applies instead to
+	// entries in state StateDone.
+	Retention, DoneRetention = 180 * 24 * time.Hour, 30 * 24 * time.Hour
+	// MaxEntries is the maximum number of entries. Beyond it, the oldest entries are deleted, starting
+	// with those in state StateDone.
+	MaxEntries = 20_000
 )
 
 // Box is an open inbox. It is safe for concurrent use.
@@ -95,7 +95,7 @@ func Open(path string, now func() time.Time) (*Box, error) {
 func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 	b := &Box{now: e.Now, path: path, node: e.ID.String(), entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{}, changed: make(chan struct{})}
 	var err error
-	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * Most, MaxBytes: 1 << 30, RemovedRetention: 48 * time.Hour, OnChange: b.applyRecords})
+	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, RemovedRetention: 48 * time.Hour, OnChange: b.applyRecords})
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ type event struct {
 }
 
 // Put applies change to the entry with the given id. If change returns true, the entry needs a
-// person's attention: it is created if necessary, and its state is set to New.
+// person's attention: it is created if necessary, and its state is set to StateNew.
 //
 // Use Put for changes that every node of the institution makes independently. They never overwrite
 // a person's change at another node. For changes that only this node makes, use [Keeper.Put].
@@ -170,7 +170,7 @@ func (b *Box) putEvents(events ...event) error {
 		return err
 	}
 	b.mu.Lock()
-	hasTooManyEntries := len(b.entries) > 2*Most
+	hasTooManyEntries := len(b.entries) > 2*MaxEntries
 	b.mu.Unlock()
 	if !hasTooManyEntries {
 		return nil
@@ -201,7 +201,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 			continue
 		}
 		if mustAct {
-			changedEntry.entry.State, changedEntry.entry.By, changedEntry.entry.Result, changedEntry.entry.AtMs = New, "", "", b.now().UnixMilli()
+			changedEntry.entry.State, changedEntry.entry.By, changedEntry.entry.Result, changedEntry.entry.AtMs = StateNew, "", "", b.now().UnixMilli()
 		}
 		changedEntry.ledgerSize = max(changedEntry.ledgerSize, event.sizeAfter)
 		if updatedEntries[event.id] == nil {
@@ -228,21 +228,21 @@ var ErrNoEntry = errors.New("id: there is no such entry; it may have expired, se
 
 // Handle assigns, closes or reopens an entry, even if a colleague has taken or closed it.
 func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
-	return b.Follow(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
+	return b.HandleRequest(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
 }
 
-// OtherError is returned if a colleague has already taken the entry, or closed it with a different
+// ColleagueError is returned if a colleague has already taken the entry, or closed it with a different
 // result.
-type OtherError struct{ colleague, action string }
+type ColleagueError struct{ colleague, action string }
 
-func (e *OtherError) Error() string {
+func (e *ColleagueError) Error() string {
 	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
 }
 
-// Follow assigns, closes or reopens an entry as specified by req. If a colleague has taken or
-// closed the entry, Follow returns an [OtherError], unless req.Anyway is set. A dry run returns the
+// HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has taken or
+// closed the entry, HandleRequest returns a [ColleagueError], unless req.Anyway is set. A dry run returns the
 // resulting entry without saving it.
-func (b *Box) Follow(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
+func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
 	err = b.shared.Change(func() ([]shared.Record, error) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -256,10 +256,10 @@ func (b *Box) Follow(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err er
 		changedEntry := *previousEntry
 		e = proto.CloneOf(previousEntry.entry)
 		e.State, e.By, e.Result = req.State, cmp.Or(req.By, e.By), req.Result
-		if e.Acted = true; req.State == New {
+		if e.Acted = true; req.State == StateNew {
 			e.By = ""
 		}
-		if req.State == Done && previousEntry.entry.State == Done {
+		if req.State == StateDone && previousEntry.entry.State == StateDone {
 			e.Result = cmp.Or(req.Result, previousEntry.entry.Result)
 		}
 		if req.DryRun {
@@ -277,18 +277,18 @@ func (b *Box) Follow(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err er
 	return e, nil
 }
 
-// findConflict returns an [OtherError] if a request would undo a colleague's decision.
+// findConflict returns a [ColleagueError] if a request would undo a colleague's decision.
 func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) error {
 	isColleague := req.By != "" && req.By != previous.By
 	switch {
-	case previous.State == Taken && isColleague:
-		return &OtherError{previous.By, "taken the entry"}
-	case previous.State != Done:
+	case previous.State == StateTaken && isColleague:
+		return &ColleagueError{previous.By, "taken the entry"}
+	case previous.State != StateDone:
 		return nil
-	case req.State == Done && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
-		return &OtherError{previous.By, "settled the entry as " + previous.Result}
-	case req.State == Taken, isColleague && previous.By != "":
-		return &OtherError{previous.By, "settled the entry"}
+	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
+		return &ColleagueError{previous.By, "settled the entry as " + previous.Result}
+	case req.State == StateTaken, isColleague && previous.By != "":
+		return &ColleagueError{previous.By, "settled the entry"}
 	}
 	return nil
 }
@@ -327,16 +327,16 @@ func (b *Box) Changed() <-chan struct{} {
 	return b.changed
 }
 
-// Seen returns this node's read positions in the ledger and in the alerts. Both start at zero.
-func (b *Box) Seen() (size, alertCursor uint64) {
+// ReadPosition returns this node's read positions in the ledger and in the alerts. Both start at zero.
+func (b *Box) ReadPosition() (size, alertCursor uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.ledgerSize, b.alertCursor
 }
 
-// See saves this node's read positions in the ledger and in the alerts. Positions never move
-// backward. If either has advanced, See also deletes expired entries.
-func (b *Box) See(size, alertCursor uint64) error {
+// SaveReadPosition saves this node's read positions in the ledger and in the alerts. Positions never move
+// backward. If either has advanced, SaveReadPosition also deletes expired entries.
+func (b *Box) SaveReadPosition(size, alertCursor uint64) error {
 	b.mu.Lock()
 	isUnchanged := size <= b.ledgerSize && alertCursor <= b.alertCursor
 	b.ledgerSize, b.alertCursor = max(b.ledgerSize, size), max(b.alertCursor, alertCursor)
@@ -353,19 +353,19 @@ func (b *Box) See(size, alertCursor uint64) error {
 	return b.shared.Remove(b.removeExpired()...)
 }
 
-// removeExpired deletes expired entries from memory. If more than Most entries remain, it returns the ids of the
+// removeExpired deletes expired entries from memory. If more than MaxEntries entries remain, it returns the ids of the
 // entries that the caller must also delete.
 func (b *Box) removeExpired() (idsOverLimit []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now().UnixMilli()
 	maps.DeleteFunc(b.entries, func(id string, stored *storedEntry) bool { return stored.expiresAt <= now })
-	if len(b.entries) <= Most {
+	if len(b.entries) <= MaxEntries {
 		return nil
 	}
 	remaining := slices.Collect(maps.Values(b.entries))
 	slices.SortFunc(remaining, func(a, b *storedEntry) int {
-		if done := a.entry.State == Done; done != (b.entry.State == Done) {
+		if done := a.entry.State == StateDone; done != (b.entry.State == StateDone) {
 			if done {
 				return -1
 			}
@@ -373,7 +373,7 @@ func (b *Box) removeExpired() (idsOverLimit []string) {
 		}
 		return cmp.Compare(a.entry.Cursor, b.entry.Cursor)
 	})
-	for _, stored := range remaining[:len(remaining)-Most] {
+	for _, stored := range remaining[:len(remaining)-MaxEntries] {
 		idsOverLimit = append(idsOverLimit, stored.entry.Id)
 	}
 	return idsOverLimit

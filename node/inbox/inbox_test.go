@@ -68,14 +68,14 @@ func TestChangedEntryBecomesNewAgain(t *testing.T) {
 	b.putEntry("m1", "subject_listed")
 	b.putEntry("m2", "subject_listed")
 	last := b.wantEntries(0, "m1 subject_listed new", "m2 subject_listed new")
-	if _, err := b.Handle("m1", Taken, "Li", ""); err != nil {
+	if _, err := b.Handle("m1", StateTaken, "Li", ""); err != nil {
 		t.Fatal(err)
 	}
 	last = b.wantEntries(last, "m1 subject_listed takenLi")
 	b.putEntry("m1", "subject_cleared")
 	b.reopen()
 	b.wantEntries(last, "m1 subject_cleared new")
-	if _, err := b.Handle("m3", Done, "", ""); err == nil {
+	if _, err := b.Handle("m3", StateDone, "", ""); err == nil {
 		t.Error("got no error for an unknown entry")
 	}
 }
@@ -83,7 +83,7 @@ func TestChangedEntryBecomesNewAgain(t *testing.T) {
 func TestMinorChangeLeavesEntryDone(t *testing.T) {
 	b := openTestBox(t)
 	b.putEntry("m1", "subject_listed")
-	if _, err := b.Handle("m1", Done, "Li", "3"); err != nil {
+	if _, err := b.Handle("m1", StateDone, "Li", "3"); err != nil {
 		t.Fatal(err)
 	}
 	cursor := b.Get("m1").Cursor
@@ -92,7 +92,7 @@ func TestMinorChangeLeavesEntryDone(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if e := b.Get("m1"); e.State != Done || e.Result != "3" || e.Advice != "step_up" || e.Cursor != cursor+1 {
+	if e := b.Get("m1"); e.State != StateDone || e.Result != "3" || e.Advice != "step_up" || e.Cursor != cursor+1 {
 		t.Errorf("got %v after cursor %d", e, cursor)
 	}
 }
@@ -134,16 +134,16 @@ func TestDoneEntryIsRemovedAfterMonth(t *testing.T) {
 	b := openTestBox(t)
 	b.putEntry("m1", "subject_listed")
 	b.putEntry("m2", "subject_listed")
-	if _, err := b.Handle("m1", Done, "", "confirmed"); err != nil {
+	if _, err := b.Handle("m1", StateDone, "", "confirmed"); err != nil {
 		t.Fatal(err)
 	}
 	b.now = b.now.Add(31 * 24 * time.Hour)
-	if err := b.See(7, 0); err != nil {
+	if err := b.SaveReadPosition(7, 0); err != nil {
 		t.Fatal(err)
 	}
 	b.wantEntries(0, "m2 subject_listed new")
 	b.reopen()
-	if size, _ := b.Seen(); size != 7 {
+	if size, _ := b.ReadPosition(); size != 7 {
 		t.Errorf("the ledger was read up to %d, want 7", size)
 	}
 	b.wantEntries(0, "m2 subject_listed new")
@@ -156,17 +156,17 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 		in      *request
 		want    string // "state assignee result", or a prefix of the error
 	}{
-		"Wang takes Li's entry":               {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang takes Li's entry, anyway":       {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang", Anyway: true}, "taken Wang "},
-		"Li takes the same entry twice":       {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Li"}, "taken Li "},
-		"Wang reopens Li's entry":             {[]*request{{State: Taken, By: "Li"}}, &request{State: New, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang closes Li's entry":              {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, By: "Wang"}, "id: Li has taken the entry"},
-		"an anonymous user closes Li's entry": {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, Result: "3"}, "done Li 3"},
-		"closed again with another result":    {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done, Result: "wrong"}, "id: Li has settled the entry as 3"},
-		"closed again without a result":       {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done}, "done Li 3"},
-		"taken after it was closed":           {[]*request{{State: Done, Result: "3"}}, &request{State: Taken, By: "Wang"}, "id: somebody else has settled the entry"},
-		"reopened after it was closed":        {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: New}, "new  "},
-		"taken in a dry run":                  {nil, &request{State: Taken, By: "Wang", DryRun: true}, "taken Wang "},
+		"Wang takes Li's entry":               {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang takes Li's entry, anyway":       {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Wang", Anyway: true}, "taken Wang "},
+		"Li takes the same entry twice":       {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Li"}, "taken Li "},
+		"Wang reopens Li's entry":             {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang closes Li's entry":              {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: Li has taken the entry"},
+		"an anonymous user closes Li's entry": {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateDone, Result: "3"}, "done Li 3"},
+		"closed again with another result":    {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone, Result: "wrong"}, "id: Li has settled the entry as 3"},
+		"closed again without a result":       {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone}, "done Li 3"},
+		"taken after it was closed":           {[]*request{{State: StateDone, Result: "3"}}, &request{State: StateTaken, By: "Wang"}, "id: somebody else has settled the entry"},
+		"reopened after it was closed":        {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateNew}, "new  "},
+		"taken in a dry run":                  {nil, &request{State: StateTaken, By: "Wang", DryRun: true}, "taken Wang "},
 	} {
 		b := openTestBox(t)
 		b.putEntry("m1", "subject_listed")
@@ -174,12 +174,12 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 			r.Id = "m1"
 		}
 		for _, r := range c.earlier {
-			if _, err := b.Follow(r); err != nil {
+			if _, err := b.HandleRequest(r); err != nil {
 				t.Fatal(err)
 			}
 		}
 		previous := b.Get("m1")
-		e, err := b.Follow(c.in)
+		e, err := b.HandleRequest(c.in)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = e.State + " " + e.By + " " + e.Result
@@ -206,10 +206,10 @@ func TestEntriesOfOlderReleaseKeepTheirCursors(t *testing.T) {
 	b.Box = nil
 	file, err := recordfile.Create(b.path, func(yield func([]byte) bool) {
 		for _, r := range []*apiv1.InboxRecord{
-			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: New, AtMs: nowMillis, Cursor: 3}},
-			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: New, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"},
-			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: New, AtMs: nowMillis, Cursor: 5, Payments: 7}},
-			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: Taken, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
+			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 3}},
+			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"},
+			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: StateNew, AtMs: nowMillis, Cursor: 5, Payments: 7}},
+			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateTaken, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
 		} {
 			data, err := r.MarshalVT()
 			if err != nil {
@@ -228,7 +228,7 @@ func TestEntriesOfOlderReleaseKeepTheirCursors(t *testing.T) {
 		b.reopen()
 		b.wantEntries(0, "p payments_passed new", "m1 subject_listed takenLi")
 		b.wantEntries(5, "m1 subject_listed takenLi")
-		if size, alert := b.Seen(); size != 9 || alert != 2 || b.Get("p").Payments != 7 || b.Get("p").Cursor != 5 {
+		if size, alert := b.ReadPosition(); size != 9 || alert != 2 || b.Get("p").Payments != 7 || b.Get("p").Cursor != 5 {
 			t.Errorf("read up to %d and %d; %v", size, alert, b.Get("p"))
 		}
 	}

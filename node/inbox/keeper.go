@@ -96,14 +96,14 @@ func newKeeper(e *env.Env) *Keeper {
 
 // Absorb records which watched subjects a transaction affects. It must be fast, because the node
 // applies no further commands until it returns.
-func (k *Keeper) Absorb(transaction *store.Cut) {
+func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
 	}
 	k.mu.Lock()
 	k.absorbedSize = transaction.Head.Size
 	if len(k.watched) > 0 {
-		for _, touched := range [][]store.Touched{transaction.Linked, transaction.Unlinked} {
+		for _, touched := range [][]store.TokenChange{transaction.Linked, transaction.Unlinked} {
 			for i := range touched {
 				if _, ok := k.watched[touched[i].Key]; ok {
 					k.changedSubjects[touched[i].Key] = struct{}{}
@@ -157,7 +157,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 // fill updates the inbox with everything that happened since the last call.
 func (k *Keeper) fill(ctx context.Context) error {
 	k.prepareImports()
-	size, alertCursor := k.Seen()
+	size, alertCursor := k.ReadPosition()
 	changes := k.takeChangedSubjects()
 	size, view, err := k.readLedger(ctx, size)
 	errs := []error{err, k.updateWatched(view, changes)}
@@ -168,7 +168,7 @@ func (k *Keeper) fill(ctx context.Context) error {
 	exceptionEvents, err := k.unneededExceptionEvents(view)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)
-	errs = append(errs, err, k.remind(ledgerSizes{size, size}), k.See(size, alertCursor))
+	errs = append(errs, err, k.remind(ledgerSizes{size, size}), k.SaveReadPosition(size, alertCursor))
 	return errors.Join(errs...)
 }
 
@@ -219,7 +219,7 @@ var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_as
 // reloads complaints whose deadline has passed, because a missed deadline changes a complaint's
 // state.
 func (k *Keeper) remind(sizes ledgerSizes) error {
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	now := k.Now().UnixMilli()
 	var events []event
 	for _, entry := range entries {
@@ -235,7 +235,7 @@ func (k *Keeper) remind(sizes ledgerSizes) error {
 			events = append(events, complaintEvents...)
 			continue
 		}
-		if entry.State == Done {
+		if entry.State == StateDone {
 			continue
 		}
 		for _, hours := range reminderHours[entry.What] {
@@ -244,7 +244,7 @@ func (k *Keeper) remind(sizes ledgerSizes) error {
 			}
 			events = append(events, event{id: entry.Id, isDerived: true, change: func(e *apiv1.InboxEntry) bool {
 				e.HoursLeft = hours
-				return e.State == New
+				return e.State == StateNew
 			}})
 			break
 		}

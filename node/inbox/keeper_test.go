@@ -27,7 +27,7 @@ func TestNewNodeReadsEventsOfLastDay(t *testing.T) {
 		requireNoError(t, records.Close())
 	})
 	requireNoError(t, keeper.fill(t.Context()))
-	if list, _ := keeper.After(0, Most, nil); len(list) != 1 || list[0].Listing != recent[0].String() {
+	if list, _ := keeper.After(0, MaxEntries, nil); len(list) != 1 || list[0].Listing != recent[0].String() {
 		t.Errorf("got %v, want the listing that was suspended within the last day", list)
 	}
 }

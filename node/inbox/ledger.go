@@ -278,7 +278,7 @@ const filingTimeout = 7 * 24 * time.Hour
 // ids of the listings whose complaints still await filing.
 func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
 	complaints, waitingListings = map[risk.ID]bool{}, map[string]bool{}
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	for _, e := range entries {
 		if id, err := risk.ParseID(e.Complaint); err == nil && e.Passed {
 			complaints[id] = true
@@ -335,7 +335,7 @@ func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error)
 			e.HoursLeft = 0
 		}
 		if sizes.sizeBefore == sizes.sizeAfter { // only time has passed
-			return changed && (e.What != "complaint_late" || e.State != Taken)
+			return changed && (e.What != "complaint_late" || e.State != StateTaken)
 		}
 		return true
 	})}, nil

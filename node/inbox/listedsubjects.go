@@ -29,9 +29,9 @@ func isSharedByImport(e *apiv1.InboxEntry) bool {
 // importedSubjects holds the watched subjects that are listed by one import alone.
 type importedSubjects struct {
 	keys       []store.Key
-	newest     *risk.Standing // their newest listing
-	advice     risk.Advice    // the strictest advice about any of them
-	settlement settlement     // the strictest settlement advice for any of them
+	newest     *risk.ListingDetail // their newest listing
+	advice     risk.Advice         // the strictest advice about any of them
+	settlement settlement          // the strictest settlement advice for any of them
 }
 
 // mergeSubjects updates the shared entries of imports that list many watched subjects. It returns
@@ -53,11 +53,11 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 		if byImport[imp] == nil {
 			byImport[imp] = &importedSubjects{newest: newest}
 		}
-		listingPtrs := make([]*risk.Standing, len(listings))
+		listingPtrs := make([]*risk.ListingDetail, len(listings))
 		for i := range listings {
 			listingPtrs[i] = &listings[i]
 		}
-		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.Advises(key.Kind, key.Token, listingPtrs, now))
+		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now))
 		byImport[imp].settlement = byImport[imp].settlement.or(settlementOf(view, key, listings, now))
 	}
 	merged, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
@@ -95,7 +95,7 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 // findSoleImport returns the import that created all of a subject's current listings, along with
 // the newest listing. It returns nil if there are no current listings or if they come from several
 // imports.
-func (k *Keeper) findSoleImport(listings []risk.Standing, now int64) (imp *knownImport, newest *risk.Standing, err error) {
+func (k *Keeper) findSoleImport(listings []risk.ListingDetail, now int64) (imp *knownImport, newest *risk.ListingDetail, err error) {
 	for i := range listings {
 		standing := &listings[i]
 		if !isShownInInbox(standing, now) {
@@ -114,7 +114,7 @@ func (k *Keeper) findSoleImport(listings []risk.Standing, now int64) (imp *known
 
 // isShownInInbox reports whether a listing is suspended, or is in force against a subject other
 // than a victim.
-func isShownInInbox(standing *risk.Standing, now int64) bool {
+func isShownInInbox(standing *risk.ListingDetail, now int64) bool {
 	return standing.ActiveAt(now) && standing.Body.Part != risk.PartVictim || standing.Listing.StateAt(now) == risk.Suspended
 }
 
@@ -180,7 +180,7 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 	from, to, count := imp.From, imp.To, uint32(len(imp.subjects))
 	return ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		previousAdvice, _ := risk.ParseAdvice(e.Advice)
-		hasMoreSubjects := count > e.Count && e.State != Taken
+		hasMoreSubjects := count > e.Count && e.State != StateTaken
 		mustAct := e.What != entryKind || hasMoreSubjects || subjects.advice > previousAdvice
 		if e.What != "" && e.Kind != kind {
 			kind = ""
@@ -203,7 +203,7 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 // clearImportEntries marks a shared entry as cleared once its import no longer lists any watched
 // subject.
 func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	var events []event
 	for _, entry := range entries {
 		if !isSharedByImport(entry) || entry.What == "subject_cleared" {

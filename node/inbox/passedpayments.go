@@ -64,7 +64,7 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 			}
 		}
 		after = alerts[len(alerts)-1].Cursor
-		if err := k.See(0, after); err != nil { // so that no payment is counted twice
+		if err := k.SaveReadPosition(0, after); err != nil { // so that no payment is counted twice
 			return after, err
 		}
 	}
@@ -126,7 +126,7 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 		}
 	}
 	if len(listings) > 0 {
-		entries, _ := k.After(0, Most, nil)
+		entries, _ := k.After(0, MaxEntries, nil)
 		for _, e := range entries {
 			if id := importPaymentsEntryID(e.Reporter, e.SinceMs); e.What == "payments_passed" && e.UndoTo == 0 && len(e.Listings) <= 1 && listings[id] != nil {
 				listings[id][e.Listing], separateEntries[id] = true, append(separateEntries[id], e)
@@ -190,18 +190,18 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 }
 
 // isHandled reports whether somebody has taken or closed an entry, or has acted because of it.
-func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != New }
+func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew }
 
 // newEvent returns an event that adds payments to an entry. The payments argument is zero if the
 // entry already includes p. inImportEntry distinguishes an import's shared entry from a payee's
 // entry.
 func (p passedPayment) newEvent(id string, payments uint32, inImportEntry bool) event {
 	return event{id: id, payments: payments, change: func(e *apiv1.InboxEntry) bool {
-		if e.State == Done && payments > 0 {
+		if e.State == StateDone && payments > 0 {
 			e.Payments = 0
 		}
 		if e.What == "payments_cleared" { // the payee was listed again after an undo
-			e.Payments, e.UndoFrom, e.UndoTo, e.Listings, e.Acted = 0, 0, 0, nil, e.Acted && e.State == New
+			e.Payments, e.UndoFrom, e.UndoTo, e.Listings, e.Acted = 0, 0, 0, nil, e.Acted && e.State == StateNew
 		}
 		clearUndone(e)
 		if strictest, _ := risk.ParseAdvice(e.Advice); inImportEntry || p.Now >= strictest || e.Listing == p.Listing.String() {

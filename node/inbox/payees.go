@@ -31,7 +31,7 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 	for _, p := range payments {
 		isPayee[p.payee()] = true
 	}
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	for _, e := range entries {
 		kind, err := risk.ParseKind(e.Kind)
 		if err != nil || e.What != "payments_passed" || len(e.Token.GetToken()) != len(risk.Token{}) {
@@ -53,7 +53,7 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 }
 
 // currentListings returns the listings with these ids that have not ended.
-func (k *Keeper) currentListings(view *check.View, ids []string) (current []*risk.Standing, err error) {
+func (k *Keeper) currentListings(view *check.View, ids []string) (current []*risk.ListingDetail, err error) {
 	now := max(k.Now().UnixMilli(), view.Time)
 	for _, text := range ids {
 		id, err := risk.ParseItemID(text)
@@ -74,7 +74,7 @@ func (k *Keeper) currentListings(view *check.View, ids []string) (current []*ris
 // paymentEntriesByListing maps each listing id to the id of the payee entry that includes it.
 func (k *Keeper) paymentEntriesByListing() map[string]string {
 	ids := map[string]string{}
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	for _, e := range entries {
 		for _, listing := range e.Listings {
 			ids[listing] = e.Id
@@ -97,8 +97,8 @@ func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, 
 			return closeUnlessActed(e, undone.hasMeasure())
 		}), err
 	}
-	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.Standing) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
-	advice := view.Advises(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
+	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.ListingDetail) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
+	advice := view.StrictestAdvice(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
 	return sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 		if !slices.Contains(e.Listings, listing.String()) { // the undo was repeated
 			return false

@@ -22,7 +22,7 @@ func (inbox *testInbox) alertPayments(change store.Change, listing risk.ListingI
 // onlyPaymentsEntry returns the payments entry. It fails the test unless there is exactly one.
 func (inbox *testInbox) onlyPaymentsEntry() *apiv1.InboxEntry {
 	inbox.t.Helper()
-	entries, _ := inbox.After(0, Most, nil)
+	entries, _ := inbox.After(0, MaxEntries, nil)
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What != "payments_passed" && e.What != "payments_cleared" })
 	if len(entries) != 1 {
 		inbox.t.Fatalf("the entries about payments are %v; want one", entries)
@@ -44,7 +44,7 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 			inbox := newTestInbox(t, acquirerID)
 			first := inbox.Report(inbox.Members[0], 2, phoneToken(0))
 			inbox.alertPayments(store.Listed, first, risk.StepUp, "T-1", "T-2")
-			_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Done, "Li", "")
+			_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateDone, "Li", "")
 			requireNoError(t, err)
 			if hasRestarted {
 				inbox.seenAlerts = alertIndex{}
@@ -70,7 +70,7 @@ func TestEntryOfPayeeEndsWithItsLastListing(t *testing.T) {
 			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
 			wantAfterFirstUndo, wantAfterSecondUndo := "payments_passed new", "payments_cleared done undone"
 			if isTaken {
-				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Taken, "Li", "")
+				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateTaken, "Li", "")
 				requireNoError(t, err)
 				wantAfterFirstUndo, wantAfterSecondUndo = "payments_passed new undone", "payments_cleared new undone"
 			}

@@ -73,10 +73,10 @@ func (b *Box) entryRecord(stored *storedEntry) shared.Record {
 }
 
 func retentionMillis(e *apiv1.InboxEntry) int64 {
-	if e.State == Done {
-		return KeepDone.Milliseconds()
+	if e.State == StateDone {
+		return DoneRetention.Milliseconds()
 	}
-	return Keep.Milliseconds()
+	return Retention.Milliseconds()
 }
 
 // readFile loads this node's read positions in the ledger and in the alerts. It also returns any
@@ -102,7 +102,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 		if r.EndsAt <= b.now().UnixMilli() {
 			continue
 		}
-		if e.State == New { // a person may have closed the entry at another node
+		if e.State == StateNew { // a person may have closed the entry at another node
 			r.IsDerived = true
 		} else {
 			r.ChangedAt = e.AtMs

@@ -14,7 +14,7 @@ func releasedEvents(alerts []store.Alert) (events []event) {
 			continue
 		}
 		events = append(events, event{id: "payments-" + alert.RulesChange, payments: 1, change: func(e *apiv1.InboxEntry) bool {
-			if e.State == Done {
+			if e.State == StateDone {
 				e.Payments = 0
 			}
 			e.What, e.Reason, e.RulesVersion, e.TransactionId = "payments_can_go_on", string(alert.Cause), alert.RulesVersion, alert.Transaction

@@ -21,17 +21,17 @@ func TestReleasedPaymentsShareEntryPerRuleChange(t *testing.T) {
 	addAlerts("rules-7-ab", "rule_off", 30)
 	addAlerts("rules-7-ab", "rule_off", 1)
 	addAlerts("rules-8-cd", "rules_replaced", 2)
-	openEntries, _ := inbox.After(0, Most, []string{New})
+	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(openEntries) != 2 || openEntries[0].Payments != 31 || openEntries[1].Payments != 2 || openEntries[0].RulesVersion != 7 {
 		t.Fatalf("the inbox has %v", openEntries)
 	}
 	if got := inbox.entryState(openEntries[0].Id) + ", " + inbox.entryState(openEntries[1].Id); got != "payments_can_go_on new rule_off, payments_can_go_on new rules_replaced" {
 		t.Error(got)
 	}
-	_, err := inbox.Handle(openEntries[0].Id, Done, "Li", "")
+	_, err := inbox.Handle(openEntries[0].Id, StateDone, "Li", "")
 	requireNoError(t, err)
 	addAlerts("rules-7-ab", "rule_off", 3)
-	if e := inbox.Get(openEntries[0].Id); e.State != New || e.Payments != 3 {
+	if e := inbox.Get(openEntries[0].Id); e.State != StateNew || e.Payments != 3 {
 		t.Errorf("got %v, want a reopened entry with 3 payments", e)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 const maxEntriesPerAnswer = 1_000
 
-var entryStates = []string{New, Taken, Done}
+var entryStates = []string{StateNew, StateTaken, StateDone}
 
 func (k *Keeper) ListInbox(ctx context.Context, req *apiv1.ListInboxRequest) (*apiv1.ListInboxResponse, error) {
 	if err := validateStates(req.States); err != nil {
@@ -83,20 +83,20 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 		return nil, err
 	}
 	k.shared.Refresh(ctx)
-	if previous := k.Get(req.Id); req.State == Done && partner.WaitsForAnswer(previous) && previous.State != Done {
+	if previous := k.Get(req.Id); req.State == StateDone && partner.WaitsForAnswer(previous) && previous.State != StateDone {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("%s 正在等待本机构答复，答复后该待办自动办结",
 			"id: %s waits for your answer, which closes the entry; answer with risknet hold or risknet warning, or in the console", previous.Partner))
 	}
-	if previous := k.Get(req.Id); req.State == Done && escrow.WaitsForDecision(previous) && previous.State != Done {
+	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
 			"id: the kept orders wait for your decision, which closes the entry; decide with risknet escrow decide"))
 	}
-	if link := k.Get(req.Id).GetMerchantLink(); req.State == Done && link.WaitsForDecision() {
+	if link := k.Get(req.Id).GetMerchantLink(); req.State == StateDone && link.WaitsForDecision() {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该待办须用 risknet link 或在控制台作出决定，决定后自动办结",
 			"id: only a decision closes this entry; decide with risknet link, or in the console"))
 	}
-	e, err := k.Follow(req)
-	if _, isConflict := errors.AsType[*OtherError](err); isConflict {
+	e, err := k.HandleRequest(req)
+	if _, isConflict := errors.AsType[*ColleagueError](err); isConflict {
 		return nil, status.Error(codes.AlreadyExists, err.Error())
 	}
 	if errors.Is(err, ErrNoEntry) {
@@ -118,7 +118,7 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 	result, err := risk.ParseFindingResult(req.Result)
 	isValid := result == risk.FoundRight || result == risk.FoundWrong ||
 		slices.ContainsFunc(risk.HandlingResults(), func(r risk.CodeName) bool { return r.Code == uint16(result) })
-	if err != nil || !isValid || req.State != Done {
+	if err != nil || !isValid || req.State != StateDone {
 		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (risknet codes), and is allowed only with done", req.Result)
 	}
 	req.Result = result.String()

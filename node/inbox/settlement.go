@@ -14,7 +14,7 @@ type settlement struct {
 }
 
 // settlementOf returns the advice for the money of a watched subject with these listings.
-func settlementOf(view *check.View, key store.Key, list []risk.Standing, now int64) (s settlement) {
+func settlementOf(view *check.View, key store.Key, list []risk.ListingDetail, now int64) (s settlement) {
 	s.advice, s.until = view.Settlement(key.Kind, key.Token, list, now)
 	return s
 }

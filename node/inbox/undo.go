@@ -154,7 +154,7 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 	}
 	if entryID := "report-" + id.String(); k.Get(entryID) != nil {
 		events = append(events, sizes.newEvent(entryID, func(e *apiv1.InboxEntry) bool {
-			e.State = Done
+			e.State = StateDone
 			undone.writeTo(e)
 			return false
 		}))
@@ -166,7 +166,7 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 // imports. It returns nil while any listing of the import is in force.
 func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, sizes ledgerSizes) ([]event, error) {
 	e := k.Get(importReportsEntryID(imp))
-	if e == nil || e.State == Done {
+	if e == nil || e.State == StateDone {
 		return nil, nil
 	}
 	hasEnded, err := k.hasImportEnded(view, imp)
@@ -174,7 +174,7 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 		return nil, err
 	}
 	return []event{sizes.newEvent(e.Id, func(e *apiv1.InboxEntry) bool {
-		e.State = Done
+		e.State = StateDone
 		undone.writeTo(e)
 		return false
 	})}, nil
@@ -183,16 +183,16 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 // closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, meaning
 // that the entry must be reopened. hasMeasure is true if the institution has published a measure.
 func closeUnlessActed(e *apiv1.InboxEntry, hasMeasure bool) bool {
-	if e.Acted || e.State == Taken || e.State == Done || hasMeasure {
+	if e.Acted || e.State == StateTaken || e.State == StateDone || hasMeasure {
 		return true
 	}
-	e.State = Done
+	e.State = StateDone
 	return false
 }
 
 // findUndoneReport reports whether the most severe or the newest listing in a subject's entry was
 // undone. If so, it also returns the undone report.
-func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listings []risk.Standing) (report undoneReport, isUndone bool, err error) {
+func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listings []risk.ListingDetail) (report undoneReport, isUndone bool, err error) {
 	for _, listingID := range []string{e.GetListing(), e.GetNewestListing()} {
 		id, err := risk.ParseItemID(listingID)
 		if err != nil {
@@ -200,7 +200,7 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 		}
 		undone, ok := k.undoneReports[id]
 		if !ok {
-			n := slices.IndexFunc(listings, func(standing risk.Standing) bool {
+			n := slices.IndexFunc(listings, func(standing risk.ListingDetail) bool {
 				return standing.Listing.ID == id && standing.Listing.State == risk.Undone
 			})
 			if n < 0 {
@@ -223,7 +223,7 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 // whether the entry must be reopened. mustAct is true if the entry would be reopened even without
 // the undo.
 func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) bool {
-	hasActed := e.Acted || e.State != New || undone.hasMeasure()
+	hasActed := e.Acted || e.State != StateNew || undone.hasMeasure()
 	if !hasActed && e.What != "subject_cleared" {
 		return mustAct // other institutions have listed the subject, too
 	}
@@ -235,10 +235,10 @@ func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) boo
 // warning about a faulty import. If the undo spans several commands, only the last command closes
 // them.
 func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
 		hasPayments := entry.What == "payments_passed"
-		suggestsUndo := (entry.State != Done || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isSharedByImport(entry)
+		suggestsUndo := (entry.State != StateDone || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isSharedByImport(entry)
 		if reporter := entry.Reporter; !suggestsUndo || reporter != params.Reporter.String() && (reporter != "" || params.Reporter != k.reporterID()) {
 			continue
 		}
@@ -252,7 +252,7 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, si
 				e.What, e.Advice = "payments_cleared", ""
 				return closeUnlessActed(e, false)
 			}
-			e.State = Done
+			e.State = StateDone
 			return false
 		}))
 	}
@@ -272,7 +272,7 @@ func (k *Keeper) haveListingsEnded(indexes ...uint64) (bool, error) {
 			continue
 		}
 		for i := len(leaf.Outcomes) - 1; i >= 0; i-- {
-			if s := leaf.Outcomes[i].Status; s != risk.Created && s != risk.CreatedBeside {
+			if s := leaf.Outcomes[i].Status; s != risk.Created && s != risk.CreatedParallel {
 				continue
 			}
 			standing, err := k.state.Reader().ByID(view.Version, risk.ListingID{Leaf: index, Item: uint16(i)})

@@ -40,7 +40,7 @@ func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInb
 	now := func() time.Time { return inbox.At }
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
-	inbox.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.Cut) {
+	inbox.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) {
 		checker.Absorb(serving.BatchOf(cut))
 		inbox.Absorb(&cut)
 	}})
@@ -115,10 +115,10 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		want   string
 	}{
 		{"nobody has acted", func(*testInbox, risk.ListingID) {}, closed},
-		{"Li has taken the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, Taken, "") }, reopened},
-		{"Li has settled the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, Done, "confirmed") }, reopened},
+		{"Li has taken the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateTaken, "") }, reopened},
+		{"Li has settled the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateDone, "confirmed") }, reopened},
 		{"Li has settled the entry, and the listing was revised", func(inbox *testInbox, _ risk.ListingID) {
-			inbox.handleSubject(0, Done, "confirmed")
+			inbox.handleSubject(0, StateDone, "confirmed")
 			inbox.Report(inbox.Members[0], 1, phoneToken(0))
 			requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
 		}, reopened},
@@ -197,14 +197,14 @@ func TestMeasureIsReportedUntilReversed(t *testing.T) {
 		id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
 		requireNoError(t, inbox.fill(t.Context()))
 		if i == 0 {
-			inbox.handleSubject(0, Done, "confirmed")
+			inbox.handleSubject(0, StateDone, "confirmed")
 		}
 		inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id)
 		if got := inbox.entryState(phoneEntryID(0)); got != "subject_cleared new undone" {
 			t.Errorf("mistake %d: %q", i+1, got)
 		}
 	}
-	inbox.handleSubject(0, Done, "") // Li has released the money
+	inbox.handleSubject(0, StateDone, "") // Li has released the money
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
 	requireNoError(t, inbox.fill(t.Context()))
 	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id)
@@ -224,7 +224,7 @@ func TestSubjectListedByOthersStaysListedAfterUndo(t *testing.T) {
 		requireNoError(t, inbox.fill(t.Context()))
 		want := "subject_listed new"
 		if hasActed {
-			inbox.handleSubject(0, Done, "")
+			inbox.handleSubject(0, StateDone, "")
 			want += " undone"
 		}
 		inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id)
@@ -242,7 +242,7 @@ func TestUndoClosesEntriesOfPayments(t *testing.T) {
 		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(i + 1), Kind: risk.KindPhone, Listing: itemID(id, i), Now: risk.Deny})
 	}
 	requireNoError(t, inbox.fill(t.Context()))
-	_, err := inbox.Handle("payments-"+id.String(), Taken, "Li", "")
+	_, err := inbox.Handle("payments-"+id.String(), StateTaken, "Li", "")
 	requireNoError(t, err)
 	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id, itemID(id, 1))
 	if got := inbox.entryState("payments-" + id.String()); got != "payments_cleared new undone" {
@@ -276,12 +276,12 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 	if got := inbox.entryState("report-" + ids[0].String()); got != "report_suspended done undone" {
 		t.Errorf("the entry of a suspended listing: %q", got)
 	}
-	list, _ := inbox.After(0, Most, []string{New})
+	list, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(list) != 2 { // the second entry reports the loss of weight
 		t.Errorf("open entries: %v", list)
 	}
 	e := inbox.Get(fmt.Sprintf("reports-undone-%d-%d", from, to))
-	if e == nil || e.Count != 6 || e.State != New {
+	if e == nil || e.Count != 6 || e.State != StateNew {
 		t.Fatalf("got %v", e)
 	}
 
@@ -310,10 +310,10 @@ func TestUndoneImportMakesOneWeightEntry(t *testing.T) {
 	if e == nil || e.What != "word_lost_weight" || e.Reason != risk.LostByUndo.String() || e.Share >= e.UsualShare {
 		t.Fatalf("got %v", e)
 	}
-	_, err := inbox.Handle("weight", Done, "Li", "")
+	_, err := inbox.Handle("weight", StateDone, "Li", "")
 	requireNoError(t, err)
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, itemID(first, 1))
-	if e := inbox.Get("weight"); e.State != Done {
+	if e := inbox.Get("weight"); e.State != StateDone {
 		t.Errorf("after another listing of the import was undone: %v", e)
 	}
 }
@@ -328,13 +328,13 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 		ids = append(ids, inbox.reportMany(inbox.Members[0], i*phonesPerImport, phonesPerImport)...)
 	}
 	requireNoError(t, inbox.fill(t.Context()))
-	if openEntries, _ := inbox.After(0, Most, []string{New}); len(openEntries) != len(ids) {
+	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew}); len(openEntries) != len(ids) {
 		t.Fatalf("%d entries", len(openEntries))
 	}
 	for part := range slices.Chunk(ids, 500) {
 		inbox.undo(inbox.Members[0], ids[0].Leaf, ids[len(ids)-1].Leaf+1, false, part...)
 	}
-	if openEntries, _ := inbox.After(0, Most, []string{New, Taken}); len(openEntries) != 0 {
+	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken}); len(openEntries) != 0 {
 		t.Errorf("%d entries are open, such as %v", len(openEntries), openEntries[0])
 	}
 }
@@ -364,7 +364,7 @@ func TestUndoneRevisionReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		revisedAdvice := inbox.Get(phoneEntryID(0)).Advice
 		want := "subject_listed new"
 		if hasActed {
-			inbox.handleSubject(0, Taken, "")
+			inbox.handleSubject(0, StateTaken, "")
 			want += " undone"
 		}
 		inbox.undo(inbox.Members[0], revision.Leaf, revision.Leaf+1, false, id)
@@ -393,7 +393,7 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 			inbox.Apply(inbox.Hub, &risk.Listings{}, items, bodies)
 		}
 		requireNoError(t, inbox.fill(t.Context()))
-		list, _ := inbox.After(0, Most, []string{New})
+		list, _ := inbox.After(0, MaxEntries, []string{StateNew})
 		if entryKind := map[risk.ItemOp]string{risk.ItemSuspend: "report_suspended", risk.ItemResume: "report_resumed"}[op]; len(list) != 1 || list[0].What != entryKind || list[0].Count != uint32(len(phones)) {
 			t.Errorf("%s: %v", entryKind, list)
 		}
@@ -403,7 +403,7 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 		ids = append(ids, itemID(first, i))
 	}
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, ids...)
-	if openEntries, _ := inbox.After(0, Most, []string{New}); len(openEntries) != 1 || openEntries[0].What != "word_lost_weight" {
+	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew}); len(openEntries) != 1 || openEntries[0].What != "word_lost_weight" {
 		t.Errorf("after the reporter has undone the import: %v", openEntries)
 	}
 }
@@ -425,7 +425,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 		requireNoError(t, inbox.fill(t.Context()))
 	}
 	addAlerts(correctListing, itemID(first, 0), itemID(first, 1))
-	_, err := inbox.Handle("payments-"+first.String(), Taken, "Li", "")
+	_, err := inbox.Handle("payments-"+first.String(), StateTaken, "Li", "")
 	requireNoError(t, err)
 	var rest []risk.ListingID
 	for i := 1; i < 60; i++ {
@@ -433,7 +433,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 	addAlerts(rest...)
 	id := importPaymentsEntryID(inbox.Members[0].ID.String(), inbox.At.UnixMilli())
-	openEntries, _ := inbox.After(0, Most, []string{New, Taken})
+	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken})
 	if e := inbox.Get(id); len(openEntries) != 3 || e == nil || e.Payments != 60 || e.UndoFrom != first.Leaf || e.UndoTo != first.Leaf+1 {
 		t.Fatalf("%d open entries; the entry of the import is %v", len(openEntries), e)
 	}
@@ -458,13 +458,13 @@ func TestEntryNamesAuthorOfUndoThatArrivesDuringFill(t *testing.T) {
 	requireNoError(t, inbox.fill(t.Context()))
 
 	// Run the steps of fill by hand, and apply the undo between takeChangedSubjects and readLedger.
-	size, alertCursor := inbox.Seen()
+	size, alertCursor := inbox.ReadPosition()
 	changes := inbox.takeChangedSubjects()
 	inbox.Apply(inbox.Members[0], &risk.Undo{Reporter: inbox.Members[0].ID, From: id.Leaf, To: id.Leaf + 1, Listings: []risk.ListingID{id}}, nil, nil)
 	size, view, err := inbox.readLedger(t.Context(), size)
 	requireNoError(t, err)
 	requireNoError(t, inbox.updateWatched(view, changes))
-	requireNoError(t, inbox.See(size, alertCursor))
+	requireNoError(t, inbox.SaveReadPosition(size, alertCursor))
 
 	requireNoError(t, inbox.fill(t.Context()))
 	if entry := inbox.Get(phoneEntryID(0)); entry.What != "subject_cleared" || entry.UndoneBy != "reporter" {

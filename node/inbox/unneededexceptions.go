@@ -31,7 +31,7 @@ func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(exception *apiv1.InboxEntry) bool {
 		hasMoreExceptions := count > exception.Count
 		if exception.What, exception.Count = "exceptions_unneeded", count; count == 0 {
-			exception.State = Done
+			exception.State = StateDone
 		}
 		return hasMoreExceptions
 	})}, nil
@@ -42,7 +42,7 @@ func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount 
 	// counting it twice, count each epoch separately and return the maximum.
 	reader, counts := k.state.Reader(), map[risk.Epoch]uint32{}
 	for token, exception := range view.Exceptions().All() {
-		if exception.Advice != risk.Allow || exception.WithListing() || !exception.InForce(now) {
+		if exception.Advice != risk.Allow || exception.HasListing() || !exception.InForce(now) {
 			continue
 		}
 		listings, _, err := reader.StandingAt(view.Version, exception.Kind, token, now)
@@ -59,7 +59,7 @@ func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount 
 
 // lastEarlyEnd returns the latest time at which one of a subject's listings ended before its
 // expiry. It returns zero if none ended early, or if the subject is still listed.
-func lastEarlyEnd(listings []risk.Standing, now int64) (endedAt int64) {
+func lastEarlyEnd(listings []risk.ListingDetail, now int64) (endedAt int64) {
 	for i := range listings {
 		switch l := &listings[i].Listing; l.StateAt(now) {
 		case risk.Withdrawn, risk.LiftedError, risk.Undone:

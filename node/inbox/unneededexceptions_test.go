@@ -29,7 +29,7 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	wantEntry("while all phones are listed", "", 0)
 	inbox.undo(inbox.Members[0], ids[0].Leaf, ids[0].Leaf+1, false, ids[0], ids[3])
 	wantEntry("after one listing was undone", "exceptions_unneeded new", 1)
-	_, err := inbox.Handle(exceptionsEntryID, Done, "Li", "")
+	_, err := inbox.Handle(exceptionsEntryID, StateDone, "Li", "")
 	requireNoError(t, err)
 	wantEntry("after the entry was closed", "exceptions_unneeded done", 1)
 	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftError, ids[1])

@@ -228,7 +228,7 @@ func (k *Keeper) wakeUp() {
 // scheduleListedSubjects makes the next fill recheck all listed subjects, because listings can
 // expire without any command.
 func (k *Keeper) scheduleListedSubjects() {
-	entries, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, MaxEntries, nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, e := range entries {
@@ -312,9 +312,9 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 // subject's state changes, a different listing becomes the most severe, a listing is added, or the
 // advice becomes stricter. If an undo cleared the subject, the entry is reopened only if someone
 // has acted on it.
-func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch, listings []risk.Standing, now int64) ([]event, error) {
-	entryKind, mostSevere, newest := "", (*risk.Standing)(nil), risk.ListingID{}
-	listingPtrs := make([]*risk.Standing, len(listings))
+func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch, listings []risk.ListingDetail, now int64) ([]event, error) {
+	entryKind, mostSevere, newest := "", (*risk.ListingDetail)(nil), risk.ListingID{}
+	listingPtrs := make([]*risk.ListingDetail, len(listings))
 	for i := range listings {
 		standing := &listings[i]
 		listingPtrs[i] = standing
@@ -356,7 +356,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 		}
 		e.Kind, e.Token, e.Advice = key.Kind.String(), &apiv1.AskedToken{Epoch: uint32(epoch), Token: key.Token[:]}, ""
 		if entryKind == "subject_listed" {
-			advice = view.Advises(key.Kind, key.Token, listingPtrs, now)
+			advice = view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now)
 			e.Advice, e.NewestListing = advice.String(), laterListing(previousNewest, newest).String()
 		}
 		hasChanged := before != subjectState{e.What, e.Listing}
@@ -369,7 +369,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Action = measure.String()
 		}
 		if before.entryKind == "subject_cleared" {
-			e.Acted = e.Acted && e.State == New // nobody has reversed the measure yet
+			e.Acted = e.Acted && e.State == StateNew // nobody has reversed the measure yet
 		} else if isUndone && previous.Listing == before.listing {
 			return changeAfterUndo(e, undone, mustAct)
 		}

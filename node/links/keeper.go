@@ -96,12 +96,12 @@ func signal(to chan struct{}) {
 
 // Absorb wakes the keeper if a transaction has changed listings of merchants or credit codes. It must be
 // quick, because the node applies no further commands until Absorb returns.
-func (k *Keeper) Absorb(transaction *store.Cut) {
+func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
 	}
-	isCompany := func(t store.Touched) bool { return t.Key.Kind == risk.KindCompany }
-	isRelevant := func(t store.Touched) bool { return isCompany(t) || t.Key.Kind == risk.KindMerchant }
+	isCompany := func(t store.TokenChange) bool { return t.Key.Kind == risk.KindCompany }
+	isRelevant := func(t store.TokenChange) bool { return isCompany(t) || t.Key.Kind == risk.KindMerchant }
 	if slices.ContainsFunc(transaction.Linked, isCompany) {
 		k.mustSearch.Store(true)
 	}

@@ -58,7 +58,7 @@ func newTestHub(t *testing.T) *testHub {
 	now := func() time.Time { return ledger.At }
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
-	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.Cut) { checker.Absorb(serving.BatchOf(cut)) }})
+	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
 	requireNoError(t, err)
 	view, err := serving.WholeState(ledger.Store)
 	requireNoError(t, err)
@@ -69,7 +69,7 @@ func newTestHub(t *testing.T) *testHub {
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0203"}, {Name: "BOLT"}}}}}}, nil, nil)
 	var items []risk.Item
 	var bodies []risk.Body
-	for _, item := range []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindMerchant}, {Op: risk.ItemAlso, Kind: risk.KindCompany}} {
+	for _, item := range []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindMerchant}, {Op: risk.ItemAddIdentifier, Kind: risk.KindCompany}} {
 		data, err := (&risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}).Encode()
 		requireNoError(t, err)
 		body := risk.NewBody(data)
@@ -156,8 +156,8 @@ func TestNewRequestShowsThatAnEarlierLinkHasEnded(t *testing.T) {
 func TestOnboardingCheckAsksWithoutAllocation(t *testing.T) {
 	h := newTestHub(t)
 	query := &check.Query{Subjects: []check.Subject{
-		{Kind: risk.KindMerchant, Asked: []risk.Asked{{Kind: risk.KindMerchant, Epoch: 1, Token: risk.Token{2}}}},
-		{Kind: risk.KindCompany, Asked: []risk.Asked{{Kind: risk.KindCompany, Epoch: 1, Token: risk.Token{1}}}}}}
+		{Kind: risk.KindMerchant, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Epoch: 1, Token: risk.Token{2}}}},
+		{Kind: risk.KindCompany, Asked: []risk.TokenLookup{{Kind: risk.KindCompany, Epoch: 1, Token: risk.Token{1}}}}}}
 	if h.RecordOnboarding(&identity.Identity{Institution: "acme"}, query); len(h.onboarded) != 0 {
 		t.Fatal("the merchant of another institution's check was queued")
 	}

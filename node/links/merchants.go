@@ -112,7 +112,7 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	m.setAcquirer(serving.AcquirerAsWritten(q, number))
 	for _, code := range q.Subjects[company].Asked {
 		numbers := q.Subjects[number].Asked // each epoch's first token is the form used in listings
-		at := slices.IndexFunc(numbers, func(a risk.Asked) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
+		at := slices.IndexFunc(numbers, func(a risk.TokenLookup) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
 		if at < 0 || code.Kind != risk.KindCompany {
 			continue
 		}

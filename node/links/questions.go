@@ -32,7 +32,7 @@ func (k *Keeper) currentListings() listings {
 
 // findCase returns the listing of a link's credit code, or nil if it was removed. isKnown is false if this
 // node has not yet applied the command that created the listing.
-func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.Standing, isKnown bool, err error) {
+func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail, isKnown bool, err error) {
 	id, err := risk.ParseItemID(link.CaseListing)
 	if err != nil || id.Leaf >= l.view.Head.Size {
 		return nil, false, err
@@ -41,13 +41,13 @@ func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.Standing, isK
 	return source, true, err
 }
 
-func (l listings) isCurrent(s *risk.Standing) bool {
+func (l listings) isCurrent(s *risk.ListingDetail) bool {
 	return s != nil && !s.Listing.StateAt(l.now).Terminal()
 }
 
 // findNumber returns the current link of a number to a case, if there is one. isReported is true if the
 // reporter of the case has itself listed the number with the same risk code, in this case or in another one.
-func (l listings) findNumber(number []byte, source *risk.Standing) (link *risk.Standing, isReported bool, err error) {
+func (l listings) findNumber(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
 	list, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
 	for i := range list {
 		switch listing := &list[i].Listing; {
@@ -62,7 +62,7 @@ func (l listings) findNumber(number []byte, source *risk.Standing) (link *risk.S
 }
 
 // isCaseOfSuspect reports whether a listing is the credit code of a suspect in a case with several identifiers.
-func isCaseOfSuspect(s *risk.Standing) bool {
+func isCaseOfSuspect(s *risk.ListingDetail) bool {
 	return s.Listing.Item.Kind == risk.KindCompany && s.Listing.Case != nil && len(s.Listing.Case.Members) > 1 &&
 		s.Body.Part != risk.PartVictim && s.Body.Category != risk.CategoryName
 }
@@ -84,7 +84,7 @@ func (k *Keeper) searchAll(ctx context.Context) error {
 // findQuestions returns new questions about the merchants whose credit codes are in a case that lacks their
 // numbers. It looks the credit codes up as a check does, so nearly all of them need no read from disk.
 func (k *Keeper) findQuestions(merchants iter.Seq[merchant]) (questions []*apiv1.MerchantLink, err error) {
-	asked := []risk.Asked{{Kind: risk.KindCompany}}
+	asked := []risk.TokenLookup{{Kind: risk.KindCompany}}
 	query := check.Query{Payment: risk.Payment{Purpose: risk.PurposeOnboarding}, Subjects: []check.Subject{{Kind: risk.KindCompany, Role: risk.RolePayee, Asked: asked}}}
 	var verdict risk.Verdict
 	for m := range merchants {
@@ -129,7 +129,7 @@ func (k *Keeper) newQuestion(m merchant, listing risk.ListingID) (*apiv1.Merchan
 	return newLink(id, &apiv1.AskedToken{Epoch: uint32(m.epoch), Token: slices.Clone(m.number[:])}, m.acquirerCode(), source), nil
 }
 
-func newLink(id string, number *apiv1.AskedToken, acquirer string, source *risk.Standing) *apiv1.MerchantLink {
+func newLink(id string, number *apiv1.AskedToken, acquirer string, source *risk.ListingDetail) *apiv1.MerchantLink {
 	return &apiv1.MerchantLink{Id: id, State: stateAsked, Merchant: number, Acquirer: acquirer, IsDelivered: true,
 		Company:     &apiv1.AskedToken{Epoch: uint32(source.Body.Epoch), Token: slices.Clone(source.Body.Token[:])},
 		CaseListing: source.Listing.ID.String(), Code: uint32(source.Listing.Item.Code)}

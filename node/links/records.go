@@ -133,7 +133,7 @@ func (k *Keeper) putEntry(link *apiv1.MerchantLink, isOpen bool) error {
 			e.What = "link_requested"
 		}
 		if !isOpen {
-			e.State = inbox.Done
+			e.State = inbox.StateDone
 		}
 		return isOpen && hasNewState
 	})

@@ -31,7 +31,7 @@ import (
 // State is the part of the replicated state that alerts need. The store implements it.
 type State interface {
 	Reader() *store.Reader
-	RulesForce() (risk.RulesForce, error)
+	RulesActivation() (risk.RulesActivation, error)
 }
 
 // Keeper maintains the journal and creates alerts. If the journal is disabled, the Keeper is nil

@@ -214,12 +214,12 @@ func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 	node := newTestNode(t)
 	for name, c := range map[string]struct {
-		tx        store.Cut
+		tx        store.TransactionChanges
 		searchAll bool
 	}{
-		"a policy":     {store.Cut{PolicyChanged: true}, true},
-		"a protection": {store.Cut{ProtectionsChanged: true}, true},
-		"a rule set":   {store.Cut{RulesChanged: true}, false},
+		"a policy":     {store.TransactionChanges{PolicyChanged: true}, true},
+		"a protection": {store.TransactionChanges{ProtectionsChanged: true}, true},
+		"a rule set":   {store.TransactionChanges{RulesChanged: true}, false},
 	} {
 		node.keeper.backlog.take()
 		node.keeper.Absorb(&c.tx)
@@ -234,7 +234,7 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 	node.checkPayment("member", "T-1", phone)
 	node.searchOnce()
 	node.reportPhones(node.Members[0], 1, phone)
-	changes := make([]store.Touched, maxBacklog+1)
+	changes := make([]store.TokenChange, maxBacklog+1)
 	for i := range changes {
 		changes[i].Kind, changes[i].Token[0], changes[i].Token[1], changes[i].Token[2] = 1, byte(i), byte(i>>8), byte(i>>16)
 	}
@@ -400,8 +400,8 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 		"a milder advice than in the answer":   {risk.Deny, risk.Deny, risk.StepUp, 0},
 	} {
 		e := node.keeper.newExaminer()
-		e.current = []store.Told{{Listing: id, Advice: c.current}}
-		note := &store.Note{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.Told{{Listing: id, Advice: c.previous}}}
+		e.current = []store.NotifiedListing{{Listing: id, Advice: c.current}}
+		note := &store.Note{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.NotifiedListing{{Listing: id, Advice: c.previous}}}
 		if alerts := e.compare(note, 0); len(alerts) != c.alerts {
 			t.Errorf("%s: got unexpected number of alerts: %d", name, len(alerts))
 		}

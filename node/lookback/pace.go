@@ -35,7 +35,7 @@ const (
 
 // classify records a large transaction as import activity, and marks the tokens of a small
 // transaction as urgent.
-func (b *backlog) classify(tx *store.Cut, now time.Time) {
+func (b *backlog) classify(tx *store.TransactionChanges, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(tx.Linked)+len(tx.Unlinked) > maxUrgentChanges {

@@ -53,7 +53,7 @@ func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 			}
 			return time.Since(start)
 		}
-		keeper.Absorb(&store.Cut{Linked: make([]store.Touched, 512)})
+		keeper.Absorb(&store.TransactionChanges{Linked: make([]store.TokenChange, 512)})
 		if got := timeStep(); got != 20*time.Millisecond {
 			t.Errorf("during an import: step took %v, want 20ms", got)
 		}

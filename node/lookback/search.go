@@ -35,7 +35,7 @@ const maxBacklog = 1 << 16
 
 // add adds changed tokens, or requests a full search if examineAll is set. It is called while
 // commands are applied, so it never waits for a search.
-func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.Touched) {
+func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.TokenChange) {
 	b.mu.Lock()
 	for _, list := range lists {
 		if !b.examineAll && !examineAll {
@@ -53,7 +53,7 @@ func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.Touched) {
 	}
 }
 
-func (b *backlog) addKeys(list []store.Touched) {
+func (b *backlog) addKeys(list []store.TokenChange) {
 	if b.keys == nil {
 		b.keys = make(map[store.Key]struct{}, len(list))
 	}
@@ -77,7 +77,7 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 
 // Absorb adds the changes of a transaction to the backlog. Changes to the policy or to the set of
 // protected subjects can affect any listing's advice, so they trigger a full search.
-func (k *Keeper) Absorb(tx *store.Cut) {
+func (k *Keeper) Absorb(tx *store.TransactionChanges) {
 	if k != nil {
 		k.backlog.classify(tx, k.Now())
 		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
@@ -162,7 +162,7 @@ type examiner struct {
 	keeper  *Keeper
 	query   check.Query
 	verdict risk.Verdict
-	current []store.Told // the listings in the new answer
+	current []store.NotifiedListing // the listings in the new answer
 }
 
 func (k *Keeper) newExaminer() *examiner { return &examiner{keeper: k} }
@@ -228,7 +228,7 @@ func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 	return alerts
 }
 
-func (e *examiner) newAlert(note *store.Note, change store.Change, listing *store.Told, now int64) store.Alert {
+func (e *examiner) newAlert(note *store.Note, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
 	return store.Alert{At: now, What: change, Kind: note.Subjects[listing.Subject].Kind, Listing: listing.Listing, Code: listing.Code, Level: listing.Level, List: listing.List,
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
 		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size}
@@ -253,8 +253,8 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 // mergeCase merges the entries of list that belong to the same case as listing id. A case is a
 // group of listings created by one report. The result has their strictest advice and most severe
 // level, or is nil if there are no such entries.
-func (e *examiner) mergeCase(list []store.Told, id risk.ListingID) *store.Told {
-	var merged *store.Told
+func (e *examiner) mergeCase(list []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
+	var merged *store.NotifiedListing
 	for i := range list {
 		entry := list[i]
 		if entry.Listing != id && !e.inSameCase(entry.Listing, id) {
@@ -282,17 +282,17 @@ func isDamaged(v *risk.Verdict) bool {
 
 // appendListings appends the listings in v to dst. Listings of the same case are merged into one
 // entry with their strictest advice.
-func appendListings(dst []store.Told, v *risk.Verdict) []store.Told {
+func appendListings(dst []store.NotifiedListing, v *risk.Verdict) []store.NotifiedListing {
 	for i := range v.Reasons {
 		r := &v.Reasons[i]
 		if r.Rule != "" {
 			continue
 		}
-		if index := slices.IndexFunc(dst, func(t store.Told) bool { return r.SameCase(t.Listing) }); index >= 0 {
+		if index := slices.IndexFunc(dst, func(t store.NotifiedListing) bool { return r.SameCase(t.Listing) }); index >= 0 {
 			dst[index].Advice = max(dst[index].Advice, r.Advice)
 			continue
 		}
-		dst = append(dst, store.Told{Listing: r.Listing, Subject: uint8(r.Subject), Advice: r.Advice,
+		dst = append(dst, store.NotifiedListing{Listing: r.Listing, Subject: uint8(r.Subject), Advice: r.Advice,
 			Level: r.Level, List: r.List, Code: r.Code, Expires: r.Expires})
 	}
 	return dst

@@ -122,7 +122,7 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 // of s. The string includes change times, because a rule that was switched on and off between two
 // polls may have stopped payments.
 func (s *StoppedPayments) rulesFingerprint() (string, error) {
-	switches, err := s.state.RulesForce()
+	switches, err := s.state.RulesActivation()
 	if err != nil {
 		return "", err
 	}
@@ -245,9 +245,9 @@ func isStopped(advice string) bool {
 func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 	view, reader := s.checker.Load(), s.state.Reader()
 	now := max(s.Now().UnixMilli(), view.Time)
-	isSuspended := func(standing risk.Standing) bool { return standing.Listing.StateAt(now) == risk.Suspended }
+	isSuspended := func(standing risk.ListingDetail) bool { return standing.Listing.StateAt(now) == risk.Suspended }
 	return slices.ContainsFunc(q.Subjects, func(subject check.Subject) bool {
-		return slices.ContainsFunc(subject.Asked, func(a risk.Asked) bool {
+		return slices.ContainsFunc(subject.Asked, func(a risk.TokenLookup) bool {
 			list, _, err := reader.StandingAt(view.Version, a.Kind, a.Token, now)
 			return err != nil || slices.ContainsFunc(list, isSuspended)
 		})

@@ -46,18 +46,18 @@ func newRulesNode(t *testing.T) *rulesNode {
 
 func (node *rulesNode) start() {
 	node.startService(node.keeper)
-	factsNeeded := func(version uint32) *rules.Wants {
+	factsNeeded := func(version uint32) *rules.NeededFacts {
 		program, err := rules.Compile(node.sources[version])
 		if err != nil {
 			node.t.Fatal(err)
 		}
-		return program.Wants()
+		return program.NeededFacts()
 	}
 	node.stopped = NewStoppedPayments(node.keeper, node, trials.NewRechecker(node.checker, node.keys.CoversAllListings, factsNeeded))
 }
 
 func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
-	return node.archive.Advised(ctx, "member", from, to, visit)
+	return node.archive.VisitAdvised(ctx, "member", from, to, visit)
 }
 
 func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
@@ -136,7 +136,7 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 		}},
 		"an exception of the institution": {change: func(node *rulesNode) {
 			token, now := node.phoneTokens(phone)[0], node.At.UnixMilli()
-			set, _ := node.checker.NoExceptions().With(now, []check.ExceptionChange{{Tokens: []risk.Token{token.Token},
+			set, _ := node.checker.EmptyExceptions().With(now, []check.ExceptionChange{{Tokens: []risk.Token{token.Token},
 				Exception: check.Exception{Kind: risk.KindPhone, Epoch: 1, Advice: risk.Deny, Expires: now + 1e9, Changed: now, Keep: now + 1e9}}})
 			node.checker.SetExceptions(set)
 		}},

@@ -60,7 +60,7 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
-	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.Nobody, Products: node.keys.Products, Dynamics: check.NewDynamics(100)})
+	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: check.NewVelocityCounters(100)})
 	must(err)
 	node.Store, err = store.Open(filepath.Join(node.env.Config.Data, "state"), store.Options{Logger: node.env.Log, OnCut: node.absorb})
 	must(err)
@@ -95,7 +95,7 @@ func (node *testNode) close() {
 }
 
 // absorb passes a store transaction to the checker and the keeper, as a real node does.
-func (node *testNode) absorb(tx store.Cut) {
+func (node *testNode) absorb(tx store.TransactionChanges) {
 	if tx.ScopesChanged || tx.EpochsChanged {
 		if err := node.keys.Refresh(node.Store); err != nil {
 			node.t.Error(err)
@@ -121,7 +121,7 @@ func (node *testNode) reportPhones(reporter ledgertest.Author, level risk.Level,
 	return node.Report(reporter, level, tokens...)
 }
 
-func (node *testNode) phoneTokens(phone string) []risk.Asked {
+func (node *testNode) phoneTokens(phone string) []risk.TokenLookup {
 	node.t.Helper()
 	keys := node.keys.Current()
 	tokens, err := keys.Ring.Ask(nil, risk.KindPhone, phone, keys.Scopes)

@@ -17,9 +17,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// MostBytes is the maximum size of all stored messages of partners, in bytes as [Box.Load] counts them. A
+// MaxBytes is the maximum size of all stored messages of partners, in bytes as [Box.Usage] counts them. A
 // node needs about three times as much memory for them.
-const MostBytes = 128 << 20
+const MaxBytes = 128 << 20
 
 // Hash identifies a message. It is the SHA-256 of its encoded bytes.
 type Hash = [sha256.Size]byte
@@ -231,7 +231,7 @@ func (t *thread) updateState(now int64) {
 	switch {
 	case t.nextChange != 0:
 	case t.endedAt != 0:
-		t.nextChange = t.endedAt + partner.Keep.Milliseconds() + 1
+		t.nextChange = t.endedAt + partner.Retention.Milliseconds() + 1
 	default:
 		t.nextChange = math.MaxInt64
 	}
@@ -239,7 +239,7 @@ func (t *thread) updateState(now int64) {
 
 // isOver reports whether a thread is due for deletion.
 func (t *thread) isOver(now int64) bool {
-	return t.endedAt != 0 && t.endedAt+partner.Keep.Milliseconds() < now
+	return t.endedAt != 0 && t.endedAt+partner.Retention.Milliseconds() < now
 }
 
 // Put stores messages and receipts, and returns when they are on disk. It skips a message that is already stored,

@@ -95,7 +95,7 @@ func anyMessage(*apiv1.PartnerMessage) bool { return true }
 // delivered.
 func (box *testBox) changesAfter(after uint64) (got []string, last uint64) {
 	last = after
-	for _, t := range box.Behind(after, wallet, anyMessage) {
+	for _, t := range box.ThreadsAfter(after, wallet, anyMessage) {
 		text := "?"
 		if hold := partner.HoldOf(t.Messages, box.now.UnixMilli()); hold != nil {
 			text = hold.Order + " " + hold.State
@@ -167,7 +167,7 @@ func TestReaderSeesThatHoldsAndWarningsEnd(t *testing.T) {
 			for _, c := range []struct {
 				after time.Duration
 				want  string
-			}{{partner.AnswerWithin, "A-1 lapsed"}, {partner.WarningOpen, "warning true"}} {
+			}{{partner.AnswerWithin, "A-1 lapsed"}, {partner.WarningAnswerPeriod, "warning true"}} {
 				box.now = box.now.Add(c.after)
 				if isRestarted {
 					box.reopen()
@@ -215,7 +215,7 @@ func TestEndedThreadsAreDeletedFromTheFile(t *testing.T) {
 		}
 		return bytes.Contains(data, []byte(text))
 	}
-	box.now = box.now.Add(partner.Keep)
+	box.now = box.now.Add(partner.Retention)
 	box.tick()
 	if !hasText("was deceived") || len(box.Thread(fmt.Sprintf("%032x", 1), wallet).Messages) != 1 {
 		t.Error("a hold was deleted too early")
@@ -229,7 +229,7 @@ func TestEndedThreadsAreDeletedFromTheFile(t *testing.T) {
 	if !hasText(partner.AcceptanceID(acquirer, "CNY")) {
 		t.Error("an acceptance was deleted")
 	}
-	if _, _, bytes, _ := box.Load(acquirer, wallet); bytes != 0 {
+	if _, _, bytes, _ := box.Usage(acquirer, wallet); bytes != 0 {
 		t.Errorf("%d bytes of the partner are counted", bytes)
 	}
 }
@@ -253,14 +253,14 @@ func TestDamagedRecordLosesOnlyItself(t *testing.T) {
 		box.reopen()
 	}
 	damage(func(data []byte) []byte { return data[:len(data)-1] })
-	if got, _ := box.changesAfter(0); box.Hurt() || len(got) != 2 {
-		t.Errorf("after a crash %q are left, damaged: %v", got, box.Hurt())
+	if got, _ := box.changesAfter(0); box.WasDamaged() || len(got) != 2 {
+		t.Errorf("after a crash %q are left, damaged: %v", got, box.WasDamaged())
 	}
 	damage(func(data []byte) []byte { data[len(data)/2] ^= 1; return data })
-	if got, _ := box.changesAfter(0); !box.Hurt() || len(got) != 1 {
-		t.Errorf("after damage %q are left, damaged: %v", got, box.Hurt())
+	if got, _ := box.changesAfter(0); !box.WasDamaged() || len(got) != 1 {
+		t.Errorf("after damage %q are left, damaged: %v", got, box.WasDamaged())
 	}
-	if box.reopen(); box.Hurt() {
+	if box.reopen(); box.WasDamaged() {
 		t.Error("the damage is reported again after a restart")
 	}
 }
@@ -290,7 +290,7 @@ func TestEndedThreadsAreNotCopied(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		want  int
-	}{{0, 1}, {partner.Keep, 1}, {partner.AnswerWithin + time.Minute, 0}} {
+	}{{0, 1}, {partner.Retention, 1}, {partner.AnswerWithin + time.Minute, 0}} {
 		box.now = box.now.Add(c.after)
 		if _, err := box.Tick(false); err != nil {
 			t.Fatal(err)
@@ -309,15 +309,15 @@ func TestOldDataLosesItsAcceptances(t *testing.T) {
 		t.Fatal(err)
 	}
 	box.put(&apiv1.KeptMessage{Signed: &apiv1.SignedMessage{Message: accepted}}, box.message(1, wallet, acquirer, partner.Ask))
-	if box.reopen(); box.Distrusted() {
+	if box.reopen(); box.HasDroppedAcceptances() {
 		t.Error("a restart deletes acceptances")
 	}
 	box.incarnation++
 	box.reopen()
-	if box.expectChanges(0, "A-1 asked*"); !box.Distrusted() {
+	if box.expectChanges(0, "A-1 asked*"); !box.HasDroppedAcceptances() {
 		t.Error("the deletion of acceptances is not reported")
 	}
-	if box.reopen(); box.Distrusted() {
+	if box.reopen(); box.HasDroppedAcceptances() {
 		t.Error("the deletion of acceptances is reported again after a restart")
 	}
 }
@@ -389,7 +389,7 @@ func BenchmarkBox(b *testing.B) {
 	}
 	runtime.GC()
 	runtime.ReadMemStats(&after)
-	_, _, _, all := box.Load(wallet, "")
+	_, _, _, all := box.Usage(wallet, "")
 	b.Run("tick", func(b *testing.B) {
 		for range b.N {
 			box.tick()
@@ -399,12 +399,12 @@ func BenchmarkBox(b *testing.B) {
 	})
 	b.Run("all threads", func(b *testing.B) {
 		for range b.N {
-			box.Behind(0, wallet, func(*apiv1.PartnerMessage) bool { return true })
+			box.ThreadsAfter(0, wallet, func(*apiv1.PartnerMessage) bool { return true })
 		}
 	})
 	b.Run("new threads", func(b *testing.B) {
 		for range b.N {
-			box.Behind(box.cursor, wallet, func(*apiv1.PartnerMessage) bool { return true })
+			box.ThreadsAfter(box.cursor, wallet, func(*apiv1.PartnerMessage) bool { return true })
 		}
 	})
 	b.Run("copy", func(b *testing.B) {

@@ -14,7 +14,7 @@ import (
 func TestMessagesSurviveALackOfFileDescriptors(t *testing.T) {
 	box := newTestBox(t)
 	box.put(box.message(1, wallet, acquirer, partner.Refused)) // its request never comes, so it is deleted half a year later
-	box.now = box.now.Add(partner.Keep + time.Hour)
+	box.now = box.now.Add(partner.Retention + time.Hour)
 	var oldLimit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &oldLimit); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,6 @@
 // Package messages keeps the messages between an institution and its partners in one file beside a node's
 // data. The messages are about holds (money of an order that is not paid out yet) and warnings (about
-// orders that look fraudulent). Each message is kept with its receipt until [partner.Keep] after the end of
+// orders that look fraudulent). Each message is kept with its receipt until [partner.Retention] after the end of
 // its hold or warning.
 //
 // Each change gets a sequence number, called a cursor. A hold or warning carries the cursor of its last change,

@@ -33,9 +33,9 @@ func TestLookupByOrderReadsNoOtherThreads(t *testing.T) {
 	if undelivered, _ = box.UndeliveredSince(wallet, next); len(undelivered) != 0 {
 		t.Errorf("undelivered messages are returned twice: %v", undelivered)
 	}
-	box.now = box.now.Add(partner.Keep + partner.WarningOpen + 100*time.Hour)
+	box.now = box.now.Add(partner.Retention + partner.WarningAnswerPeriod + 100*time.Hour)
 	box.tick()
-	box.now = box.now.Add(partner.Keep + time.Hour)
+	box.now = box.now.Add(partner.Retention + time.Hour)
 	if box.tick(); len(box.orders) != 0 {
 		t.Errorf("%d deleted orders are still in the index", len(box.orders))
 	}

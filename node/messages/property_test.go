@@ -19,7 +19,7 @@ type reader struct {
 }
 
 func (r *reader) read(t *rapid.T, box *testBox) {
-	for _, view := range box.Behind(r.cursor, wallet, anyMessage) {
+	for _, view := range box.ThreadsAfter(r.cursor, wallet, anyMessage) {
 		if view.Cursor <= r.cursor {
 			t.Fatalf("cursor %d comes after %d", view.Cursor, r.cursor)
 		}
@@ -71,7 +71,7 @@ func TestReaderThatContinuesMissesNothing(t *testing.T) {
 		box.tick()
 		program.read(r, box)
 		want := map[string]string{}
-		for _, view := range box.Behind(0, wallet, anyMessage) {
+		for _, view := range box.ThreadsAfter(0, wallet, anyMessage) {
 			want[view.About] = stateOf(box, view)
 		}
 		if !maps.Equal(program.states, want) {

@@ -42,9 +42,9 @@ func (b *Box) Thread(about, institution string) Thread {
 	return Thread{About: about}
 }
 
-// Behind returns the threads that changed after a cursor and pass a filter, ordered by cursor. The filter gets the
+// ThreadsAfter returns the threads that changed after a cursor and pass a filter, ordered by cursor. The filter gets the
 // first message. It must be quick, because the box is locked meanwhile.
-func (b *Box) Behind(cursor uint64, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
+func (b *Box) ThreadsAfter(cursor uint64, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return selectThreads(maps.Values(b.threads), institution, func(t *thread) bool { return t.cursor > cursor && isWanted(t.list[0].PartnerMessage) })
@@ -81,8 +81,8 @@ func selectThreads(threads iter.Seq[*thread], institution string, isWanted func(
 	return list
 }
 
-// Last returns the cursor of the last change.
-func (b *Box) Last() uint64 {
+// LastCursor returns the cursor of the last change.
+func (b *Box) LastCursor() uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.cursor
@@ -102,9 +102,9 @@ func (b *Box) Has(hash Hash) bool {
 	return b.byHash[hash] != nil
 }
 
-// Knows reports whether the message of k is stored. If k has a receipt, a receipt must be stored
+// IsStored reports whether the message of k is stored. If k has a receipt, a receipt must be stored
 // too.
-func (b *Box) Knows(k *apiv1.KeptMessage) bool {
+func (b *Box) IsStored(k *apiv1.KeptMessage) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	stored := b.byHash[sha256.Sum256(k.GetSigned().GetMessage())]
@@ -193,9 +193,9 @@ func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv
 	return list, b.cursor, false
 }
 
-// Load returns the number of unanswered holds and warnings from one partner, the size of that partner's messages in
+// Usage returns the number of unanswered holds and warnings from one partner, the size of that partner's messages in
 // bytes, and the total size of all partners' messages.
-func (b *Box) Load(from, institution string) (holds, warnings, bytes, total int) {
+func (b *Box) Usage(from, institution string) (holds, warnings, bytes, total int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, t := range b.threads {
@@ -215,9 +215,9 @@ func (b *Box) Load(from, institution string) (holds, warnings, bytes, total int)
 	return holds, warnings, b.bytes[from], total
 }
 
-// Waiting returns two times in Unix milliseconds. asked is the time of the oldest hold request that the institution
+// WaitingSince returns two times in Unix milliseconds. asked is the time of the oldest hold request that the institution
 // has not answered. undelivered is the time of its oldest message without a receipt. Each is zero if there is none.
-func (b *Box) Waiting(institution string) (asked, undelivered int64) {
+func (b *Box) WaitingSince(institution string) (asked, undelivered int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, t := range b.threads {
@@ -233,8 +233,8 @@ func (b *Box) Waiting(institution string) (asked, undelivered int64) {
 	return asked, undelivered
 }
 
-// Hurt reports whether the file was damaged when it was opened, so that messages may be lost.
-func (b *Box) Hurt() bool { return b.isDamaged }
+// WasDamaged reports whether the file was damaged when it was opened, so that messages may be lost.
+func (b *Box) WasDamaged() bool { return b.isDamaged }
 
-// Distrusted reports whether [Open] has deleted acceptances because the node's data was old or damaged.
-func (b *Box) Distrusted() bool { return b.hasDeletedAcceptances }
+// HasDroppedAcceptances reports whether [Open] has deleted acceptances because the node's data was old or damaged.
+func (b *Box) HasDroppedAcceptances() bool { return b.hasDeletedAcceptances }

@@ -66,7 +66,7 @@ func (s *Service) automaticPermission(list []partner.Message) *apiv1.PartnerMess
 
 // hasEarlierHold reports whether the partner has another request about the order that waits for an answer, or for which
 // money is or was held. An acceptance covers only one request about an order.
-func (s *Service) hasEarlierHold(hold *partner.Holding) bool {
+func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {
 	return slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && (other.Held > 0 || other.State == partner.Asked)
 	})
@@ -74,7 +74,7 @@ func (s *Service) hasEarlierHold(hold *partner.Holding) bool {
 
 // validateAutomaticHold refuses to hold money for the same order twice without a person. This can happen if two nodes
 // have allowed two requests about the order.
-func (s *Service) validateAutomaticHold(hold *partner.Holding) error {
+func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
 	if hold.AllowedBy == byAcceptance && hold.State == partner.Asked && slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && other.Held > 0
 	}) {

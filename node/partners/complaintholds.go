@@ -43,7 +43,7 @@ func hasFreedSubject(c *risk.Complaint, now int64) bool {
 }
 
 // freedMerchants returns the ended listings of merchants in the case of a complaint.
-func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.Standing, err error) {
+func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.ListingDetail, err error) {
 	disputed, err := s.Listing(c.Listing)
 	if err != nil || disputed == nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.Standing, err 
 func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string
-	for _, t := range s.box.Behind(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= at
 	}) {
 		h := s.viewHold(t)

@@ -144,9 +144,9 @@ func (s *Service) withdrawConceded(found *complaintHolds) error {
 		list := s.box.Thread(h.Id, s.Institution()).Messages
 		hold := partner.HoldOf(list, s.Now().UnixMilli())
 		switch {
-		case hold == nil || !hold.Open() || hold.Withdrawn:
+		case hold == nil || !hold.IsOpen() || hold.Withdrawn:
 		case hold.Longer != "":
-			found.kept = append(found.kept, hold.SeenBy(s.Institution()))
+			found.kept = append(found.kept, hold.ViewFor(s.Institution()))
 		default:
 			m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: hold.Holder, What: partner.Withdraw}
 			s.setTime(m, list)

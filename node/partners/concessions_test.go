@@ -80,8 +80,8 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 
 			member.Dial = func(*risk.PutNode) (grpc.ClientConnInterface, error) { return nil, errors.New("the node is down") }
 			member.Answers, member.ReporterID = c.answers, func() risk.ID { return own }
-			member.Listing = func(risk.ListingID) (*risk.Standing, error) {
-				return &risk.Standing{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listed.Token)}}, nil
+			member.Listing = func(risk.ListingID) (*risk.ListingDetail, error) {
+				return &risk.ListingDetail{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listed.Token)}}, nil
 			}
 			for range 2 { // as after a restart
 				if _, err := member.handleComplaint(t.Context(), complaint); err != nil {

@@ -202,11 +202,11 @@ func (s *Service) resolveCopies(from *risk.PutNode) error {
 // nodes.
 func (s *Service) saveCopies(list []*apiv1.KeptMessage, from *risk.PutNode) error {
 	if from.Institution != s.Institution() {
-		if _, _, bytes, _ := s.box.Load(from.Institution, s.Institution()); bytes >= messages.MostBytes {
+		if _, _, bytes, _ := s.box.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
 			return nil
 		}
 		list = slices.DeleteFunc(list, func(copied *apiv1.KeptMessage) bool {
-			return s.box.Knows(copied) || !s.isValidCopy(copied, from.Institution)
+			return s.box.IsStored(copied) || !s.isValidCopy(copied, from.Institution)
 		})
 	}
 	changedThreads, err := s.box.Put(list...)
@@ -221,11 +221,11 @@ func (s *Service) saveCopies(list []*apiv1.KeptMessage, from *risk.PutNode) erro
 func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
 	message, err := partner.Read(k.GetSigned().GetMessage())
 	if err != nil || k.SizeVT() > partner.MaxBytes+2*maxSignature || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
-		!partner.SameTwo(message, &apiv1.PartnerMessage{From: from, To: s.Institution()}) {
+		!partner.HaveSameParties(message, &apiv1.PartnerMessage{From: from, To: s.Institution()}) {
 		return false
 	}
 	if known := s.box.Thread(message.About, s.Institution()).Messages; len(known) > 0 && !s.box.Has(sha256.Sum256(k.Signed.Message)) {
-		if first := known[0].PartnerMessage; !partner.SameTwo(first, message) || partner.Opens(first) && partner.Opens(message) {
+		if first := known[0].PartnerMessage; !partner.HaveSameParties(first, message) || partner.IsOpening(first) && partner.IsOpening(message) {
 			return false // it would replace another hold or warning
 		}
 	}

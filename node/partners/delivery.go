@@ -239,7 +239,7 @@ func (s *Service) deliverPart(ctx context.Context, to apiv1.PartnerNodesClient, 
 		err := s.verifyResult(result, req.Messages[i], record)
 		if s.failures.record(list[i].About, s.Now(), err); err == nil {
 			confirmed = append(confirmed, &apiv1.KeptMessage{Signed: req.Messages[i], Receipt: result.Receipt})
-		} else if result.Refused == "" && partner.Opens(list[i].PartnerMessage) && list[i].What == list[0].What {
+		} else if result.Refused == "" && partner.IsOpening(list[i].PartnerMessage) && list[i].What == list[0].What {
 			fullError, postponed = err, postponed+1
 		}
 	}

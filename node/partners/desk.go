@@ -77,10 +77,10 @@ type Dependencies struct {
 	// Answers names the merchants of orders. It may be nil.
 	Answers Answers
 	// Tokenize returns the tokens of an identifier under all token keys of the node.
-	Tokenize   func(risk.Kind, string) ([]risk.Asked, error)
+	Tokenize   func(risk.Kind, string) ([]risk.TokenLookup, error)
 	Complaints Complaints
 	// Listing returns a listing of the newest state, even if it has ended. It returns nil if there is none.
-	Listing func(risk.ListingID) (*risk.Standing, error)
+	Listing func(risk.ListingID) (*risk.ListingDetail, error)
 	// ReporterID returns the institution's reporter id. It is zero if the node does not know it yet.
 	ReporterID func() risk.ID
 }
@@ -118,10 +118,10 @@ func Open(e *env.Env, incarnation uint64, parts Dependencies) (*Service, error) 
 	if s.box, err = messages.Open(filepath.Join(e.Config.Data, "messages"), incarnation, e.Now); err != nil {
 		return nil, err
 	}
-	if s.box.Hurt() {
+	if s.box.WasDamaged() {
 		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
 	}
-	if s.box.Distrusted() {
+	if s.box.HasDroppedAcceptances() {
 		s.Log.Warn("the data was old or damaged, so a person must decide about each hold. Another node of this institution restores the limits for holds without a person; if there is no other node, set them with risknet partner accept")
 	}
 	return s, nil
@@ -218,7 +218,7 @@ func newThreadID() string {
 
 // maskWords masks personal data in free text, such as phone numbers, before the message is signed.
 func maskWords(m *apiv1.PartnerMessage) {
-	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.Whole(strings.TrimSpace(m.Reference))
+	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.WholeNumber(strings.TrimSpace(m.Reference))
 }
 
 // validateOrders refuses a missing order, such as null, and personal data given as an order number, such as a phone
@@ -281,7 +281,7 @@ func (s *Service) signAndStore(list ...*apiv1.PartnerMessage) error {
 
 func (s *Service) encodeAndSign(m *apiv1.PartnerMessage) (*apiv1.SignedMessage, error) {
 	maskWords(m)
-	if err := partner.Valid(m); err != nil {
+	if err := partner.Validate(m); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
 	data, err := m.MarshalVT()
@@ -347,7 +347,7 @@ func withStatus(err error) error {
 
 func notFoundError(kind, id string) error {
 	return wire.Refuse(codes.NotFound, bilingual.Errorf("未找到该记录；办结超过 %[3]d 天的记录已删除",
-		"id: there is no %s %q here; it is deleted %d days after its end", kind, id, int(partner.Keep.Hours()/24)))
+		"id: there is no %s %q here; it is deleted %d days after its end", kind, id, int(partner.Retention.Hours()/24)))
 }
 
 // WaitingTimes returns the age of the oldest hold request that this institution has not answered, and the age of its
@@ -359,7 +359,7 @@ func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
 		}
 		return max(0, s.Now().Sub(time.UnixMilli(at)))
 	}
-	oldestHold, oldestMessage := s.box.Waiting(s.Institution())
+	oldestHold, oldestMessage := s.box.WaitingSince(s.Institution())
 	return waitingSince(oldestHold), waitingSince(oldestMessage)
 }
 

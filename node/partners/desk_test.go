@@ -212,7 +212,7 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 		t.Errorf("a hold with the maximum number of messages cannot be withdrawn: %s", got)
 	}
 
-	fullDelivery := &delivery{Service: member.Service, from: "acquirer", newThreads: map[string]bool{}, partnerBytes: messages.MostBytes / 2, allBytes: messages.MostBytes / 2}
+	fullDelivery := &delivery{Service: member.Service, from: "acquirer", newThreads: map[string]bool{}, partnerBytes: messages.MaxBytes / 2, allBytes: messages.MaxBytes / 2}
 	if err := fullDelivery.validateSpace(member.newMessage(5_000, "acquirer", partner.Ask)); err == nil {
 		t.Error("a partner that uses half of the space can begin a new hold")
 	}

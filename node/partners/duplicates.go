@@ -27,13 +27,13 @@ func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 
 // findSameRequests returns the open requests for the hold that a message asks for. Holds with money come first, then
 // the oldest ones.
-func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.Holding) {
+func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.HoldState) {
 	for _, t := range s.requestsAbout(m) {
-		if h := partner.HoldOf(t.Messages, s.Now().UnixMilli()); isSameRequest(t.Messages[0].PartnerMessage, m) && h.Open() && !h.Withdrawn {
+		if h := partner.HoldOf(t.Messages, s.Now().UnixMilli()); isSameRequest(t.Messages[0].PartnerMessage, m) && h.IsOpen() && !h.Withdrawn {
 			open = append(open, h)
 		}
 	}
-	slices.SortFunc(open, func(a, b *partner.Holding) int {
+	slices.SortFunc(open, func(a, b *partner.HoldState) int {
 		return cmp.Or(cmp.Compare(min(b.Held, 1), min(a.Held, 1)), cmp.Compare(a.AskedAtMs, b.AskedAtMs), cmp.Compare(a.Id, b.Id))
 	})
 	return open
@@ -55,7 +55,7 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 		first, h := t.Messages[0], partner.HoldOf(t.Messages, s.Now().UnixMilli())
 		isNewer := m.About != "" && cmp.Or(cmp.Compare(first.AtMs, m.AtMs), cmp.Compare(first.About, m.About)) >= 0
 		switch {
-		case !h.Open() || h.Withdrawn || isNewer:
+		case !h.IsOpen() || h.Withdrawn || isNewer:
 		case h.State == partner.Asked:
 			return wire.Refuse(codes.AlreadyExists, bilingual.Errorf("本机构已请求 %s 就该订单止付 %s，正在等待答复（%s）；如需更改，请先撤回该请求",
 				"order: your institution has asked %s to hold %s of this order, and waits for the answer (%s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id))
@@ -75,7 +75,7 @@ func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 		return nil, err
 	}
 	if duplicates := s.findSameRequests(m); len(duplicates) > 0 && duplicates[0].Id != m.About {
-		if slices.ContainsFunc(duplicates, func(h *partner.Holding) bool { return h.Id == m.About }) { // both requests are open, because money is held
+		if slices.ContainsFunc(duplicates, func(h *partner.HoldState) bool { return h.Id == m.About }) { // both requests are open, because money is held
 			if err := s.withdraw(m.About); err != nil {
 				return nil, err
 			}

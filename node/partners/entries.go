@@ -33,7 +33,7 @@ func (s *Service) updateEntries(changedThreads []string) error {
 			for _, related := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
 				other := partner.HoldOf(related.Messages, now)
 				groups[other.Group] = true
-				if other.Id != h.Id && other.Open() && h.Held > 0 { // it may have left its group; see wasHeldBefore
+				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // it may have left its group; see wasHeldBefore
 					errs = append(errs, s.updateHoldEntries(related, other))
 				}
 			}
@@ -48,7 +48,7 @@ func (s *Service) updateEntries(changedThreads []string) error {
 }
 
 // updateHoldEntries changes the entries that are about one hold alone.
-func (s *Service) updateHoldEntries(t messages.Thread, h *partner.Holding) error {
+func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) error {
 	hold := s.viewHold(t)
 	s.schedule.record(hold, s.Now().UnixMilli())
 	err := s.updateHoldEntry(hold, h.WaitsForPerson())
@@ -63,11 +63,11 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.Holding) error
 func (s *Service) updateOpenEntries() error {
 	var open []string
 	now := s.Now().UnixMilli()
-	for _, t := range s.box.Behind(0, s.Institution(), partner.Opens) {
-		if h := partner.HoldOf(t.Messages, now); h != nil && h.Open() {
+	for _, t := range s.box.ThreadsAfter(0, s.Institution(), partner.IsOpening) {
+		if h := partner.HoldOf(t.Messages, now); h != nil && h.IsOpen() {
 			open = append(open, t.About)
 		} else if h != nil {
-			s.schedule.record(h.SeenBy(s.Institution()), now)
+			s.schedule.record(h.ViewFor(s.Institution()), now)
 		} else if w := partner.WarningOf(t.Messages, now); w != nil && w.EndedAtMs == 0 {
 			open = append(open, t.About)
 		}
@@ -115,7 +115,7 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	if endedLongAgo(hold, s.Now().UnixMilli()) && s.Inbox.Get(id) == nil {
 		return nil // a node with a new disk has copied an old hold
 	}
-	if hold.Received && (hold.State == partner.Refused && partner.NotTheirs(hold.Reason) || s.Inbox.Get("not-theirs-"+hold.Partner) != nil) {
+	if hold.Received && (hold.State == partner.Refused && partner.IsAskerError(hold.Reason) || s.Inbox.Get("not-theirs-"+hold.Partner) != nil) {
 		s.partnersToRecount.Store(hold.Partner, nil)
 	}
 	if (kind == "" || isInGroupEntry(hold)) && s.Inbox.Get(id) == nil {
@@ -123,12 +123,12 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		if kind == "" {
-			e.State, e.DueMs, e.Outcome, e.Reason = inbox.Done, 0, hold.State, hold.Reason
+			e.State, e.DueMs, e.Outcome, e.Reason = inbox.StateDone, 0, hold.State, hold.Reason
 			return false
 		}
 		hasNewState, amount := e.What != kind || e.Outcome != hold.State, cmp.Or(hold.Held, hold.Amount)
 		changed := !hold.Received && (hold.Longer != partner.Asked && e.Longer != hold.Longer || e.Amount != amount)
-		needsAction := hasNewState || changed || e.State == inbox.Done && partner.WaitsForAnswer(e) // the earlier answer has closed the entry
+		needsAction := hasNewState || changed || e.State == inbox.StateDone && partner.WaitsForAnswer(e) // the earlier answer has closed the entry
 		e.What, e.Outcome, e.Partner, e.Hold, e.Order, e.Code = kind, hold.State, hold.Partner, hold.Id, hold.Order, hold.Code
 		e.Amount, e.Currency, e.DueMs, e.Longer = amount, hold.Currency, dueOf(hold, kind), hold.Longer
 		e.Reason = hold.Reason
@@ -144,9 +144,9 @@ func (s *Service) updateNotTheirsEntries() error {
 		s.partnersToRecount.Delete(name)
 		record := s.partnerRecord(name.(string))
 		errs = append(errs, s.Inbox.Put("not-theirs-"+record.Institution, func(e *apiv1.InboxEntry) bool {
-			needsAction := record.Received.NotTheirs > e.Count && e.State != inbox.New
+			needsAction := record.Received.NotTheirs > e.Count && e.State != inbox.StateNew
 			if e.What, e.Partner, e.Count = "holds_not_theirs", record.Institution, record.Received.NotTheirs; e.Count == 0 { // the refusals were corrected
-				e.State = inbox.Done
+				e.State = inbox.StateDone
 			}
 			return needsAction
 		}))
@@ -171,7 +171,7 @@ func (s *Service) updateWarningEntry(warning *apiv1.OrderWarning) error {
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		if kind == "" {
-			e.State, e.Outcome = inbox.Done, warning.State
+			e.State, e.Outcome = inbox.StateDone, warning.State
 			return false
 		}
 		needsAction := e.What != kind

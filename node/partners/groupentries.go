@@ -31,7 +31,7 @@ func (s *Service) updateGroupEntries(group string) error {
 	}
 	return errors.Join(endingErr, s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		if kind == "" {
-			e.State, e.DueMs = inbox.Done, 0
+			e.State, e.DueMs = inbox.StateDone, 0
 			e.Outcome, e.Reason = commonState(holds)
 			return false
 		}
@@ -43,7 +43,7 @@ func (s *Service) updateGroupEntries(group string) error {
 			}
 		}
 		hasNewOutcome := !concerned[0].Received && e.Outcome != formerOutcome
-		return formerKind != kind || e.Count > formerCount || hasNewOutcome || e.State == inbox.Done && partner.WaitsForAnswer(e)
+		return formerKind != kind || e.Count > formerCount || hasNewOutcome || e.State == inbox.StateDone && partner.WaitsForAnswer(e)
 	}))
 }
 
@@ -128,7 +128,7 @@ func (s *Service) updateEndingEntry(about string, holds []*apiv1.Hold, groupSize
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		if len(ending) == 0 {
-			e.State, e.DueMs, e.HoursLeft = inbox.Done, 0, 0
+			e.State, e.DueMs, e.HoursLeft = inbox.StateDone, 0, 0
 			e.Outcome, e.Reason = commonState(holds)
 			return false
 		}

@@ -38,7 +38,7 @@ func (member *testMember) wantEntries(want ...string) {
 	if err == nil {
 		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.at.UnixMilli())...))
 	}
-	list, _ := member.inbox.After(0, inbox.Most, []string{inbox.New})
+	list, _ := member.inbox.After(0, inbox.MaxEntries, []string{inbox.StateNew})
 	var got []string
 	for _, e := range list {
 		got = append(got, fmt.Sprint(e.What, " ", e.Count, " ", e.Amount))

@@ -78,7 +78,7 @@ func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32,
 		return nil, env.InternalError(err)
 	}
 	t := s.box.Thread(id, s.Institution())
-	if err := partner.Counts(t.Messages, encoded); err != nil {
+	if err := partner.ValidateEffect(t.Messages, encoded); err != nil {
 		return nil, withStatus(err)
 	}
 	return s.viewHold(t), nil
@@ -99,7 +99,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 	}
 	s.setTime(message, t.Messages)
 	if message.What == partner.Held && message.UntilMs == 0 {
-		message.UntilMs = hold.Until(message.AtMs)
+		message.UntilMs = hold.DefaultEnd(message.AtMs)
 	}
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
 	maskWords(message) // stored messages are masked too
@@ -121,7 +121,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 }
 
 // setAddress sets the sender and the receiver of a message about a hold.
-func (s *Service) setAddress(ctx context.Context, m *apiv1.PartnerMessage, h *partner.Holding) {
+func (s *Service) setAddress(ctx context.Context, m *apiv1.PartnerMessage, h *partner.HoldState) {
 	m.About, m.From, m.To = h.Id, s.Institution(), h.Holder
 	if h.Holder == s.Institution() {
 		m.To = h.Asker
@@ -133,13 +133,13 @@ func (s *Service) setAddress(ctx context.Context, m *apiv1.PartnerMessage, h *pa
 		}
 	}
 	if m.What == partner.Allow {
-		m.To, m.By, m.UntilMs = s.Institution(), s.Caller(ctx).Name, h.Wanted()
+		m.To, m.By, m.UntilMs = s.Institution(), s.Caller(ctx).Name, h.RequestedEnd()
 	}
 }
 
 // normalizePayer corrects the spelling of the payer's institution, and refuses an unknown name. Otherwise a
 // typing error would look like a customer of another institution.
-func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.Holding) error {
+func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.HoldState) error {
 	if m.What != partner.Held || m.PaidBy == "" {
 		return nil
 	}
@@ -158,9 +158,9 @@ func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.Holding) er
 }
 
 // validateHoldMessage refuses a message that does not fit the state of a hold.
-func (s *Service) validateHoldMessage(hold *partner.Holding, message *apiv1.PartnerMessage, messageCount int) error {
+func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.PartnerMessage, messageCount int) error {
 	switch {
-	case !partner.HasRoom(message, messageCount):
+	case !partner.CanAddMessage(message, messageCount):
 		return bilingual.Errorf("该请求的往来消息过多，请先结束，再重新提出", "id: this hold has %d messages, which is the most; end it, and request a new one", partner.MaxMessages)
 	case hold.State == partner.Refused && (message.What == partner.Allow || message.What == partner.Held):
 		if newer := s.newerRequest(hold); newer != "" {
@@ -168,7 +168,7 @@ func (s *Service) validateHoldMessage(hold *partner.Holding, message *apiv1.Part
 		}
 	}
 	if message.What == partner.Held {
-		if err := cmp.Or(hold.MayHold(message.AtMs, message.UntilMs), s.validateAutomaticHold(hold), s.validateHeldMoney(hold, message)); err != nil {
+		if err := cmp.Or(hold.ValidateHoldAllowed(message.AtMs, message.UntilMs), s.validateAutomaticHold(hold), s.validateHeldMoney(hold, message)); err != nil {
 			return err
 		}
 	}
@@ -182,7 +182,7 @@ func (s *Service) validateHoldMessage(hold *partner.Holding, message *apiv1.Part
 
 // validateLateReturn refuses to count the same money twice. That could happen if money of the order was held again
 // after the end of the hold.
-func (s *Service) validateLateReturn(h *partner.Holding) error {
+func (s *Service) validateLateReturn(h *partner.HoldState) error {
 	rest := h.OrderAmount() - h.Held
 	for _, other := range s.otherRequests(h) {
 		if other.Partner != h.Asker || other.Held == 0 || partner.WentToMerchant(other) {
@@ -197,11 +197,11 @@ func (s *Service) validateLateReturn(h *partner.Holding) error {
 }
 
 // newerRequest returns the id of a newer open request about the same order, or an empty string.
-func (s *Service) newerRequest(h *partner.Holding) string {
+func (s *Service) newerRequest(h *partner.HoldState) string {
 	for _, t := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == h.Asker && first.To == h.Holder && first.AtMs > h.AskedAtMs
 	}) {
-		if newer := partner.HoldOf(t.Messages, s.Now().UnixMilli()); newer.Open() {
+		if newer := partner.HoldOf(t.Messages, s.Now().UnixMilli()); newer.IsOpen() {
 			return newer.Id
 		}
 	}
@@ -211,7 +211,7 @@ func (s *Service) newerRequest(h *partner.Holding) string {
 // validateHeldMoney refuses to hold more than is left of the order's amount, and to hold money for a repeated request.
 // It also refuses to hold money of the order for a second institution, because only one of them can have the payer as
 // its customer.
-func (s *Service) validateHeldMoney(h *partner.Holding, m *apiv1.PartnerMessage) error {
+func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessage) error {
 	heldAmount := int64(0)
 	for _, other := range s.otherRequests(h) {
 		if !partner.IsPaidBack(other) && other.State != partner.Held && other.State != partner.PartlyHeld {
@@ -239,7 +239,7 @@ func (s *Service) validateHeldMoney(h *partner.Holding, m *apiv1.PartnerMessage)
 }
 
 // otherRequests returns the other holds that partners have asked for about the same order.
-func (s *Service) otherRequests(h *partner.Holding) (list []*apiv1.Hold) {
+func (s *Service) otherRequests(h *partner.HoldState) (list []*apiv1.Hold) {
 	for _, t := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.To == h.Holder && first.About != h.Id
 	}) {
@@ -250,16 +250,16 @@ func (s *Service) otherRequests(h *partner.Holding) (list []*apiv1.Hold) {
 
 // isRepeated reports whether a message repeats an earlier message that is in effect. Programs send a message again if
 // they got no answer.
-func isRepeated(h *partner.Holding, list []partner.Message, m *apiv1.PartnerMessage) bool {
+func isRepeated(h *partner.HoldState, list []partner.Message, m *apiv1.PartnerMessage) bool {
 	switch m.What {
 	case partner.Allow:
-		return h.Allowed()
+		return h.IsFullyAllowed()
 	case partner.Extend:
 		return h.WantsLonger() && repeatsLast(list, m)
 	case partner.Withdraw:
 		return h.Withdrawn
 	case partner.Held:
-		return h.Open() && m.Amount == h.Held && m.UntilMs == h.HeldUntilMs && repeatsLast(list, m)
+		return h.IsOpen() && m.Amount == h.Held && m.UntilMs == h.HeldUntilMs && repeatsLast(list, m)
 	}
 	return !h.WantsLonger() && repeatsLast(list, m)
 }
@@ -287,7 +287,7 @@ func (s *Service) findHold(id string) (*apiv1.Hold, error) {
 
 // viewHold returns a hold as this institution sees it.
 func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
-	h := partner.HoldOf(t.Messages, s.Now().UnixMilli()).SeenBy(s.Institution())
+	h := partner.HoldOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	h.Cursor, h.Delivered, h.Said = s.cursorFor(t.Cursor), !t.Waiting, uint32(len(t.Messages))
 	if h.Received && h.Group != "" && h.Held == 0 && s.wasHeldBefore(t.Messages[0].PartnerMessage) {
 		h.Group = ""
@@ -375,9 +375,9 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]
 func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
 	position := s.positionOf(cursor)
 	if !newestFirst {
-		return s.box.Behind(position, s.Institution(), isWanted)
+		return s.box.ThreadsAfter(position, s.Institution(), isWanted)
 	}
-	list := slices.DeleteFunc(s.box.Behind(0, s.Institution(), isWanted), func(t messages.Thread) bool { return position != 0 && t.Cursor >= position })
+	list := slices.DeleteFunc(s.box.ThreadsAfter(0, s.Institution(), isWanted), func(t messages.Thread) bool { return position != 0 && t.Cursor >= position })
 	slices.Reverse(list)
 	return list
 }

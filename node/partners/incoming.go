@@ -56,7 +56,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	s.deliveryLock.Lock()
 	defer s.deliveryLock.Unlock()
 	call := &delivery{Service: s, from: s.Caller(ctx).Institution, newThreads: map[string]bool{}, orders: map[string]bool{}}
-	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.box.Load(call.from, s.Institution())
+	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.box.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
 	var threadIDs []string // also of known messages, because a crash may have prevented the next steps
@@ -120,22 +120,22 @@ func (d *delivery) validateSpace(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
 		return tryLater("the clock of one of the two nodes is wrong: the message is of %s", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))
-	case d.partnerBytes >= messages.MostBytes:
+	case d.partnerBytes >= messages.MaxBytes:
 		return tryLater("there is no space for more messages of %s", d.from)
-	case len(storedMessages) > 0 && !partner.SameTwo(storedMessages[0].PartnerMessage, m):
+	case len(storedMessages) > 0 && !partner.HaveSameParties(storedMessages[0].PartnerMessage, m):
 		return errors.New("id: belongs to a hold or warning of other institutions")
-	case !partner.HasRoom(m, len(storedMessages)):
+	case !partner.CanAddMessage(m, len(storedMessages)):
 		return fmt.Errorf("id: its hold or warning has %d messages, which is the most", partner.MaxMessages)
-	case !partner.Opens(m):
+	case !partner.IsOpening(m):
 		if len(storedMessages) == 0 && !d.newThreads[m.About] { // another node has the request, or this node has lost it
 			return tryLater("its hold or warning is not known here yet")
 		}
 		return nil
-	case d.newThreads[m.About] || len(storedMessages) > 0 && partner.Opens(storedMessages[0].PartnerMessage):
+	case d.newThreads[m.About] || len(storedMessages) > 0 && partner.IsOpening(storedMessages[0].PartnerMessage):
 		return errors.New("id: belongs to another hold or warning")
-	case m.AtMs+partner.WarningOpen.Milliseconds()+partner.Keep.Milliseconds() < now:
+	case m.AtMs+partner.WarningAnswerPeriod.Milliseconds()+partner.Retention.Milliseconds() < now:
 		return errors.New("at_ms: is so long ago that the message would be deleted at once")
-	case d.partnerBytes >= messages.MostBytes-d.allBytes:
+	case d.partnerBytes >= messages.MaxBytes-d.allBytes:
 		return tryLater("there is no space for more holds and warnings of %s", d.from)
 	}
 	waiting, kind := &d.holds, "holds"

@@ -24,10 +24,10 @@ func (s *Service) ReceivedHolds(order string) (list []*apiv1.Hold) {
 // OrdersWithChangedHolds returns the orders whose received holds have changed after a position, and the position for
 // the next call.
 func (s *Service) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
-	if next = s.box.Last(); next == after {
+	if next = s.box.LastCursor(); next == after {
 		return nil, next
 	}
-	for _, t := range s.box.Behind(after, s.Institution(), s.isReceivedHold) {
+	for _, t := range s.box.ThreadsAfter(after, s.Institution(), s.isReceivedHold) {
 		orders = append(orders, t.Messages[0].Orders[0])
 	}
 	return orders, next

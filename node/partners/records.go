@@ -55,7 +55,7 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 		}
 		return findOrAdd(name).Sent
 	}
-	for _, t := range s.box.Behind(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return onlyPartner == "" || first.From == onlyPartner || first.To == onlyPartner || first.Partner == onlyPartner
 	}) {
 		switch last := t.Messages[len(t.Messages)-1]; t.Messages[0].What {
@@ -88,7 +88,7 @@ func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceReq
 	if err := s.validatePartner(req.Partner); err != nil {
 		return nil, err
 	}
-	currency, _ := risk.Currencies.Named(req.Currency)
+	currency, _ := risk.Currencies.Canonical(req.Currency)
 	m := &apiv1.PartnerMessage{From: s.Institution(), To: s.Institution(), What: partner.Accept, Partner: req.Partner, Currency: cmp.Or(currency, req.Currency), Amount: req.Amount, Hours: req.Hours, By: s.Caller(ctx).Name}
 	if m.Hours == 0 {
 		m.Hours = partner.MaxHours

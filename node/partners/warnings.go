@@ -31,7 +31,7 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	maskWords(m)
-	for _, t := range s.box.Behind(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && first.Words == m.Words && slices.Equal(first.Orders, m.Orders)
 	}) {
 		if w := s.viewWarning(t); w.EndedAtMs == 0 { // a program that got no answer sends the warning again
@@ -83,7 +83,7 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 
 // viewWarning returns a warning as this institution sees it.
 func (s *Service) viewWarning(t messages.Thread) *apiv1.OrderWarning {
-	w := partner.WarningOf(t.Messages, s.Now().UnixMilli()).SeenBy(s.Institution())
+	w := partner.WarningOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	w.Cursor, w.Delivered = s.cursorFor(t.Cursor), !t.Waiting
 	if reason := s.reasonForWaiting(w.Id, w.Partner, t); reason != nil {
 		w.Waits, w.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)

@@ -30,9 +30,9 @@ type State interface {
 
 // Checks looks up blacklist listings. [serving.Service] implements it.
 type Checks interface {
-	// Bears returns the strictest advice that the listings of the request's subjects imply, and the
+	// StrictestListingAdvice returns the strictest advice that the listings of the request's subjects imply, and the
 	// ledger size at which they were read.
-	Bears(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
+	StrictestListingAdvice(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
 
 // Service implements the Permits API.
@@ -97,7 +97,7 @@ func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes,
 	msg := &apiv1.Permit{Product: permit.Product, Acquirer: permit.Acquirer, State: permit.StateAt(now).String(), SinceMs: permit.Since, UntilMs: permit.Until}
 	if permit.Reason != 0 {
 		msg.Reason = permit.Reason.String()
-		msg.WayOut, msg.WayOutZh = permit.Reason.WayOut()
+		msg.WayOut, msg.WayOutZh = permit.Reason.NextStep()
 	}
 	if i := institutionCodes.Find(1<<risk.KindMerchant, permit.Acquirer); i >= 0 {
 		for _, name := range institutionCodes.List[i].Names[1:] {
@@ -116,7 +116,7 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 	}
 	// Look up the listings first. That waits for req.MinSize, so the permit is then read from fresh
 	// state too.
-	advice, size, err := s.checks.Bears(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
+	advice, size, err := s.checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -183,20 +183,20 @@ func (b *responseBuilder) refuse(reason, text, textZH, nextStep, nextStepZH stri
 
 func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
 	state := permit.StateAt(now)
-	nextStep, nextStepZH := permit.Reason.WayOut()
+	nextStep, nextStepZH := permit.Reason.NextStep()
 	askHub, askHubZH := "the acquirer asks the hub: risknet permit ask", "由收单机构向清算机构申请（risknet permit ask）"
 	switch b.resp.UntilMs = permit.Until; state {
 	case risk.PermitGranted:
 		b.resp.Allowed, b.resp.Reason = true, state.String()
-		b.resp.Text = fmt.Sprintf("%s is open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.Moment(permit.Until))
-		b.resp.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", b.product.Chinese, permit.Acquirer, apiv1.Moment(permit.Until))
+		b.resp.Text = fmt.Sprintf("%s is open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.FormatMillis(permit.Until))
+		b.resp.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", b.product.Chinese, permit.Acquirer, apiv1.FormatMillis(permit.Until))
 	case risk.PermitRefused:
 		b.refuse(state.String(), b.product.Name+" was refused to acquirer "+permit.Acquirer, b.product.Chinese+"未向收单机构 "+permit.Acquirer+" 开放", nextStep, nextStepZH)
 	case risk.PermitRevoked:
 		b.refuse(state.String(), b.product.Name+" was revoked for acquirer "+permit.Acquirer, "收单机构 "+permit.Acquirer+" 的"+b.product.Chinese+"已收回", nextStep, nextStepZH)
 	case risk.PermitExpired:
-		b.refuse(state.String(), fmt.Sprintf("%s was open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.Moment(permit.Until)),
-			fmt.Sprintf("收单机构 %s 的%s已于 %s 到期", permit.Acquirer, b.product.Chinese, apiv1.Moment(permit.Until)), askHub, askHubZH)
+		b.refuse(state.String(), fmt.Sprintf("%s was open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.FormatMillis(permit.Until)),
+			fmt.Sprintf("收单机构 %s 的%s已于 %s 到期", permit.Acquirer, b.product.Chinese, apiv1.FormatMillis(permit.Until)), askHub, askHubZH)
 	default:
 		b.refuse(state.String(), b.product.Name+" is not open to acquirer "+permit.Acquirer, b.product.Chinese+"尚未向收单机构 "+permit.Acquirer+" 开放", askHub, askHubZH)
 	}

@@ -20,7 +20,7 @@ import (
 // fakeChecks implements [Checks]. For a merchant "ACQUIRER/ADVICE", it returns ADVICE.
 type fakeChecks struct{}
 
-func (fakeChecks) Bears(_ context.Context, req *apiv1.CheckRequest, _ identity.Identity) (risk.Advice, uint64, error) {
+func (fakeChecks) StrictestListingAdvice(_ context.Context, req *apiv1.CheckRequest, _ identity.Identity) (risk.Advice, uint64, error) {
 	_, advice, _ := strings.Cut(req.Subjects[0].Value, "/")
 	strictest, err := risk.ParseAdvice(advice)
 	return strictest, 7, err

@@ -169,7 +169,7 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	var statuses []risk.Status
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedBeside:
+		case risk.Created, risk.CreatedParallel:
 			ids, statuses = append(ids, risk.ItemID{Leaf: index, Item: uint16(i)}), append(statuses, risk.Created)
 		case risk.Revised, risk.WasRenewed:
 			ids, statuses = append(ids, outcome.Target), append(statuses, risk.Revised)
@@ -226,7 +226,7 @@ func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status,
 		return risk.Origin{}, 0
 	}
 	i := int(id.Item)
-	for i > 0 && command.Items[i].Op == risk.ItemAlso {
+	for i > 0 && command.Items[i].Op == risk.ItemAddIdentifier {
 		i--
 	}
 	return command.Items[i].Origin, command.Items[i].Code
@@ -237,7 +237,7 @@ func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status,
 func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *risk.Listing) error {
 	now := max(reader.Now().UnixMilli(), reader.checker.Load().Time)
 	state, contentItem := listing.StateAt(now), listing.Rev
-	if effectiveItem := listing.Speaker(); effectiveItem != (risk.ItemID{}) {
+	if effectiveItem := listing.ContentItem(); effectiveItem != (risk.ItemID{}) {
 		contentItem = effectiveItem
 	}
 	change.State, change.WordsLeaf = state.String(), contentItem.Leaf

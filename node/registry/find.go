@@ -111,7 +111,7 @@ func (f *listingFilter) keyMatches(k *risk.ListingKey) bool {
 }
 
 // matches applies the parts of the filter that need the full record, except for the list of states.
-func (f *listingFilter) matches(record *risk.Standing, now int64) bool {
+func (f *listingFilter) matches(record *risk.ListingDetail, now int64) bool {
 	l := &record.Listing
 	end := l.Item.Expiry
 	if l.EndedAt != 0 {
@@ -139,7 +139,7 @@ type pageBuilder struct {
 func (p *pageBuilder) read(r *store.Reader) (*apiv1.FindListingsResponse, error) {
 	lastKey := p.after.key
 	started := time.Now()
-	isEnd, err := r.Behind(p.view.Version, lastKey, p.kind, func(pos *store.Place) (bool, error) {
+	isEnd, err := r.ListingsAfter(p.view.Version, lastKey, p.kind, func(pos *store.ListingCursor) (bool, error) {
 		if int(p.resp.Read) >= p.maxReads || p.resp.Read > 0 && time.Since(started) >= maxPageTime {
 			return false, nil
 		}
@@ -164,7 +164,7 @@ func (p *pageBuilder) read(r *store.Reader) (*apiv1.FindListingsResponse, error)
 
 // add adds a listing to the page if it matches the filter. If the page is full, add returns true,
 // and the listing starts the next page.
-func (p *pageBuilder) add(pos *store.Place) (isFull bool, err error) {
+func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 	record, err := pos.Listing()
 	if err != nil {
 		return false, err
@@ -189,7 +189,7 @@ func (p *pageBuilder) add(pos *store.Place) (isFull bool, err error) {
 
 // listingState computes a listing's state the same way as [Service.Listings], taking the subject's
 // other listings into account.
-func (p *pageBuilder) listingState(pos *store.Place, record *risk.Standing) (risk.ListingState, error) {
+func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.ListingDetail) (risk.ListingState, error) {
 	subject := store.Key{Kind: pos.Key.Kind, Token: pos.Key.Token}
 	if subject != p.weighedSubject {
 		subjectListings, err := pos.Subject(record, p.now)
@@ -197,7 +197,7 @@ func (p *pageBuilder) listingState(pos *store.Place, record *risk.Standing) (ris
 			return 0, err
 		}
 		p.resp.Read += uint32(len(subjectListings))
-		listings := make([]*risk.Standing, len(subjectListings))
+		listings := make([]*risk.ListingDetail, len(subjectListings))
 		for i := range subjectListings {
 			listings[i] = &subjectListings[i]
 		}

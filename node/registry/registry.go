@@ -111,7 +111,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		var standings []*risk.Standing
+		var standings []*risk.ListingDetail
 		for i := range records {
 			standings = append(standings, &records[i])
 		}
@@ -119,7 +119,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		for _, standing := range standings {
 			message := wire.Listing(standing, now)
 			message.State = weight.StateOf(standing, now).String()
-			if message.Why, err = reader.Why(view.Version, &standing.Listing); err != nil {
+			if message.Why, err = reader.ChangeReason(view.Version, &standing.Listing); err != nil {
 				return nil, env.InternalError(err)
 			}
 			if message.Findings, err = readFindings(reader, view.Version, standing.Listing.ID); err != nil {
@@ -180,7 +180,7 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 	timeout := time.NewTimer(exportTimeout)
 	defer timeout.Stop()
 	isExported := func(l *risk.Listing) bool { return isWanted(l) && (includeEnded || l.ActiveAt(now)) }
-	return s.store.Export(ctx, isExported, func(standing *risk.Standing) error {
+	return s.store.Export(ctx, isExported, func(standing *risk.ListingDetail) error {
 		if !includeEnded && !standing.ActiveAt(now) { // not in effect yet
 			return nil
 		}
@@ -206,7 +206,7 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	activation, err := s.store.RulesForce()
+	activation, err := s.store.RulesActivation()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
@@ -259,7 +259,7 @@ func (s *Service) Policy(context.Context, *apiv1.PolicyRequest) (*apiv1.PolicyRe
 
 // Lives returns the maximum lifetime of a listing for each risk code.
 func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesResponse, error) {
-	lives, err := s.store.Lives()
+	lives, err := s.store.MaxLifetimes()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}

@@ -32,7 +32,7 @@ func newTestService(t testing.TB) *testService {
 	if err != nil {
 		t.Fatal(err)
 	}
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(tx store.Cut) { checker.Absorb(serving.BatchOf(tx)) }})
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(tx store.TransactionChanges) { checker.Absorb(serving.BatchOf(tx)) }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	if s.checker.Load().Head.Size == 0 {
 		return ErrNoState
 	}
-	if err := s.keys.Missing(); err != nil {
+	if err := s.keys.Err(); err != nil {
 		return status.Error(codes.Unavailable, err.Error())
 	}
 	for {
@@ -74,7 +74,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		// use. s.keys learns of a new scope or key before s.checker gets the listing that needs it.
 		// So if no key is missing and the scopes did not change during the check, the query had all
 		// necessary tokens. Otherwise, retry.
-		if err := s.keys.Missing(); err != nil {
+		if err := s.keys.Err(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
@@ -105,7 +105,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	if err := s.config.Stage.validatePurpose(decoded.payment.Purpose); err != nil {
 		return wire.Refuse(codes.PermissionDenied, err)
 	}
-	// Keys.Nobody and Keys.Products read the raw identifiers through q.Origin.
+	// Keys.NonIdentifyingNote and Keys.Products read the raw identifiers through q.Origin.
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution = scratch.caller.Institution
@@ -141,7 +141,7 @@ var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is em
 // identifier. An error without a gRPC status means that only the identifier is invalid. Tokens can
 // accompany such an error, because earlier releases listed some identifiers that are rejected
 // today.
-func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.Asked, error) {
+func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.TokenLookup, error) {
 	decoded := &scratch.decoded
 	switch {
 	case subject.unreadable:

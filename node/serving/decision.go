@@ -32,11 +32,11 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	message, advice := &response.message, scratch.verdict.Advice
 	message.BrakedRules = scratch.verdict.BrakedRules
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
-	if s.config.Decisions == nil || !scratch.isServed || !s.config.Decisions.Keeps() {
+	if s.config.Decisions == nil || !scratch.isServed || !s.config.Decisions.IsEnabled() {
 		return
 	}
-	s.config.Decisions.Name(&scratch.turn, message, &response.id)
-	s.config.Decisions.Keep(&scratch.turn, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isIdentified(&scratch.verdict))
+	s.config.Decisions.AssignID(&scratch.turn, message, &response.id)
+	s.config.Decisions.Record(&scratch.turn, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isIdentified(&scratch.verdict))
 }
 
 // isIdentified reports whether the payer's identity check overrode a step_up. Such an answer is

@@ -38,7 +38,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 		CallerOf:   func(context.Context) identity.Identity { return nodeCaller },
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
-	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.Nobody, Products: config.Keys.Products, Noted: config.Metrics.Noted}
+	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountNote}
 	for _, edit := range edits {
 		edit(&config, &checkConfig)
 	}
@@ -69,7 +69,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 }
 
 // applyChanges updates the service after a store transaction, as a node does.
-func (f *fixture) applyChanges(changes store.Cut) {
+func (f *fixture) applyChanges(changes store.TransactionChanges) {
 	if changes.ScopesChanged || changes.EpochsChanged {
 		if err := f.keys.Refresh(f.Store); err != nil {
 			f.t.Error(err)

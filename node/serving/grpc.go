@@ -19,12 +19,12 @@ const maxBatch = 1024
 
 // ServerOptions returns the options that a gRPC server needs to answer checks.
 func (s *Service) ServerOptions() []grpc.ServerOption {
-	return []grpc.ServerOption{grpc.InTapHandle(s.Arrive), grpc.ForceServerCodecV2(wire.NewCodec())}
+	return []grpc.ServerOption{grpc.InTapHandle(s.AdmitCall), grpc.ForceServerCodecV2(wire.NewCodec())}
 }
 
-// Arrive is called when the headers of a gRPC call have arrived. It refuses a check that would have to
+// AdmitCall is called when the headers of a gRPC call have arrived. It refuses a check that would have to
 // wait too long.
-func (s *Service) Arrive(ctx context.Context, call *tap.Info) (context.Context, error) {
+func (s *Service) AdmitCall(ctx context.Context, call *tap.Info) (context.Context, error) {
 	return s.shedder.arrive(ctx, call)
 }
 

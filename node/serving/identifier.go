@@ -8,10 +8,10 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Itself returns the tokens (keyed hashes) for the exact identifier, omitting those for parent
+// ExactTokens returns the tokens (keyed hashes) for the exact identifier, omitting those for parent
 // domains and address prefixes. It returns one token for every key that the node has, including
 // retired keys, so that old records can be matched.
-func (k *Keys) Itself(kind risk.Kind, value string) ([]risk.Asked, error) {
+func (k *Keys) ExactTokens(kind risk.Kind, value string) ([]risk.TokenLookup, error) {
 	subject, err := token.Normalise(kind, value)
 	if err != nil {
 		return nil, err
@@ -20,20 +20,20 @@ func (k *Keys) Itself(kind risk.Kind, value string) ([]risk.Asked, error) {
 	if state := k.Current(); state != nil {
 		codes = state.codes
 	}
-	var tokens []risk.Asked
+	var tokens []risk.TokenLookup
 	for _, key := range k.secrets {
 		ring, err := token.NewKeyring(token.NewKey(key.Epoch, key.Secret))
 		if err != nil {
 			return nil, err
 		}
-		tokens = append(tokens, ring.WithCodes(codes).Itself(subject)...)
+		tokens = append(tokens, ring.WithCodes(codes).ExactTokens(subject)...)
 	}
 	return tokens, nil
 }
 
-// NamesPerson reports whether text contains a card number, a Chinese identity number, a mobile
+// ContainsPersonalIdentifier reports whether text contains a card number, a Chinese identity number, a mobile
 // number or an e-mail address. Package client/mask detects more kinds of identifiers.
-func NamesPerson(text string) bool {
+func ContainsPersonalIdentifier(text string) bool {
 	isValid := func(kind risk.Kind, value string) bool {
 		_, err := token.Normalise(kind, value)
 		return err == nil

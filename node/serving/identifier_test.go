@@ -20,8 +20,8 @@ func TestIdentifiersOfPersonsInTextsAreRecognised(t *testing.T) {
 		"called 13*******00":                  false,
 		"refund 995000 of order 20261222001":  false,
 	} {
-		if got := NamesPerson(text); got != want {
-			t.Errorf("NamesPerson(%q) = %t, want the opposite", text, got)
+		if got := ContainsPersonalIdentifier(text); got != want {
+			t.Errorf("ContainsPersonalIdentifier(%q) = %t, want the opposite", text, got)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestIdentifiersOfPersonsInTextsAreRecognised(t *testing.T) {
 func TestIdentifierHasATokenForEachKey(t *testing.T) {
 	secrets := []TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}, {Epoch: 3, Secret: [32]byte{3}}}
 	keys := NewKeys(secrets, nil)
-	got, err := keys.Itself(risk.KindPhone, "138 0013 8000")
+	got, err := keys.ExactTokens(risk.KindPhone, "138 0013 8000")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestIdentifierHasATokenForEachKey(t *testing.T) {
 			t.Errorf("epoch %d: %v, %v (%v)", secret.Epoch, got, tokens, err)
 		}
 	}
-	if _, err := keys.Itself(risk.KindIP, "300.1.1.1"); err == nil {
+	if _, err := keys.ExactTokens(risk.KindIP, "300.1.1.1"); err == nil {
 		t.Error("300.1.1.1 was accepted as an address")
 	}
 }

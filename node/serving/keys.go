@@ -28,7 +28,7 @@ type Keys struct {
 
 	mu      sync.Mutex // serialises Refresh
 	current atomic.Pointer[KeyState]
-	missing atomic.Pointer[error] // see Missing
+	missing atomic.Pointer[error] // see Err
 }
 
 // KeyState is the snapshot that one Refresh loaded.
@@ -65,16 +65,16 @@ func (k *Keys) Secrets() []TokenKey { return k.secrets }
 // Current returns the result of the last successful Refresh, or nil if there was none.
 func (k *Keys) Current() *KeyState { return k.current.Load() }
 
-// Missing returns an error if the node lacks a token key that is in use. The node must then refuse
+// Err returns an error if the node lacks a token key that is in use. The node must then refuse
 // checks, because it could not find the listings made with that key.
-func (k *Keys) Missing() error {
+func (k *Keys) Err() error {
 	if err := k.missing.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// Refresh reloads the data from the store. If it fails, the old data stays in place, and Missing
+// Refresh reloads the data from the store. If it fails, the old data stays in place, and Err
 // returns the error.
 func (k *Keys) Refresh(st *store.Store) error {
 	k.mu.Lock()

@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Bears returns the strictest advice that the listings of the request's subjects justify, ignoring
+// StrictestListingAdvice returns the strictest advice that the listings of the request's subjects justify, ignoring
 // rules. It also returns the ledger size on which the result is based. It neither records the
 // answer nor counts a payment.
-func (s *Service) Bears(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
+func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	request, err := req.MarshalVT()
 	if err != nil {
 		return 0, 0, status.Error(codes.InvalidArgument, err.Error())
@@ -29,7 +29,7 @@ func (s *Service) Bears(ctx context.Context, req *apiv1.CheckRequest, caller ide
 		return 0, 0, err
 	}
 	for {
-		if err := s.keys.Missing(); err != nil {
+		if err := s.keys.Err(); err != nil {
 			return 0, 0, status.Error(codes.Unavailable, err.Error())
 		}
 		keys := s.keys.Current()

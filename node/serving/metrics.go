@@ -82,8 +82,8 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// Noted counts a request field that was unreadable or ignored.
-func (m *Metrics) Noted(field string) { m.notedFields.WithLabelValues(field).Inc() }
+// CountNote counts a request field that was unreadable or ignored.
+func (m *Metrics) CountNote(field string) { m.notedFields.WithLabelValues(field).Inc() }
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
 func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {

@@ -41,7 +41,7 @@ func (s *Service) decodeRequest(q *decodedRequest, request []byte) error {
 		return nil
 	}
 	if fieldErr := (*fieldError)(nil); errors.As(err, &fieldErr) {
-		s.metrics.Noted(fieldErr.field)
+		s.metrics.CountNote(fieldErr.field)
 	}
 	return wire.Refuse(codes.InvalidArgument, err)
 }
@@ -69,7 +69,7 @@ func (s *Service) validatePayment(q *decodedRequest) error {
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
 			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.PayerCountry)
 	}
-	q.knownCodes.Keep(p)
+	q.knownCodes.Set(p)
 	return nil
 }
 
@@ -77,7 +77,7 @@ func isKnownCode(code string, vocabulary *risk.Vocabulary, customCodes []string)
 	if code == "" || vocabulary.Has(code) || slices.Contains(customCodes, code) {
 		return true
 	}
-	_, ok := vocabulary.Named(code)
+	_, ok := vocabulary.Canonical(code)
 	return ok
 }
 

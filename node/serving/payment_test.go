@@ -33,7 +33,7 @@ rules:
 func newWordFixture(t *testing.T) *fixture {
 	f := newFixture(t, func(nodeConfig *Config, checks *check.Config) {
 		nodeConfig.Words = config.Words{Scene: []string{"counter"}, Currency: []string{"PTS"}}
-		checks.Known = nodeConfig.Words.Known
+		checks.Known = nodeConfig.Words.Contains
 	})
 	f.At = time.Date(2026, 3, 1, 12, 0, 0, 0, time.FixedZone("", 8*3600))
 	f.checker.SetFresh(f.At)

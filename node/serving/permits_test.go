@@ -100,13 +100,13 @@ func TestBearsIgnoresRules(t *testing.T) {
 	f.At = f.At.Add(time.Second)
 	f.checker.SetFresh(f.At)
 	for value, want := range map[string]risk.Advice{"0102/1": risk.StepUp, "0102/2": risk.Allow} {
-		advice, size, err := f.Bears(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: value}}}, nodeCaller)
+		advice, size, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: value}}}, nodeCaller)
 		if err != nil || advice != want || size == 0 {
 			t.Errorf("%s: %s from size %d, %v; want %s", value, advice, size, err, want)
 		}
 	}
 	f.At = f.At.Add(time.Hour)
-	if _, _, err := f.Bears(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "out of touch") {
+	if _, _, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "out of touch") {
 		t.Errorf("stale node: got %v, want an out of touch error", err)
 	}
 }

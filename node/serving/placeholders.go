@@ -9,64 +9,64 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Nobody reports whether a listed value is unspecific, meaning that it identifies no single person
+// NonIdentifyingNote reports whether a listed value is unspecific, meaning that it identifies no single person
 // or company. Examples are placeholders such as "null" and the domains of mail providers; see
-// [token.Nobody]. If the request contains only the value's token (keyed hash), the token is
+// [token.NonIdentifyingReason]. If the request contains only the value's token (keyed hash), the token is
 // compared with those of all known unspecific values.
-func (k *Keys) Nobody(q *check.Query, subject int, asked *risk.Asked) (check.Note, bool) {
+func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, asked *risk.TokenLookup) (check.Note, bool) {
 	queried := &q.Subjects[subject]
 	value := ""
 	if scratch, ok := q.Origin.(*checkScratch); ok && subject < len(scratch.decoded.subjects) {
 		value = scratch.decoded.subjects[subject].value
 	}
 	reason := k.Current().unspecificReason(queried.Kind, value, asked)
-	if reason == token.Somebody {
+	if reason == token.Identifying {
 		return check.Note{}, false
 	}
 	return unspecificNote(subject, reason), true
 }
 
-func unspecificNote(subject int, reason token.Nobody) check.Note {
+func unspecificNote(subject int, reason token.NonIdentifyingReason) check.Note {
 	return check.Note{Subject: subject,
 		Text:   "the value " + reason.String() + ", so the listings of members do not count",
 		TextZH: "该值" + reason.Chinese() + "，成员机构对其的报送不计入"}
 }
 
-// unspecificReason returns why a value is unspecific, or token.Somebody if it is specific.
-func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.Asked) token.Nobody {
+// unspecificReason returns why a value is unspecific, or token.Identifying if it is specific.
+func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.TokenLookup) token.NonIdentifyingReason {
 	if value != "" {
 		if reason, isKnown := k.quickUnspecificReason(kind, value, asked); isKnown {
 			return reason
 		}
 		normalised, err := token.Normalise(kind, value)
 		if err != nil {
-			return token.Somebody
+			return token.Identifying
 		}
-		return token.NobodyAsked(normalised, *asked)
+		return token.WhyLookupIgnored(normalised, *asked)
 	}
 	reason := k.unspecificTokens.reasons[*asked]
 	if reason == token.MailProvider && kind != risk.KindEmail {
-		return token.Somebody
+		return token.Identifying
 	}
 	return reason
 }
 
 // quickUnspecificReason is a fast path for unspecificReason that avoids normalising the identifier.
 // isKnown is false if it cannot decide.
-func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *risk.Asked) (reason token.Nobody, isKnown bool) {
+func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
 	switch kind {
 	case risk.KindDomain, risk.KindEmail, risk.KindURL: // 163.com contains digits, but is a mail provider
-		return token.Somebody, false
+		return token.Identifying, false
 	}
 	switch {
 	case asked.Kind != kind:
-		return token.Somebody, false
+		return token.Identifying, false
 	case k.unspecificTokens.isValueMissing(asked):
 		return k.unspecificTokens.reasons[*asked], true
 	case kind == risk.KindIP:
-		return token.Somebody, !token.UnroutedIP(value)
+		return token.Identifying, !token.UnroutedIP(value)
 	}
-	return token.Somebody, token.HasNumber(value)
+	return token.Identifying, token.HasNumber(value)
 }
 
 // notePayeeMissing adds a warning if all of the payee's identifiers are placeholders, because no
@@ -94,7 +94,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 
 // isValueMissing reports whether a subject's value is a placeholder or a private address. tokens
 // holds the subject's tokens.
-func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.Asked) bool {
+func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLookup) bool {
 	for i := range tokens {
 		if a := &tokens[i]; a.Kind == subject.kind && k.unspecificTokens.isValueMissing(a) {
 			return true
@@ -109,18 +109,18 @@ func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.Asked) 
 		return false
 	}
 	normalised, err := token.Normalise(subject.kind, subject.value)
-	return err == nil && countsAsMissing(token.NobodyOf(normalised))
+	return err == nil && countsAsMissing(token.WhyNonIdentifying(normalised))
 }
 
 // countsAsMissing reports whether a value that is unspecific for this reason counts as missing. A
 // mail provider's domain does not, because the provider itself can be a payee.
-func countsAsMissing(reason token.Nobody) bool {
+func countsAsMissing(reason token.NonIdentifyingReason) bool {
 	return reason == token.Placeholder || reason == token.Unrouted
 }
 
 // unspecificTokens holds the tokens of all known unspecific values.
 type unspecificTokens struct {
-	reasons map[risk.Asked]token.Nobody
+	reasons map[risk.TokenLookup]token.NonIdentifyingReason
 	// missing is a bit filter over the tokens that count as missing, indexed by missingBit. A clear
 	// bit saves the map lookup.
 	missing [1 << missingBits / 64]uint64
@@ -133,7 +133,7 @@ func missingBit(t *risk.Token) uint32 {
 	return uint32(t[0])<<8 | uint32(t[1])
 }
 
-func (set *unspecificTokens) isValueMissing(a *risk.Asked) bool {
+func (set *unspecificTokens) isValueMissing(a *risk.TokenLookup) bool {
 	bit := missingBit(&a.Token)
 	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*a])
 }
@@ -144,7 +144,7 @@ func loadUnspecificTokens(ring *token.Keyring, previous *KeyState) *unspecificTo
 	if previous != nil && slices.Equal(previous.Ring.Epochs(), ring.Epochs()) {
 		return previous.unspecificTokens
 	}
-	set := &unspecificTokens{reasons: ring.NobodyTokens()}
+	set := &unspecificTokens{reasons: ring.NonIdentifyingTokens()}
 	for asked, reason := range set.reasons {
 		if countsAsMissing(reason) {
 			bit := missingBit(&asked.Token)

@@ -111,7 +111,7 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 		f.t.Fatal(err)
 	}
 	out, keys := &apiv1.Subject{Kind: s.Kind, Role: s.Role}, f.keys.Current()
-	normalised = token.Askable(normalised)
+	normalised = token.SubstituteNonIdentifying(normalised)
 	tokens := keys.Ring.AskSubject(nil, normalised, keys.Scopes)
 	if len(tokens) == 0 {
 		tokens = append(tokens, keys.Ring.ListSubject(normalised))
@@ -122,7 +122,7 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	return out
 }
 
-// The fast path quickUnspecificReason must agree with token.NobodyAsked.
+// The fast path quickUnspecificReason must agree with token.WhyLookupIgnored.
 func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 	f := newFixture(t)
 	keys := f.keys.Current()
@@ -141,7 +141,7 @@ func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 			}
 			for i := range tokens {
 				reason, isKnown := keys.quickUnspecificReason(kind, value, &tokens[i])
-				if want := token.NobodyAsked(s, tokens[i]); isKnown && reason != want {
+				if want := token.WhyLookupIgnored(s, tokens[i]); isKnown && reason != want {
 					t.Errorf("%s %q: %q, want %q", kind, value, reason, want)
 				} else if isKnown {
 					fastPathCount++

@@ -28,7 +28,7 @@ type requestContent struct {
 	phase         string
 	purpose       string
 	subjects      []requestSubject
-	tokens        []risk.Asked
+	tokens        []risk.TokenLookup
 	minSize       uint64
 	maxAgeMillis  int64
 	scopesVersion uint64
@@ -143,7 +143,7 @@ func (q *decodedRequest) completePayment() (err error) {
 			return &fieldError{"payment.purpose", fmt.Errorf("payment.%w", err)}
 		}
 	}
-	q.hasKnownCodes = q.knownCodes.Are(p)
+	q.hasKnownCodes = q.knownCodes.Matches(p)
 	return validateCodes(p, q.hasKnownCodes)
 }
 
@@ -230,7 +230,7 @@ func (s *requestSubject) validate(unread string) error {
 }
 
 func (q *decodedRequest) readToken(data []byte) error {
-	var asked risk.Asked
+	var asked risk.TokenLookup
 	var token []byte
 	var kind string
 	var scope [2]uint64 // family and length
@@ -274,9 +274,9 @@ func (q *decodedRequest) readToken(data []byte) error {
 // rest of data for the slow path.
 func (q *decodedRequest) readShortTokens(data []byte) []byte {
 	const tokensTag = 4<<3 | byte(protowire.BytesType)
-	for len(data) > 2 && data[0] == tokensTag && data[1] < 0x80 && int(data[1]) <= len(data)-2 && len(q.tokens) < risk.MaxAsked {
+	for len(data) > 2 && data[0] == tokensTag && data[1] < 0x80 && int(data[1]) <= len(data)-2 && len(q.tokens) < risk.MaxTokenLookups {
 		end, last := 2+int(data[1]), len(q.tokens)
-		q.tokens = append(q.tokens, risk.Asked{})
+		q.tokens = append(q.tokens, risk.TokenLookup{})
 		token, ok := readShortToken(data[2:end], &q.tokens[last])
 		if !ok {
 			q.tokens = q.tokens[:last]
@@ -290,7 +290,7 @@ func (q *decodedRequest) readShortTokens(data []byte) []byte {
 // readShortToken is a fast path for the encoding that most clients produce: optional kind, optional
 // scope, epoch and token, in that order and with one-byte tags and lengths. It returns false for
 // any other input, and the caller must then use the slow path.
-func readShortToken(data []byte, asked *risk.Asked) (token []byte, ok bool) {
+func readShortToken(data []byte, asked *risk.TokenLookup) (token []byte, ok bool) {
 	const (
 		kindTag, scopeTag, tokenTag = 1<<3 | byte(protowire.BytesType), 2<<3 | byte(protowire.BytesType), 4<<3 | byte(protowire.BytesType)
 		familyTag, lengthTag        = 1 << 3, 2 << 3
@@ -318,9 +318,9 @@ func readShortToken(data []byte, asked *risk.Asked) (token []byte, ok bool) {
 	return data[4:], true
 }
 
-func (q *decodedRequest) addToken(asked risk.Asked, token []byte) error {
-	if len(q.tokens) >= risk.MaxAsked {
-		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: more than %d are given in one check; name fewer subjects", risk.MaxAsked)
+func (q *decodedRequest) addToken(asked risk.TokenLookup, token []byte) error {
+	if len(q.tokens) >= risk.MaxTokenLookups {
+		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: more than %d are given in one check; name fewer subjects", risk.MaxTokenLookups)
 	}
 	copy(asked.Token[:], token)
 	q.tokens = append(q.tokens, asked)

@@ -94,12 +94,14 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 		"subjects[1].tokens[0].scope: ":           editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 1 }),
 		`subjects[1].tokens[0].kind: "x" is not`:  editToken(func(t *apiv1.AskedToken) { t.Kind = "x" }),
 		"subjects: more than 16 are given":        func(m *apiv1.CheckRequest) { m.Subjects = slices.Repeat(m.Subjects, 22) },
-		"token: more than":                        func(m *apiv1.CheckRequest) { m.Subjects[1].Tokens = slices.Repeat(m.Subjects[1].Tokens, risk.MaxAsked) },
-		"CheckRequest has field 999":              func(m *apiv1.CheckRequest) { m.ProtoReflect().SetUnknown(unknown) },
-		"Payment has field 999":                   func(m *apiv1.CheckRequest) { m.Payment.ProtoReflect().SetUnknown(unknown) },
-		"Subject has field 999":                   func(m *apiv1.CheckRequest) { m.Subjects[0].ProtoReflect().SetUnknown(unknown) },
-		"AskedToken has field 999":                editToken(func(t *apiv1.AskedToken) { t.ProtoReflect().SetUnknown(unknown) }),
-		"Scope has field 999":                     editToken(func(t *apiv1.AskedToken) { t.Scope.ProtoReflect().SetUnknown(unknown) }),
+		"token: more than": func(m *apiv1.CheckRequest) {
+			m.Subjects[1].Tokens = slices.Repeat(m.Subjects[1].Tokens, risk.MaxTokenLookups)
+		},
+		"CheckRequest has field 999": func(m *apiv1.CheckRequest) { m.ProtoReflect().SetUnknown(unknown) },
+		"Payment has field 999":      func(m *apiv1.CheckRequest) { m.Payment.ProtoReflect().SetUnknown(unknown) },
+		"Subject has field 999":      func(m *apiv1.CheckRequest) { m.Subjects[0].ProtoReflect().SetUnknown(unknown) },
+		"AskedToken has field 999":   editToken(func(t *apiv1.AskedToken) { t.ProtoReflect().SetUnknown(unknown) }),
+		"Scope has field 999":        editToken(func(t *apiv1.AskedToken) { t.Scope.ProtoReflect().SetUnknown(unknown) }),
 	} {
 		m := wholeRequest()
 		edit(m)

@@ -218,14 +218,14 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 		lookup.end = len(scratch.tokens)
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
-	stale, err := r.checks.checker.Recall(scratch.tokens, scratch.tokenStates)
+	stale, err := r.checks.checker.LookupTokens(scratch.tokens, scratch.tokenStates)
 	// If the keys or scopes have changed, scratch.tokens may lack some tokens; see Service.answer.
-	isCurrent := err == nil && r.checks.keys.Missing() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
+	isCurrent := err == nil && r.checks.keys.Err() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
 	for i := range lookups {
 		lookup := &lookups[i]
 		state := check.Unlisted
 		for j, tokenState := range scratch.tokenStates[firstToken:lookup.end] {
-			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Somebody {
+			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
 				// The value is a placeholder or similar, for which only the hub's listings count.
 				// Leave it to isListed.
 				tokenState = check.Unread
@@ -249,7 +249,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 // invalid, or if the data is stale and no listing was found, because a Redis reply cannot carry a
 // warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {
-	if err := r.checks.keys.Missing(); err != nil {
+	if err := r.checks.keys.Err(); err != nil {
 		return false, err
 	}
 	for {
@@ -264,7 +264,7 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 		q.Subjects = append(q.Subjects[:0], check.Subject{Kind: kind, Role: risk.RoleOther, Asked: tokens})
 		listed, stale, err := r.checks.checker.Member(q, &scratch.verdict)
 		if err == nil {
-			err = r.checks.keys.Missing() // see Service.answer
+			err = r.checks.keys.Err() // see Service.answer
 		}
 		switch {
 		case err != nil:

@@ -43,7 +43,7 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 
 // foreignMessage returns the part of the answer that other institutions need to apply their local
 // overrides (exceptions). institution is the name of the institution that runs this node.
-func foreignMessage(institution string, f *check.Foreign) *apiv1.OtherInstitution {
+func foreignMessage(institution string, f *check.ForeignDetails) *apiv1.OtherInstitution {
 	m := &apiv1.OtherInstitution{Name: institution, OnError: f.OnError.String()}
 	for i := range f.Unlisted {
 		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i], true))
@@ -69,7 +69,7 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
-		m.Taken = wire.Taken(&r.Taken)
+		m.Taken = wire.MeasureCounts(&r.Taken)
 	}
 	return m
 }

@@ -42,7 +42,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 	if err != nil {
 		return err
 	}
-	activation, err := st.RulesForce()
+	activation, err := st.RulesActivation()
 	if err != nil {
 		return err
 	}
@@ -101,9 +101,9 @@ func setPreviousSet(b *check.Batch, since int64) {
 }
 
 // rulesOff returns the rules of a set that are turned off at the time now.
-func rulesOff(activation *risk.RulesForce, set check.RuleSet, now int64) []check.RuleOff {
+func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
-	for _, o := range activation.Of(sha256.Sum256(set.Text), now) {
+	for _, o := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
 		off = append(off, check.RuleOff{Rule: o.Rule, Until: o.Until})
 	}
 	return off

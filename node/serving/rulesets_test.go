@@ -44,7 +44,7 @@ func describeRuleSets(t *testing.T, st *store.Store, institution string) string 
 func TestEachInstitutionRunsTheRuleSetOfItsStage(t *testing.T) {
 	l := ledgertest.New(t)
 	var err error
-	if l.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(store.Cut) {}}); err != nil {
+	if l.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(store.TransactionChanges) {}}); err != nil {
 		t.Fatal(err)
 	}
 	defer l.Store.Close()

@@ -69,15 +69,15 @@ type checkScratch struct {
 	decoded     decodedRequest
 	query       check.Query
 	verdict     risk.Verdict
-	foreign     check.Foreign // data for the answer to another institution
-	tokens      []risk.Asked
-	tokenStates []check.Known // which tokens are listed, for Redis clients
+	foreign     check.ForeignDetails // data for the answer to another institution
+	tokens      []risk.TokenLookup
+	tokenStates []check.TokenStatus // which tokens are listed, for Redis clients
 	reply       reply
-	turn        decisions.Turn        // data for Config.Decisions
-	tally       tally                 // answers that are not in the metrics yet
-	unrecorded  uint64                // answers that Config.Record has dropped
-	payments    [risk.Deny + 1]uint32 // certain answers, by advice; see PaymentCounter
-	uncertain   [risk.Deny + 1]uint32 // uncertain answers, by advice
+	turn        decisions.RequestState // data for Config.Decisions
+	tally       tally                  // answers that are not in the metrics yet
+	unrecorded  uint64                 // answers that Config.Record has dropped
+	payments    [risk.Deny + 1]uint32  // certain answers, by advice; see PaymentCounter
+	uncertain   [risk.Deny + 1]uint32  // uncertain answers, by advice
 }
 
 // New returns a service.

@@ -14,11 +14,11 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
 
-func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, check.Sum, error) {
+func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }
 
-func (s *source) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.Standing, check.Sum, error) {
+func (s *source) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, check.Sum, error) {
 	list, sum, err := s.Reader.StandingAt(version, kind, token, now)
 	if errors.Is(err, store.ErrVersionGone) {
 		return nil, 0, fmt.Errorf("%w: %w", check.ErrGone, err)
@@ -36,18 +36,18 @@ func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.
 
 // BatchOf converts the changes of a store transaction to a batch for the checker. It omits changes
 // to the rules and the policy.
-func BatchOf(changes store.Cut) check.Batch {
+func BatchOf(changes store.TransactionChanges) check.Batch {
 	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time, Protocol: changes.Protocol,
 		Linked: touchedKeys(changes.Linked), Unlinked: touchedKeys(changes.Unlinked)}
 }
 
-func touchedKeys(list []store.Touched) []check.Touched {
+func touchedKeys(list []store.TokenChange) []check.KeySum {
 	if len(list) == 0 {
 		return nil
 	}
-	keys := make([]check.Touched, len(list))
+	keys := make([]check.KeySum, len(list))
 	for i, t := range list {
-		keys[i] = check.Touched{Key: check.Key{Kind: t.Kind, Token: t.Token}, Sum: t.Delta}
+		keys[i] = check.KeySum{Key: check.Key{Kind: t.Kind, Token: t.Token}, Sum: t.Delta}
 	}
 	return keys
 }
@@ -83,10 +83,10 @@ func StateAt(st *store.Store, institution string) (check.Batch, error) {
 
 // Protections returns the subjects that reports alone must not stop. The slice is never nil,
 // because check.Batch needs an empty slice to remove the last protection.
-func Protections(st *store.Store) ([]*risk.Protected, error) {
+func Protections(st *store.Store) ([]*risk.ProtectionDetail, error) {
 	list, _, err := st.Protections()
 	if err != nil {
 		return nil, err
 	}
-	return append([]*risk.Protected{}, list...), nil
+	return append([]*risk.ProtectionDetail{}, list...), nil
 }

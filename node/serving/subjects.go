@@ -22,7 +22,7 @@ func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]
 	if err := scratch.decoded.decode(request); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
-	if err := s.keys.Missing(); err != nil {
+	if err := s.keys.Err(); err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	keys, payerSubjects := s.keys.Current(), []check.Subject{}

@@ -26,7 +26,7 @@ func (s *KeyState) mayNeedMoreTokens(subject check.Subject) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.keys, func(key TokenKey) bool {
-		return !slices.ContainsFunc(subject.Asked, func(a risk.Asked) bool { return a.Epoch == key.Epoch })
+		return !slices.ContainsFunc(subject.Asked, func(a risk.TokenLookup) bool { return a.Epoch == key.Epoch })
 	})
 }
 

@@ -14,7 +14,7 @@ func TestOldTokensMayMissNewListings(t *testing.T) {
 	newSubject := func(kind risk.Kind, epochs ...risk.Epoch) check.Subject {
 		s := check.Subject{Kind: kind}
 		for _, e := range epochs {
-			s.Asked = append(s.Asked, risk.Asked{Kind: kind, Epoch: e})
+			s.Asked = append(s.Asked, risk.TokenLookup{Kind: kind, Epoch: e})
 		}
 		return s
 	}

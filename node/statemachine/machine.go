@@ -29,7 +29,7 @@ func New(s *store.Store, onSync func(), verifyServers func(consensus.Position, [
 }
 
 // Position returns the position of the last applied entry.
-func (m *Machine) Position() consensus.Position { return PositionOf(m.store.Position()) }
+func (m *Machine) Position() consensus.Position { return ToConsensusPosition(m.store.Position()) }
 
 // LastAt returns the latest timestamp of any applied entry.
 func (m *Machine) LastAt() int64 { return m.store.LastAt() }
@@ -70,8 +70,8 @@ func (m *Machine) Sync() error {
 	return err
 }
 
-// PositionOf converts a store position to a consensus position.
-func PositionOf(p store.Position) consensus.Position {
+// ToConsensusPosition converts a store position to a consensus position.
+func ToConsensusPosition(p store.Position) consensus.Position {
 	return consensus.Position{Index: p.Index, Term: p.Term, Configuration: p.Configuration, ConfigurationIndex: p.ConfigurationIndex}
 }
 
@@ -88,7 +88,7 @@ func (m *Machine) OpenImage(checkNeeded func() error) (consensus.Image, error) {
 // imageAdapter adapts a store.Image to consensus.Image.
 type imageAdapter struct{ *store.Image }
 
-func (i imageAdapter) Position() consensus.Position { return PositionOf(i.Image.Position()) }
+func (i imageAdapter) Position() consensus.Position { return ToConsensusPosition(i.Image.Position()) }
 
 // StageImage prepares to receive a snapshot from another node.
 func (m *Machine) StageImage() (consensus.Staging, error) {

@@ -21,7 +21,7 @@ type Rechecker struct {
 	// lookupCountedFacts returns the counters, such as payee.count_1h, that a rule set reads. Only
 	// these counters were recorded while the set was active. It returns nil if the set is no longer
 	// stored.
-	lookupCountedFacts func(version uint32) *rules.Wants
+	lookupCountedFacts func(version uint32) *rules.NeededFacts
 
 	facts            rules.Facts
 	query            check.Query
@@ -39,7 +39,7 @@ func (s *Service) NewRechecker(coversAllListings func([]check.Subject, uint64) b
 }
 
 // NewRechecker returns a [Rechecker] that uses the checker's current state.
-func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject, uint64) bool, lookupCountedFacts func(version uint32) *rules.Wants) *Rechecker {
+func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject, uint64) bool, lookupCountedFacts func(version uint32) *rules.NeededFacts) *Rechecker {
 	return &Rechecker{checker: checker, coversAllListings: coversAllListings, lookupCountedFacts: lookupCountedFacts}
 }
 
@@ -80,7 +80,7 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	if !ok {
 		countedFacts := r.lookupCountedFacts(version)
 		if countedFacts == nil {
-			countedFacts = &rules.Wants{}
+			countedFacts = &rules.NeededFacts{}
 		}
 		for _, program := range r.programs {
 			if program != nil {
@@ -108,7 +108,7 @@ func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 
 // lookupCountedFacts returns the counters that a rule set reads, or nil if the set cannot be
 // loaded.
-func (s *Service) lookupCountedFacts(version uint32) *rules.Wants {
+func (s *Service) lookupCountedFacts(version uint32) *rules.NeededFacts {
 	source, _, err := s.state.RuleSource(version)
 	if err != nil || source == nil {
 		return nil
@@ -117,7 +117,7 @@ func (s *Service) lookupCountedFacts(version uint32) *rules.Wants {
 	if err != nil {
 		return nil
 	}
-	return program.Wants()
+	return program.NeededFacts()
 }
 
 // isFullyRead reports whether all fields of the original query were readable.

@@ -42,7 +42,7 @@ func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, erro
 	return call, nil
 }
 
-// dayMillis is the window for the [MostAnswers] limit.
+// dayMillis is the window for the [MaxAnswersPerDay] limit.
 const dayMillis = int64(24 * 60 * 60 * 1000)
 
 // AnswerHub answers a question from the hub with noisy counts of this institution's payments. It
@@ -59,18 +59,18 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	if archive == nil {
 		return nil, status.Error(codes.FailedPrecondition, "keeps no decisions")
 	}
-	recentAnswers, err := archive.Questions(ctx, now-dayMillis, MostAnswers)
+	recentAnswers, err := archive.Questions(ctx, now-dayMillis, MaxAnswersPerDay)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
-	if len(recentAnswers) >= MostAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the limit; ask again at %s", MostAnswers, apiv1.Moment(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
+	if len(recentAnswers) >= MaxAnswersPerDay {
+		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the limit; ask again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
 	secret, err := s.loadCrowdSecret()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	crowd, asker := Crowd{Secret: secret}, answers.Asker{Institution: s.Institution()}
+	crowd, asker := Anonymizer{Secret: secret}, answers.Asker{Institution: s.Institution()}
 	record := &apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
 	if tryReq := call.Try; tryReq != nil {
 		hash := sha256.Sum256(slices.Concat(tryReq.Source, tryReq.Policy)) // only one of the two is set
@@ -78,21 +78,21 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		if record.Answer.Trial, err = s.tryRules(ctx, asker, tryReq); err != nil {
 			return nil, err
 		}
-		crowd.Trial(record.Answer.Trial, tryReq.FromMs)
+		crowd.AnonymizeTrial(record.Answer.Trial, tryReq.FromMs)
 	} else {
 		record.FromMs, record.ToMs = call.Hits.FromMs, call.Hits.ToMs
 		if record.Answer.Hits, err = s.countHits(ctx, asker, call.Hits); err != nil {
 			return nil, err
 		}
-		crowd.Hits(record.Answer.Hits, call.Hits.FromMs)
+		crowd.AnonymizeHits(record.Answer.Hits, call.Hits.FromMs)
 	}
-	if !archive.NoteQuestion(record) {
+	if !archive.RecordQuestion(record) {
 		return nil, status.Error(codes.FailedPrecondition, "cannot record the question now, so it does not answer; see its log")
 	}
 	return record.Answer, nil
 }
 
-// loadCrowdSecret returns the secret that seeds the noise in [Crowd], creating it on first use. If
+// loadCrowdSecret returns the secret that seeds the noise in [Anonymizer], creating it on first use. If
 // we crash before it reaches the disk, the next question creates a new secret.
 func (s *Service) loadCrowdSecret() ([]byte, error) {
 	path := filepath.Join(s.Config.Data, "decisions", "secret")

@@ -37,8 +37,8 @@ func BenchmarkTrial(b *testing.B) {
 	b.ResetTimer()
 	started := cpuTime(b)
 	for range b.N {
-		trial := New(active, candidate, 5, func(uint32) *rules.Wants { return active.Wants() })
-		walk := &decisions.Walk{Institution: "acme", To: time.Now().UnixMilli() + 1, See: trial.See, More: func(int64) bool { return !trial.Full() }}
+		trial := New(active, candidate, 5, func(uint32) *rules.NeededFacts { return active.NeededFacts() })
+		walk := &decisions.Walk{Institution: "acme", To: time.Now().UnixMilli() + 1, See: trial.Add, More: func(int64) bool { return !trial.Full() }}
 		if _, err := archive.Walk(b.Context(), walk); err != nil {
 			b.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 		b.Fatal(err)
 	}
 	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
-	var turn decisions.Turn
+	var turn decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
 	for i := range answerCount {
 		if i%10_000 == 0 {
@@ -92,15 +92,15 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 		for n, kind := range []risk.Kind{risk.KindMerchant, risk.KindPhone, risk.KindDevice, risk.KindCard} {
 			var token risk.Token
 			binary.LittleEndian.PutUint64(token[:], uint64(i%50_000+1)*0x9e3779b97f4a7c15>>n)
-			q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: []risk.Role{risk.RolePayee, risk.RolePayer}[min(n, 1)], Asked: []risk.Asked{{Kind: kind, Epoch: 1, Token: token}}})
+			q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: []risk.Role{risk.RolePayee, risk.RolePayer}[min(n, 1)], Asked: []risk.TokenLookup{{Kind: kind, Epoch: 1, Token: token}}})
 		}
 		if err := checker.Check(q, &verdict); err != nil {
 			b.Fatal(err)
 		}
 		answer, buffer := &apiv1.CheckResponse{Advice: "allow", RulesVersion: 1, RulesHash: make([]byte, 32), Root: make([]byte, 32), Size: 7}, decisions.IDText{}
 		turn.Begin(time.Now())
-		recorder.Name(&turn, answer, &buffer)
-		recorder.Keep(&turn, caller, q, answer, false)
+		recorder.AssignID(&turn, answer, &buffer)
+		recorder.Record(&turn, caller, q, answer, false)
 	}
 	return decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, nil)
 }

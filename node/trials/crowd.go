@@ -23,7 +23,7 @@ import (
 // derived from the payments and a secret, so repeating a question returns the same result.
 //
 // Third, averaging hundreds of similar questions could still reveal a count. So only the largest
-// rows are reported, a node answers at most [MostAnswers] questions a day, and the institution's
+// rows are reported, a node answers at most [MaxAnswersPerDay] questions a day, and the institution's
 // staff can review every question.
 const (
 	// Counts with fewer payments or payees than this are reported as "few".
@@ -34,17 +34,17 @@ const (
 	// maxRows is the maximum number of rows in a list that show a count. The rest are reported as
 	// "few".
 	maxRows = 30
-	// MostAnswers is the maximum number of questions from the hub that a node answers in 24 hours.
-	MostAnswers = 48
+	// MaxAnswersPerDay is the maximum number of questions from the hub that a node answers in 24 hours.
+	MaxAnswersPerDay = 48
 )
 
-// Crowd anonymizes results for another institution, so that they reveal no individual payment or
+// Anonymizer anonymizes results for another institution, so that they reveal no individual payment or
 // payee. Secret seeds the noise and never leaves the institution.
-type Crowd struct{ Secret []byte }
+type Anonymizer struct{ Secret []byte }
 
-// Trial removes the examples from result and blurs all its counts. fromMillis is the start of the
+// AnonymizeTrial removes the examples from result and blurs all its counts. fromMillis is the start of the
 // requested period.
-func (c Crowd) Trial(result *apiv1.TrialResult, fromMillis int64) {
+func (c Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) {
 	result.Examples = nil
 	c.blurReach(result.Reach, fromMillis)
 	c.blurCount(result.Passing)
@@ -54,8 +54,8 @@ func (c Crowd) Trial(result *apiv1.TrialResult, fromMillis int64) {
 	c.blurCount(result.Unknown)
 }
 
-// Hits blurs all counts in result. fromMillis is the start of the requested period.
-func (c Crowd) Hits(result *apiv1.HitsResult, fromMillis int64) {
+// AnonymizeHits blurs all counts in result. fromMillis is the start of the requested period.
+func (c Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 	c.blurReach(result.Reach, fromMillis)
 	for _, rule := range result.Rules {
 		c.blurTally(rule.Live)
@@ -66,7 +66,7 @@ func (c Crowd) Hits(result *apiv1.HitsResult, fromMillis int64) {
 
 // blurReach anonymizes the description of the payments covered. It hides node names and the exact
 // time of the oldest payment.
-func (c Crowd) blurReach(reach *apiv1.Reach, fromMillis int64) {
+func (c Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
 	c.blurCount(reach.Payments)
 	reach.LeftOut = reach.LeftOut / roundTo * roundTo
 	if reach.Cut == "" {
@@ -80,7 +80,7 @@ func (c Crowd) blurReach(reach *apiv1.Reach, fromMillis int64) {
 
 const minuteMillis = 60_000
 
-func (c Crowd) blurChange(change *apiv1.Change) {
+func (c Anonymizer) blurChange(change *apiv1.Change) {
 	c.blurTally(change.All)
 	for _, list := range []*[]*apiv1.Tally{&change.ByAdvice, &change.ByRule, &change.ByChannel, &change.ByAmount} {
 		c.blurTallies(list)
@@ -88,7 +88,7 @@ func (c Crowd) blurChange(change *apiv1.Change) {
 }
 
 // blurTallies blurs the rows of a list. Only the largest maxRows rows keep their counts.
-func (c Crowd) blurTallies(list *[]*apiv1.Tally) {
+func (c Anonymizer) blurTallies(list *[]*apiv1.Tally) {
 	for _, t := range *list {
 		c.blurTally(t)
 	}
@@ -98,7 +98,7 @@ func (c Crowd) blurTallies(list *[]*apiv1.Tally) {
 	}
 }
 
-func (c Crowd) blurTally(t *apiv1.Tally) {
+func (c Anonymizer) blurTally(t *apiv1.Tally) {
 	c.blurCount(t.All)
 	for _, count := range outcomeCounts(t) {
 		if c.blurCount(count); count != nil && t.All.Few > 0 {
@@ -109,7 +109,7 @@ func (c Crowd) blurTally(t *apiv1.Tally) {
 
 // blurCount adds noise to a count and rounds it. It reports the count as "few" instead if there are
 // too few payments or payees, or if one payee accounts for most payments.
-func (c Crowd) blurCount(count *apiv1.Count) {
+func (c Anonymizer) blurCount(count *apiv1.Count) {
 	if count == nil {
 		return
 	}
@@ -131,7 +131,7 @@ func (c Crowd) blurCount(count *apiv1.Count) {
 
 // noise returns a Laplace-distributed value with scale 1. The value is deterministic for a given
 // set of payments.
-func (c Crowd) noise(count *apiv1.Count) float64 {
+func (c Anonymizer) noise(count *apiv1.Count) float64 {
 	mac := hmac.New(sha256.New, c.Secret)
 	_ = binary.Write(mac, binary.BigEndian, []uint64{count.Payments, count.Sum}) // writing to a hash never fails
 	randomBits := binary.BigEndian.Uint64(mac.Sum(nil))
@@ -142,9 +142,9 @@ func (c Crowd) noise(count *apiv1.Count) float64 {
 	return magnitude
 }
 
-// PlainTrial prepares a result for the institution's own users, who may see exact counts. It
+// StripTrial prepares a result for the institution's own users, who may see exact counts. It
 // removes empty rows and the fields that are needed only for merging results.
-func PlainTrial(result *apiv1.TrialResult) {
+func StripTrial(result *apiv1.TrialResult) {
 	stripCount(result.Reach.Payments)
 	stripCount(result.Passing)
 	for _, c := range []*apiv1.Change{result.Stopped, result.Released} {
@@ -157,8 +157,8 @@ func PlainTrial(result *apiv1.TrialResult) {
 	stripCount(result.Unknown)
 }
 
-// PlainHits is like [PlainTrial], but keeps the rows of rules that never matched.
-func PlainHits(result *apiv1.HitsResult) {
+// StripHits is like [StripTrial], but keeps the rows of rules that never matched.
+func StripHits(result *apiv1.HitsResult) {
 	stripCount(result.Reach.Payments)
 	for _, rule := range result.Rules {
 		stripTally(rule.Live)

@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-var crowd = Crowd{Secret: []byte("of one institution")}
+var crowd = Anonymizer{Secret: []byte("of one institution")}
 
 // newCount returns a count whose payments are spread evenly over the payees.
 func newCount(payments, payees int) *apiv1.Count {
@@ -66,7 +66,7 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 		t.Errorf("400 counts: got %d distinct results, want at least 10: %v", len(reported), reported)
 	}
 	if otherCount := newCount(2_000, 100); true {
-		Crowd{Secret: []byte("of another")}.blurCount(otherCount)
+		Anonymizer{Secret: []byte("of another")}.blurCount(otherCount)
 		ourCount := newCount(2_000, 100)
 		if crowd.blurCount(ourCount); otherCount.Payments == ourCount.Payments {
 			t.Error("two institutions add the same noise to a count, so each could remove it from the other's count")
@@ -80,7 +80,7 @@ func TestDifferenceOfCountsHidesPayee(t *testing.T) {
 	lowerCount := 0
 	const tries = 1_000
 	for i := range tries {
-		c := Crowd{Secret: fmt.Append(nil, i)}
+		c := Anonymizer{Secret: fmt.Append(nil, i)}
 		withoutPayee, withPayee := newCount(2_000, 100), newCount(2_000, 100)
 		for k := range 20 { // as many as every other payee
 			addPayment(withPayee, uint64(k+1)*77, 200)
@@ -100,13 +100,13 @@ func TestTrialForHubHasOnlyCounts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		trial := New(compileRules(t, "odd deny payment.amount == 1000"), compileRules(t, "large deny payment.amount >= 500000", "secret deny payment.mcc == \"7995\""), 5, withoutCounters(t))
 		for i := range rapid.IntRange(0, 300).Draw(rt, "payments") {
-			if err := trial.See(newAnswer(i, fmt.Sprint("secret-", i), rapid.Int64Range(0, 1000).Draw(rt, "amount"), rapid.Byte().Draw(rt, "payee"))); err != nil {
+			if err := trial.Add(newAnswer(i, fmt.Sprint("secret-", i), rapid.Int64Range(0, 1000).Draw(rt, "amount"), rapid.Byte().Draw(rt, "payee"))); err != nil {
 				rt.Fatal(err)
 			}
 		}
 		result := trial.Result()
 		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}}
-		crowd.Trial(result, 0)
+		crowd.AnonymizeTrial(result, 0)
 		if text := prototext.Format(result); strings.Contains(text, "secret-") || strings.Contains(text, "payees") || strings.Contains(text, "sum") {
 			rt.Fatal(text)
 		}

@@ -24,7 +24,7 @@ const (
 )
 
 // AnswerHubDaily tells the hub how many payments each active rule has refused at this institution.
-// The hub is the institution that publishes the rules. The counts are anonymized by [Crowd], and
+// The hub is the institution that publishes the rules. The counts are anonymized by [Anonymizer], and
 // the answer is recorded before it is sent.
 func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.RefusalsResult, error) {
 	call := &apiv1.HubCall{}
@@ -56,8 +56,8 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	}
 	keepRefusals(result, s.currentRowFilter())
 	s.addEmptyRows(result)
-	Crowd{Secret: secret}.blurRefusals(result)
-	if !archive.NoteDailyAnswer(&apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: caller.Name, FromMs: result.Reach.FromMs, ToMs: result.Reach.ToMs, Answer: &apiv1.MembersAnswer{Refusals: result}}) {
+	Anonymizer{Secret: secret}.blurRefusals(result)
+	if !archive.RecordDailyAnswer(&apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: caller.Name, FromMs: result.Reach.FromMs, ToMs: result.Reach.ToMs, Answer: &apiv1.MembersAnswer{Refusals: result}}) {
 		return nil, status.Error(codes.FailedPrecondition, "cannot record the answer now, so it sends none; see its log")
 	}
 	return result, nil
@@ -83,7 +83,7 @@ func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 
 // blurRefusals blurs all counts in result. It drops the rows of listing codes with few refusals,
 // because codes without refusals have no row either.
-func (c Crowd) blurRefusals(result *apiv1.RefusalsResult) {
+func (c Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 	c.blurReach(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
 	for _, row := range result.Refusals {
 		if c.blurCount(row.Payments); row.Payments.Few > 0 {
@@ -99,7 +99,7 @@ func (c Crowd) blurRefusals(result *apiv1.RefusalsResult) {
 //
 // It also removes both if a large count became "few" because one payee dominates it. The hub reads
 // "few" as at most 19, and would compute a wrong fraud rate.
-func (c Crowd) blurOutcomes(row *apiv1.Refusals) {
+func (c Anonymizer) blurOutcomes(row *apiv1.Refusals) {
 	hasNumber := false
 	for _, outcomeCount := range []*apiv1.Count{row.Fraud, row.Good} {
 		trueCount := outcomeCount.GetPayments()

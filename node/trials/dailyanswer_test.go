@@ -43,7 +43,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the limit") {
 		t.Error("request over the limit: got", err)
 	}
-	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MostAnswers); len(questions) > 0 || err != nil {
+	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MaxAnswersPerDay); len(questions) > 0 || err != nil {
 		t.Error("the daily answers count as answers to questions:", questions, err)
 	}
 	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
@@ -71,8 +71,8 @@ func TestSmallOutcomeCountsAreHiddenFromHub(t *testing.T) {
 		crowd.blurRefusals(r)
 		if len(r.Refusals) != c.wantRows {
 			t.Errorf("%s: got unexpected rows %v", name, r.Refusals)
-		} else if c.wantRows > 0 && int(r.Refusals[0].Known()+50)/100 != c.wantKnown {
-			t.Errorf("%s: got %d known outcomes", name, r.Refusals[0].Known())
+		} else if c.wantRows > 0 && int(r.Refusals[0].WithKnownOutcome()+50)/100 != c.wantKnown {
+			t.Errorf("%s: got %d known outcomes", name, r.Refusals[0].WithKnownOutcome())
 		}
 	}
 }

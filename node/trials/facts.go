@@ -41,7 +41,7 @@ func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 	}
 }
 
-func factsByName(f *rules.Facts, name string) *rules.About {
+func factsByName(f *rules.Facts, name string) *rules.SubjectFacts {
 	if name == "any" {
 		return &f.Any
 	}
@@ -68,7 +68,7 @@ func readPayment(msg *apiv1.Payment) risk.Payment {
 		Scene: msg.Scene, Country: msg.Country, PayerCountry: msg.PayerCountry, Phase: phase, Purpose: purpose}
 }
 
-func decodeFacts(msg *apiv1.Facts, facts *rules.About) {
+func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	facts.Listed, facts.Suspect, facts.Victim, facts.Black, facts.Hint, facts.Watch = msg.Listed, msg.Suspect, msg.Victim, msg.Black, msg.Hint, msg.Watch
 	facts.Level, facts.Reporters, facts.Own = uint8(msg.Level), int(msg.Reporters), msg.Own
 	facts.Confidence, facts.Origins, facts.Authority = int(msg.Confidence), int(msg.Origins), msg.Authority

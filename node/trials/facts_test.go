@@ -19,7 +19,7 @@ import (
 
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return nil, 0, nil
 }
 func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
@@ -46,7 +46,7 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 			Scene: "domestic", Country: "CN", PayerCountry: "HK", Phase: risk.Phase(rapid.IntRange(0, 3).Draw(t, "phase")), Purpose: risk.PurposeAML}}
 		for kind := risk.Kind(1); kind < risk.Kinds; kind++ {
 			if role := risk.Role(rapid.IntRange(0, 3).Draw(t, "role")); role != 0 {
-				q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: role, Asked: []risk.Asked{{Kind: kind, Epoch: 1, Token: risk.Token{byte(kind)}}}})
+				q.Subjects = append(q.Subjects, check.Subject{Kind: kind, Role: role, Asked: []risk.TokenLookup{{Kind: kind, Epoch: 1, Token: risk.Token{byte(kind)}}}})
 			}
 		}
 		if len(q.Subjects) == 0 {
@@ -61,10 +61,10 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 			drawSubjectFacts(t, &original.ByRole[s.Role])
 			drawSubjectFacts(t, &original.ByKind[s.Kind])
 		}
-		answer, buffer, turn := &apiv1.CheckResponse{Advice: "deny"}, decisions.IDText{}, decisions.Turn{}
+		answer, buffer, turn := &apiv1.CheckResponse{Advice: "deny"}, decisions.IDText{}, decisions.RequestState{}
 		turn.Begin(time.Now())
-		recorder.Name(&turn, answer, &buffer)
-		recorder.Keep(&turn, &identity.Identity{Institution: "acme"}, q, answer, false)
+		recorder.AssignID(&turn, answer, &buffer)
+		recorder.Record(&turn, &identity.Identity{Institution: "acme"}, q, answer, false)
 		id, _ := decisions.ParseID(answer.DecisionId)
 		d, err := archive.Get(context.Background(), id, "acme")
 		if err != nil {
@@ -78,8 +78,8 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 	})
 }
 
-func drawSubjectFacts(t *rapid.T, facts *rules.About) {
-	facts.Moves = rules.Moves{}
+func drawSubjectFacts(t *rapid.T, facts *rules.SubjectFacts) {
+	facts.Moves = rules.Velocity{}
 	if rapid.Bool().Draw(t, "seen") {
 		for i := range facts.Moves.Count {
 			facts.Moves.Count[i], facts.Moves.Amount[i], facts.Moves.Parties[i] = rapid.Int64Range(0, 9).Draw(t, "count"), rapid.Int64Range(0, 1<<40).Draw(t, "amount"), int64(i)
@@ -90,7 +90,7 @@ func drawSubjectFacts(t *rapid.T, facts *rules.About) {
 		return
 	}
 	flag := func(name string) bool { return rapid.Bool().Draw(t, name) }
-	*facts = rules.About{Present: facts.Present, Moves: facts.Moves, Listed: true, Suspect: flag("suspect"), Victim: flag("victim"), Black: flag("black"), Hint: flag("hint"), Watch: flag("watch"),
+	*facts = rules.SubjectFacts{Present: facts.Present, Moves: facts.Moves, Listed: true, Suspect: flag("suspect"), Victim: flag("victim"), Black: flag("black"), Hint: flag("hint"), Watch: flag("watch"),
 		Level: uint8(rapid.IntRange(0, 3).Draw(t, "level")), Advice: risk.Advice(rapid.IntRange(0, int(risk.Deny)).Draw(t, "advice")),
 		Codes: rapid.SliceOfN(rapid.Uint16Min(1), 0, rules.MaxCodes).Draw(t, "codes"), Reporters: 3, Own: flag("own"), Confidence: 700, Origins: 2, Authority: flag("authority"),
 		AtMost: risk.Advice(rapid.IntRange(0, int(risk.Deny)).Draw(t, "at most"))}

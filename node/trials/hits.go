@@ -18,7 +18,7 @@ type Hits struct {
 	unchangedByVersion map[uint32]map[string]bool           // cached results of unchangedRules
 	ruleIndex          map[string]uint16                    // index in rules, by rule ID
 	rules              []countedRule
-	hitCodes           []uint16 // scratch space for See; see hitCodesPerRule
+	hitCodes           []uint16 // scratch space for Add; see hitCodesPerRule
 
 	stagedVersion   uint32            // the set being rolled out to some institutions
 	stagedRuleIndex map[string]uint16 // index in rules, by rule ID and by ID@VERSION
@@ -46,8 +46,8 @@ func NewHits(program *rules.Program, unchanged func(version uint32) map[string]b
 // means that the rule matched in shadow mode, without affecting the answer.
 const hitCodesPerRule = uint16(risk.Deny) + 1
 
-// See counts one recorded answer.
-func (h *Hits) See(decision *apiv1.Decision) error {
+// Add counts one recorded answer.
+func (h *Hits) Add(decision *apiv1.Decision) error {
 	version := decision.Answer.GetRulesVersion()
 	unchanged, cached := h.unchangedByVersion[version]
 	if !cached {
@@ -83,7 +83,7 @@ func (h *Hits) See(decision *apiv1.Decision) error {
 	return nil
 }
 
-// Full reports whether the memory limit has been reached. The caller should then stop calling See.
+// Full reports whether the memory limit has been reached. The caller should then stop calling Add.
 func (h *Hits) Full() bool { return h.isFull() }
 
 // Result returns the counts, with a row for each rule.

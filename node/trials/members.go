@@ -87,10 +87,10 @@ func answerReach(a *apiv1.MembersAnswer) *apiv1.Reach {
 
 func joinAnswers(dst, src *apiv1.MembersAnswer) {
 	if dst.Hits != nil && src.Hits != nil {
-		JoinHits(dst.Hits, src.Hits)
+		MergeHits(dst.Hits, src.Hits)
 	}
 	if dst.Trial != nil && src.Trial != nil {
-		JoinTrials(dst.Trial, src.Trial)
+		MergeTrials(dst.Trial, src.Trial)
 	}
 }
 

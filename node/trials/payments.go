@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MostPayments is the maximum number of payments in a trial. It limits memory use to about 100 MiB.
-const MostPayments = 1 << 20
+// MaxPayments is the maximum number of payments in a trial. It limits memory use to about 100 MiB.
+const MaxPayments = 1 << 20
 
 // payments is a set of payments built from recorded answers. A payment that was answered several
 // times counts once.
@@ -103,7 +103,7 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 	return entry, !ok
 }
 
-func (p *payments) isFull() bool { return len(p.positions) >= MostPayments }
+func (p *payments) isFull() bool { return len(p.positions) >= MaxPayments }
 
 // addRules returns the index of the union of an existing combination and extra.
 func (p *payments) addRules(combination uint32, extra []uint16) uint32 {
@@ -175,7 +175,7 @@ func channelIndex(p *apiv1.Payment) uint8 {
 	if p.GetChannel() == "" {
 		return 0
 	}
-	name, _ := risk.Channels.Named(p.Channel)
+	name, _ := risk.Channels.Canonical(p.Channel)
 	return uint8(max(1, slices.Index(channelNames, name)))
 }
 

@@ -100,7 +100,7 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 		}
 		subject := check.Subject{Kind: kind, Role: role}
 		for _, token := range s.Tokens {
-			parsed := risk.Asked{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
+			parsed := risk.TokenLookup{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
 			if token.Kind != "" {
 				if parsed.Kind, kindErr = risk.ParseKind(token.Kind); kindErr != nil {
 					return subjects, false
@@ -120,7 +120,7 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 // strictest advice that does not come from a rule.
 func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
 	verdict, weighedFacts := p.past.Weigh(policy)
-	zipFacts(weighedFacts, facts, func(src, dst *rules.About) bool {
+	zipFacts(weighedFacts, facts, func(src, dst *rules.SubjectFacts) bool {
 		codes, velocity, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
 		*dst = *src
 		dst.Codes, dst.Moves, dst.Present = codes, velocity, present
@@ -149,7 +149,7 @@ func sameWeights(weights []risk.SubjectWeight, recorded []*apiv1.Weight) bool {
 
 // sameFacts reports whether a and b agree on all facts about listings.
 func sameFacts(a, b *rules.Facts) bool {
-	return zipFacts(a, b, func(a, b *rules.About) bool {
+	return zipFacts(a, b, func(a, b *rules.SubjectFacts) bool {
 		if !a.Listed && !b.Listed {
 			return true
 		}
@@ -162,7 +162,7 @@ func sameFacts(a, b *rules.Facts) bool {
 
 // zipFacts calls visit for each pair of corresponding subject facts in a and b. It stops and
 // returns false as soon as visit returns false.
-func zipFacts(a, b *rules.Facts, visit func(a, b *rules.About) bool) bool {
+func zipFacts(a, b *rules.Facts, visit func(a, b *rules.SubjectFacts) bool) bool {
 	ok := visit(&a.Any, &b.Any)
 	for i := range a.ByRole {
 		ok = ok && visit(&a.ByRole[i], &b.ByRole[i])

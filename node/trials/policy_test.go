@@ -39,7 +39,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 		}
 	}
 	var err error
-	node.checker, err = check.New(check.Config{Now: now, Nobody: node.keys.Nobody, Products: node.keys.Products})
+	node.checker, err = check.New(check.Config{Now: now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products})
 	requireNoError(err)
 	node.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: node.absorb})
 	requireNoError(err)
@@ -61,7 +61,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 	return node
 }
 
-func (node *policyNode) absorb(tx store.Cut) {
+func (node *policyNode) absorb(tx store.TransactionChanges) {
 	if err := node.keys.Refresh(node.Store); err != nil {
 		node.t.Error(err)
 	}
@@ -125,7 +125,7 @@ func (node *policyNode) tryPolicy(change func(*risk.Policy), outcomes ...*apiv1.
 func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	node.t.Helper()
 	archive := decisions.NewArchive(node.logs, "n1", func() int64 { return node.At.UnixMilli() }, nil)
-	walk := &decisions.Walk{Institution: "member", To: node.At.UnixMilli() + 1, See: trial.See, More: func(int64) bool { return true }}
+	walk := &decisions.Walk{Institution: "member", To: node.At.UnixMilli() + 1, See: trial.Add, More: func(int64) bool { return true }}
 	if _, err := archive.Walk(node.t.Context(), walk); err != nil {
 		node.t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome
 		}
 	}
 	result := trial.Result()
-	PlainTrial(result)
+	StripTrial(result)
 	return result
 }
 

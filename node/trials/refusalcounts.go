@@ -252,7 +252,7 @@ var errMemoryLimit = errors.New("enough refusals")
 // node.
 func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*apiv1.RefusalsResult, error) {
 	archive, counter, throttle := s.answers.Archive, newRefusals(s.newRuleConditions()), pacer{ctx: ctx, workStart: time.Now()}
-	release, err := archive.Enter(ctx)
+	release, err := archive.LockWalk(ctx)
 	if err != nil {
 		return nil, errBusy
 	}

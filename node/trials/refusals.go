@@ -153,7 +153,7 @@ func joinRefusals(dst, src *apiv1.RefusalsResult) {
 	}
 }
 
-// stripRefusals prepares a result for users, like [PlainHits], and sorts the largest rows first.
+// stripRefusals prepares a result for users, like [StripHits], and sorts the largest rows first.
 func stripRefusals(r *apiv1.RefusalsResult) {
 	stripCount(r.Reach.Payments)
 	for _, row := range r.Refusals {

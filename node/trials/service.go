@@ -71,7 +71,7 @@ func capToDeadline(ctx context.Context, limit time.Duration) time.Duration {
 
 // answerProcessor consumes recorded answers and payment outcomes. [Trial] and [Hits] implement it.
 type answerProcessor interface {
-	See(*apiv1.Decision) error
+	Add(*apiv1.Decision) error
 	Full() bool
 	WantsOutcome(*apiv1.PaymentOutcome) bool
 	SeeOutcome(*apiv1.PaymentOutcome)
@@ -111,7 +111,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	isLate := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third for the outcomes
 	throttle := pacer{ctx: ctx, workStart: time.Now()}
 	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
-		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.See(d)) },
+		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.Add(d)) },
 		More: func(int64) bool { return !isLate() && !processor.Full() }}
 	coveredFrom, err := archive.Walk(ctx, walk)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 		return err
 	}
 	reach.FromMs, reach.Institutions = coveredFrom, 1
-	switch retainedFrom := archive.KeptFrom(); {
+	switch retainedFrom := archive.CompleteSince(); {
 	case coveredFrom > max(req.GetFromMs(), retainedFrom) && processor.Full():
 		reach.Cut = "room"
 	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isLate():
@@ -134,7 +134,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	case retainedFrom > req.GetFromMs():
 		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept"
 	}
-	reach.LeftOut, err = archive.LeftOut(ctx, reach.FromMs, reach.ToMs)
+	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
 	return err
 }
 
@@ -166,7 +166,7 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 		return nil, err
 	}
 	if !asker.IsNode { // a sibling node needs the raw counts for merging
-		PlainTrial(result)
+		StripTrial(result)
 	}
 	return result, nil
 }
@@ -189,7 +189,7 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Asker, req *apiv1.
 	}
 	result := &apiv1.TrialResult{}
 	for _, part := range parts {
-		JoinTrials(result, part)
+		MergeTrials(result, part)
 	}
 	result.Examples = ChooseExamples(result.Examples, exampleLimit(req))
 	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
@@ -261,7 +261,7 @@ func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial,
 		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), policies...), err
 	}
 	active, _, err := s.activeAndStagedRules() // during a staged rollout, compare with the set being replaced
-	return New(active, c.program, examples, func(version uint32) *rules.Wants {
+	return New(active, c.program, examples, func(version uint32) *rules.NeededFacts {
 		source, _, err := s.state.RuleSource(version)
 		if err != nil || source == nil {
 			return nil
@@ -270,7 +270,7 @@ func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial,
 		if err != nil {
 			return nil
 		}
-		return program.Wants()
+		return program.NeededFacts()
 	}), err
 }
 
@@ -301,7 +301,7 @@ func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*
 		return nil, err
 	}
 	if !asker.IsNode {
-		PlainHits(result)
+		StripHits(result)
 	}
 	return result, nil
 }
@@ -325,7 +325,7 @@ func (s *Service) countHits(ctx context.Context, asker answers.Asker, req *apiv1
 	}
 	result := &apiv1.HitsResult{}
 	for _, part := range parts {
-		JoinHits(result, part)
+		MergeHits(result, part)
 	}
 	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
 	return result, nil
@@ -432,7 +432,7 @@ func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.
 	if s.answers.Archive == nil {
 		return result, answers.ErrDecisionsOff
 	}
-	release, err := s.answers.Archive.Enter(ctx)
+	release, err := s.answers.Archive.LockWalk(ctx)
 	if err != nil {
 		return result, errBusy
 	}

@@ -175,7 +175,7 @@ func TestMemberAnswersOnlyHub(t *testing.T) {
 
 func TestMemberLimitsAnswersPerDay(t *testing.T) {
 	node := newMemberNode(t)
-	for range MostAnswers {
+	for range MaxAnswersPerDay {
 		if _, err := node.askAsHub(node.hubKey1, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -213,7 +213,7 @@ func TestTrialOfFuturePaymentsIsRefused(t *testing.T) {
 
 func TestSecondTrialIsRefusedAsBusy(t *testing.T) {
 	node := newMemberNode(t)
-	release, err := node.service.answers.Archive.Enter(t.Context())
+	release, err := node.service.answers.Archive.LockWalk(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,9 +98,9 @@ func exceedsStopLimit(stopped, total int) bool {
 
 func trialExceedsStopLimit(t *testing.T, active, program *rules.Program, payments []*apiv1.Decision) bool {
 	t.Helper()
-	trial := New(active, program, 0, func(uint32) *rules.Wants { return active.Wants() })
+	trial := New(active, program, 0, func(uint32) *rules.NeededFacts { return active.NeededFacts() })
 	for _, d := range payments {
-		if err := trial.See(d); err != nil {
+		if err := trial.Add(d); err != nil {
 			t.Fatal(err)
 		}
 	}

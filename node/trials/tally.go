@@ -140,8 +140,8 @@ func joinReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	r.Missing = append(r.Missing, src.Missing...)
 }
 
-// JoinTrials adds src, the result of another node, to dst.
-func JoinTrials(dst, src *apiv1.TrialResult) {
+// MergeTrials adds src, the result of another node, to dst.
+func MergeTrials(dst, src *apiv1.TrialResult) {
 	joinReach(&dst.Reach, src.Reach)
 	joinCount(&dst.Passing, src.Passing)
 	joinChange(&dst.Stopped, src.Stopped)
@@ -155,8 +155,8 @@ func JoinTrials(dst, src *apiv1.TrialResult) {
 	}
 }
 
-// JoinHits adds src, the result of another node, to dst.
-func JoinHits(dst, src *apiv1.HitsResult) {
+// MergeHits adds src, the result of another node, to dst.
+func MergeHits(dst, src *apiv1.HitsResult) {
 	joinReach(&dst.Reach, src.Reach)
 	dst.Version = max(dst.Version, src.Version)
 	for _, r := range src.Rules {

@@ -15,7 +15,7 @@ import (
 type Trial struct {
 	payments
 	active, candidate  evaluator
-	lookupCountedFacts func(version uint32) *rules.Wants
+	lookupCountedFacts func(version uint32) *rules.NeededFacts
 	facts              rules.Facts
 	untestable         map[uint32]*untestableRules // by the rule set version of the original answer
 	examples           []example
@@ -47,7 +47,7 @@ type example struct {
 // New returns a trial of a candidate rule set. active may be nil. lookupCountedFacts returns the
 // counters, such as payee.count_1h, that a given rule set version reads, or nil if that version is
 // no longer stored.
-func New(active, candidate *rules.Program, examples int, lookupCountedFacts func(version uint32) *rules.Wants) *Trial {
+func New(active, candidate *rules.Program, examples int, lookupCountedFacts func(version uint32) *rules.NeededFacts) *Trial {
 	return &Trial{payments: newPayments(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupCountedFacts: lookupCountedFacts, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
 }
 
@@ -103,8 +103,8 @@ func isIdentified(answer *apiv1.CheckResponse) bool {
 	return slices.ContainsFunc(answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonIdentity })
 }
 
-// See processes one recorded decision.
-func (t *Trial) See(decision *apiv1.Decision) error {
+// Add processes one recorded decision.
+func (t *Trial) Add(decision *apiv1.Decision) error {
 	readFacts(decision, &t.facts)
 	var activeAdvice, triedAdvice risk.Advice
 	listingsKnown := true
@@ -139,7 +139,7 @@ func (t *Trial) See(decision *apiv1.Decision) error {
 // newest payments.
 const maxExampleCandidates = 1_000
 
-// Full reports whether the memory limit has been reached. The caller should then stop calling See.
+// Full reports whether the memory limit has been reached. The caller should then stop calling Add.
 func (t *Trial) Full() bool { return t.isFull() }
 
 // recordUntestable counts a payment if some rules of the candidate set need counters that were not
@@ -150,9 +150,9 @@ func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
 	if untestable == nil {
 		countedFacts := t.lookupCountedFacts(version)
 		if countedFacts == nil {
-			countedFacts = &rules.Wants{}
+			countedFacts = &rules.NeededFacts{}
 		}
-		untestable = &untestableRules{t.candidate.program.Uncounted(countedFacts), &apiv1.Count{}}
+		untestable = &untestableRules{t.candidate.program.RulesWithUncollectedFacts(countedFacts), &apiv1.Count{}}
 		t.untestable[version] = untestable
 	}
 	if len(untestable.rules) > 0 {

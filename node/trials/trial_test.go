@@ -61,7 +61,7 @@ func newOutcome(transactionID, result string, atMillis int64) *apiv1.PaymentOutc
 func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	t.Helper()
 	for _, d := range answers {
-		if err := trial.See(d); err != nil {
+		if err := trial.Add(d); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -71,7 +71,7 @@ func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ..
 		}
 	}
 	result := trial.Result()
-	PlainTrial(result)
+	StripTrial(result)
 	return result
 }
 
@@ -86,8 +86,8 @@ func formatChange(c *apiv1.Change) string {
 	return strings.Join(parts, "; ")
 }
 
-func withoutCounters(*testing.T) func(uint32) *rules.Wants {
-	return func(uint32) *rules.Wants { return &rules.Wants{} }
+func withoutCounters(*testing.T) func(uint32) *rules.NeededFacts {
+	return func(uint32) *rules.NeededFacts { return &rules.NeededFacts{} }
 }
 
 func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
@@ -183,9 +183,9 @@ func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
 func TestRuleWithoutCountersIsReported(t *testing.T) {
 	oldRules := compileRules(t, "often observe payer.count_1h > 3")
 	candidate := compileRules(t, "often deny payer.count_1h > 3", "daily deny payer.count_24h > 3", "payees deny payee.count_1h > 3", "large deny payment.amount > 0")
-	result := runTrial(t, New(nil, candidate, 0, func(version uint32) *rules.Wants {
+	result := runTrial(t, New(nil, candidate, 0, func(version uint32) *rules.NeededFacts {
 		if version == 1 {
-			return oldRules.Wants()
+			return oldRules.NeededFacts()
 		}
 		return nil // no longer stored
 	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
@@ -214,12 +214,12 @@ func TestHitsCountOnlyUnchangedConditions(t *testing.T) {
 		newAnswer(3, "T-2", 1, 1, withRule(2, "large", "step_up")), newAnswer(4, "T-3", 1, 1, withRule(1, "", "", "watch")), newAnswer(5, "T-4", 1, 1),
 		newAnswer(6, "T-4", 1, 1, withRule(2, "large", "deny", "watch"), func(d *apiv1.Decision) { d.Answer.BrakedRules = []string{"large", "watch"} }),
 	} {
-		if err := h.See(d); err != nil {
+		if err := h.Add(d); err != nil {
 			t.Fatal(err)
 		}
 	}
 	result := h.Result()
-	PlainHits(result)
+	StripHits(result)
 	var got []string
 	for _, r := range result.Rules {
 		line := fmt.Sprint(r.Rule, " ", r.Live.All.Payments, " ", r.Shadow.All.Payments)
@@ -253,7 +253,7 @@ func TestHitsIncludeStagedRules(t *testing.T) {
 		newAnswer(3, "T-3", 1, 1, withRules(2, []string{"large@1"})), // a rule of an earlier staged set
 		newAnswer(4, "T-4", 1, 1, withRules(3, nil, "large", "same")),
 	} {
-		if err := h.See(d); err != nil {
+		if err := h.Add(d); err != nil {
 			t.Fatal(err)
 		}
 	}

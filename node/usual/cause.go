@@ -25,16 +25,16 @@ const maxLeaves = 20_000
 // ledgerChanges holds the ledger changes that can make checks stricter. An import is a series of
 // commands with which one institution, the reporter, added blacklist listings.
 type ledgerChanges struct {
-	imports          []*importrun.Run
-	latestByReporter map[risk.ID]*importrun.Run
-	importByListing  map[risk.ListingID]*importrun.Run // for the listings that stopped payments
+	imports          []*importrun.Import
+	latestByReporter map[risk.ID]*importrun.Import
+	importByListing  map[risk.ListingID]*importrun.Import // for the listings that stopped payments
 	hasNewRules      bool
 }
 
 // readChanges scans the leaves [from, to), but only the newest maxLeaves. For each listing that is
 // a key of imports, it stores the import that last reported the listing.
-func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Run) (*ledgerChanges, error) {
-	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Run{}}
+func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
+	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Import{}}
 	for index := max(from, to-min(to, maxLeaves)); index < to; index++ {
 		leaf, command, err := importrun.Read(ledger, index)
 		if err != nil {
@@ -47,20 +47,20 @@ func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.List
 		case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules, *risk.SetPolicy, *risk.RollbackPolicy:
 			changes.hasNewRules = true
 		case *risk.Listings:
-			changes.add(index, importrun.ReportsOf(index, leaf, command))
+			changes.add(index, importrun.SummarizeCommand(index, leaf, command))
 		}
 	}
 	return changes, nil
 }
 
 // add appends a command to its author's latest import, or starts a new import.
-func (c *ledgerChanges) add(index uint64, r *importrun.Reports) {
+func (c *ledgerChanges) add(index uint64, r *importrun.CommandSummary) {
 	latest := c.latestByReporter[r.Author]
 	if latest == nil || !latest.Add(index, r) {
 		if len(r.ReportedListings) == 0 {
 			return
 		}
-		newImport := importrun.NewRun(index, r)
+		newImport := importrun.NewImport(index, r)
 		latest = &newImport
 		c.latestByReporter[r.Author], c.imports = latest, append(c.imports, latest)
 	}
@@ -74,7 +74,7 @@ func (c *ledgerChanges) add(index uint64, r *importrun.Reports) {
 // cause is the reason why payments were stopped.
 type cause struct {
 	reason      string
-	importRun   *importrun.Run
+	importRun   *importrun.Import
 	tenths      uint32 // share of the stopped payments with this cause, in tenths
 	firstStopAt int64  // time of the first such payment, in Unix seconds
 }
@@ -82,7 +82,7 @@ type cause struct {
 // findCause returns the cause that explains the most stopped payments. It considers only ledger
 // changes made since sinceMillis.
 func findCause(ledger importrun.Leaves, size uint64, sinceMillis int64, stops []stoppedPayment) (cause, error) {
-	imports := map[risk.ListingID]*importrun.Run{}
+	imports := map[risk.ListingID]*importrun.Import{}
 	for _, stop := range stops {
 		if stop.Listing != (risk.ListingID{}) {
 			imports[stop.Listing] = nil
@@ -98,7 +98,7 @@ func findCause(ledger importrun.Leaves, size uint64, sinceMillis int64, stops []
 	}
 	type key struct {
 		reason    string
-		importRun *importrun.Run
+		importRun *importrun.Import
 	}
 	stopCounts, firstStops := map[key]int{}, map[key]int64{}
 	for _, stop := range stops {
@@ -140,7 +140,7 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 }
 
 // firstLeaf returns the index of the first leaf of run, or 0 if run is nil.
-func firstLeaf(run *importrun.Run) uint64 {
+func firstLeaf(run *importrun.Import) uint64 {
 	if run == nil {
 		return 0
 	}
@@ -164,7 +164,7 @@ const maxImportMillis = int64(time.Hour / time.Millisecond)
 
 // findImport returns the reporter's import that was in progress at unixMillis, or nil if there was
 // none.
-func findImport(ledger importrun.Leaves, size uint64, reporter risk.ID, unixMillis int64) (*importrun.Run, error) {
+func findImport(ledger importrun.Leaves, size uint64, reporter risk.ID, unixMillis int64) (*importrun.Import, error) {
 	from, err := searchLeaf(ledger, size, unixMillis-maxImportMillis)
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func findImport(ledger importrun.Leaves, size uint64, reporter risk.ID, unixMill
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(changes.imports, func(run *importrun.Run) bool {
+	if i := slices.IndexFunc(changes.imports, func(run *importrun.Import) bool {
 		return run.Reporter == reporter && run.Listings > 0 && run.At <= unixMillis && unixMillis <= run.End
 	}); i >= 0 {
 		return changes.imports[i], nil

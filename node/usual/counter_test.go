@@ -15,7 +15,7 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 	c.sample.Store(&sample{})
 	k := &Keeper{counters: map[string]*counter{"member": c}}
 	answers := &[risk.Deny + 1]uint32{risk.Allow: 2, risk.Deny: 1}
-	q := &check.Query{Institution: "member", Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer}, {Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: risk.KindMerchant, Token: risk.Token{7}}}}}}
+	q := &check.Query{Institution: "member", Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer}, {Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Token: risk.Token{7}}}}}}
 	v := &risk.Verdict{Reasons: []risk.Reason{{Listing: risk.ListingID{Leaf: 3}}, {Listing: risk.ListingID{Leaf: 9, Item: 1}}, {Listing: risk.ListingID{Leaf: 5}}}}
 	pay := func() {
 		k.Count("member", answers, &[risk.Deny + 1]uint32{})

@@ -70,7 +70,7 @@ const (
 
 // recordHint queues a hint about an import. The queue is shared, so any node of the institution may
 // send the hint.
-func (k *Keeper) recordHint(run *importrun.Run) error {
+func (k *Keeper) recordHint(run *importrun.Import) error {
 	id := unsentPrefix + run.Reporter.String() + "/" + strconv.FormatInt(run.At, 10)
 	if err := k.hints.records.Put(shared.Record{ID: id, EndsAt: k.Now().Add(hintRetention).UnixMilli()}); err != nil {
 		return err
@@ -335,7 +335,7 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 
 // putDoubtedEntry creates the inbox entry about a suspect import, or updates it if the import has
 // grown. Hints from several members share one entry. reporter is empty except at the hub.
-func (k *Keeper) putDoubtedEntry(run *importrun.Run, reporter string) error {
+func (k *Keeper) putDoubtedEntry(run *importrun.Import, reporter string) error {
 	if run.Reporter == k.reporterID() { // the hub's own import
 		reporter = ""
 	}

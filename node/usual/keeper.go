@@ -138,8 +138,8 @@ func (k *Keeper) Flush() error {
 	return k.saveAll()
 }
 
-// IsRisen reports whether more payments of the node's institution are stopped than usual.
-func (k *Keeper) IsRisen() bool { return k.isRisen.Load() }
+// HasUnusualStops reports whether more payments of the node's institution are stopped than usual.
+func (k *Keeper) HasUnusualStops() bool { return k.isRisen.Load() }
 
 // collectCounts moves the values of the counters into lastHours and unsaved.
 func (k *Keeper) collectCounts() {

@@ -161,7 +161,7 @@ func (node *testNode) answerPaymentsFor(institution string, passed, stopped int,
 		if len(reasons) > 0 {
 			v.Reasons = []risk.Reason{reasons[i%len(reasons)]}
 		}
-		node.RecordStoppedPayment(&check.Query{Institution: institution, Subjects: []check.Subject{{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.Asked{{Kind: risk.KindMerchant, Token: token}}}}}, v)
+		node.RecordStoppedPayment(&check.Query{Institution: institution, Subjects: []check.Subject{{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Token: token}}}}}, v)
 	}
 	node.collectCounts()
 	if err := node.saveAndCompare(); err != nil {
@@ -202,7 +202,7 @@ func (node *testNode) closeEntries() {
 	list, _ := node.inbox.After(0, 100, nil)
 	for _, entry := range list {
 		if err := node.inbox.Put(entry.Id, func(e *apiv1.InboxEntry) bool {
-			e.State, e.Reason = inbox.Done, inbox.ReasonUndone
+			e.State, e.Reason = inbox.StateDone, inbox.ReasonUndone
 			return false
 		}); err != nil {
 			node.network.Fatal(err)

@@ -42,8 +42,8 @@ func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	wallet.wantEntries("payments_stopped new: 70 -> 9400 since " + network.At.Add(-30*time.Second).UTC().Format("15:04") + ", listings 8, 300 listings of acquirer in [4, 7)")
 	hub.wantEntries("listings_doubted new, 300 listings of acquirer in [4, 7)")
 	acquirer.wantEntries("listings_doubted new, 300 listings in [4, 7)")
-	if !wallet.IsRisen() || hub.IsRisen() || acquirer.IsRisen() {
-		t.Error("want IsRisen to be true only for the wallet")
+	if !wallet.HasUnusualStops() || hub.HasUnusualStops() || acquirer.HasUnusualStops() {
+		t.Error("want HasUnusualStops to be true only for the wallet")
 	}
 	hint := fmt.Sprintf(`[{"reporter":"acquirer","sinceMs":"%d"}]`, importedAt)
 	if want := []string{
@@ -238,12 +238,12 @@ func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	wallet.stop()
 	wallet.start()
 	wallet.answerPayments(990, 10)
-	if !wallet.IsRisen() {
+	if !wallet.HasUnusualStops() {
 		t.Error("the unusual period ended too early")
 	}
 	network.At = network.At.Add(3 * time.Minute)
 	wallet.answerPayments(990, 10)
-	if wallet.IsRisen() {
+	if wallet.HasUnusualStops() {
 		t.Error("the unusual period is not over after five usual minutes")
 	}
 	if _, err := wallet.inbox.Handle(stoppedEntryID, "done", "Li", ""); err != nil {
@@ -259,7 +259,7 @@ func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 		network.At = network.At.Add(3 * time.Minute)
 		wallet.answerPayments(100, 900)
 	}
-	if wallet.IsRisen() {
+	if wallet.HasUnusualStops() {
 		t.Error("after a day the share is still unusual")
 	}
 }
@@ -318,8 +318,8 @@ func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 	network.exchangeAllHints()
 	wallet.wantEntries()
 	hub.wantEntries("listings_doubted new, 100 listings of acquirer in [3, 4)")
-	if wallet.IsRisen() {
-		t.Error("the guest's payments set the host's IsRisen")
+	if wallet.HasUnusualStops() {
+		t.Error("the guest's payments set the host's HasUnusualStops")
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // checkPayments checks count payments between random accounts, spread evenly over duration.
 func checkPayments(b *testing.B, node *testNode, random *rand.Rand, subjects, count int, duration time.Duration) {
 	q, v := &check.Query{Payment: risk.Payment{Currency: "CNY", Phase: risk.PhaseIn}}, &risk.Verdict{}
-	tokens := make([]risk.Asked, 2)
+	tokens := make([]risk.TokenLookup, 2)
 	for i, role := range []risk.Role{risk.RolePayer, risk.RolePayee} {
 		tokens[i].Kind = risk.KindAccount
 		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindAccount, Role: role, Asked: tokens[i : i+1]})
@@ -48,7 +48,7 @@ func BenchmarkStart(b *testing.B) {
 			openTime, loadTime := time.Duration(0), time.Duration(0)
 			for b.Loop() {
 				start := time.Now()
-				dynamics := check.NewDynamics(subjects)
+				dynamics := check.NewVelocityCounters(subjects)
 				l, err := Open(node.dir, dynamics, node.log.opts)
 				if err != nil {
 					b.Fatal(err)

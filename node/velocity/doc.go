@@ -1,4 +1,4 @@
-// Package velocity persists a node's payment counters ([check.Dynamics]). After a restart or a
+// Package velocity persists a node's payment counters ([check.VelocityCounters]). After a restart or a
 // crash, at most the last minute of counts is lost.
 //
 // Counters are kept per subject, such as a payer or payee. Checks only mark the subjects that they

@@ -72,7 +72,7 @@ func (l *Log) openOlderFiles(skipped *skippedPages) (files []olderFile, totalByt
 }
 
 // logResult logs how much was loaded. If data was lost, it logs a warning with the reasons.
-func (l *Log) logResult(restore *check.Restoring, skipped skippedPages, totalBytes int64, duration time.Duration) {
+func (l *Log) logResult(restore *check.Restorer, skipped skippedPages, totalBytes int64, duration time.Duration) {
 	log := l.opts.Logger.With("subjects", restore.Subjects, "payments", restore.Payments, "bytes", totalBytes, "took", duration.Round(time.Millisecond))
 	if restore.Newest > 0 {
 		log = log.With("until", time.UnixMilli(restore.Newest).UTC().Format(time.RFC3339))

@@ -66,10 +66,10 @@ const (
 // Log persists a node's payment counters. It is not safe for concurrent use.
 type Log struct {
 	dir      string
-	dynamics *check.Dynamics
+	dynamics *check.VelocityCounters
 	opts     Options
 
-	restoring *check.Restoring // nil once loading is complete
+	restoring *check.Restorer // nil once loading is complete
 
 	olderFiles   []uint32 // file numbers, oldest first
 	olderBytes   int64    // total size of the older files
@@ -87,7 +87,7 @@ type Log struct {
 
 // Open returns a Log for dir. It must be called before the first check. It only lists the files;
 // [Log.Load] reads them.
-func Open(dir string, dynamics *check.Dynamics, opts Options) (*Log, error) {
+func Open(dir string, dynamics *check.VelocityCounters, opts Options) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func Open(dir string, dynamics *check.Dynamics, opts Options) (*Log, error) {
 		l.fileNumber = l.olderFiles[n-1] + 1
 		l.restoring = dynamics.Restore(opts.Now().UnixMilli())
 	}
-	dynamics.Track()
+	dynamics.TrackChanges()
 	return l, nil
 }
 
@@ -193,7 +193,7 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 	for end, maxWritten := l.nextGroup+minGroups, 2*written; continuePass && l.nextGroup < groups && (l.nextGroup <= end || written < maxWritten); {
 		to := min(l.nextGroup+groupsPerStep, groups)
 		for group := l.nextGroup; group < to; group++ {
-			l.dynamics.Renew(group)
+			l.dynamics.MarkGroupChanged(group)
 		}
 		n, err := l.appendChanges(l.nextGroup, to, now)
 		if written += n; err != nil {

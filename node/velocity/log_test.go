@@ -43,7 +43,7 @@ rules:
 // emptyState is an empty blacklist.
 type emptyState struct{}
 
-func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
+func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return nil, 0, nil
 }
 
@@ -58,7 +58,7 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 // restart simulates a crash and restart. The old log is not closed.
 func (node *testNode) restart() {
 	node.t.Helper()
-	dynamics := check.NewDynamics(node.subjects)
+	dynamics := check.NewVelocityCounters(node.subjects)
 	clock := func() time.Time { return node.now }
 	var err error
 	node.log, err = Open(node.dir, dynamics, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.origin, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
@@ -81,7 +81,7 @@ func (node *testNode) checkPayment(payer, id int) (hourlyCount, amount int64) {
 	node.t.Helper()
 	q := &check.Query{Payment: risk.Payment{TransactionID: fmt.Sprint(id), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
 	for role, token := range map[risk.Role]risk.Token{risk.RolePayer: {1, byte(payer), byte(payer >> 8)}, risk.RolePayee: {2, byte(id)}} {
-		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindAccount, Role: role, Asked: []risk.Asked{{Kind: risk.KindAccount, Token: token}}})
+		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindAccount, Role: role, Asked: []risk.TokenLookup{{Kind: risk.KindAccount, Token: token}}})
 	}
 	if err := node.checker.Check(q, &risk.Verdict{}); err != nil {
 		node.t.Fatal(err)
@@ -135,7 +135,7 @@ func TestUnreadRecordsStayOnDisk(t *testing.T) {
 	node.log.Save()
 	canceledCtx, stop := context.WithCancel(t.Context())
 	stop()
-	interrupted, err := Open(node.dir, check.NewDynamics(40), node.log.opts)
+	interrupted, err := Open(node.dir, check.NewVelocityCounters(40), node.log.opts)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // Listing returns the message for a listing, with its state at the time now.
-func Listing(s *risk.Standing, now int64) *apiv1.Listing {
+func Listing(s *risk.ListingDetail, now int64) *apiv1.Listing {
 	listing, body := &s.Listing, &s.Body
 	message := &apiv1.Listing{
 		Id: listing.ID.String(), Kind: listing.Item.Kind.String(), Scope: Scope(listing.Item.Scope),
@@ -33,7 +33,7 @@ func Listing(s *risk.Standing, now int64) *apiv1.Listing {
 		}
 	}
 	addExitInChinese(message.Exit)
-	message.Taken = Taken(&listing.Taken)
+	message.Taken = MeasureCounts(&listing.Taken)
 	message.CaseId, message.Identifiers = caseListings(listing.Case)
 	for _, e := range body.Evidence {
 		message.Evidence = append(message.Evidence, &apiv1.Evidence{Hash: e.Hash[:], Type: e.Type, Holder: e.Holder.String()})
@@ -48,7 +48,7 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 	for i, o := range outcomes {
 		m := &apiv1.Outcome{Status: o.Status.String()}
 		switch o.Status {
-		case risk.Created, risk.CreatedBeside:
+		case risk.Created, risk.CreatedParallel:
 			m.Status = risk.Created.String()
 			m.Listing = risk.ItemID{Leaf: leaf, Item: uint16(i)}.String()
 		case risk.Refused:

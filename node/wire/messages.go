@@ -37,9 +37,9 @@ func Head(h risk.Head) *apiv1.Head {
 	return &apiv1.Head{Size: h.Size, Root: h.Root[:]}
 }
 
-// Taken returns, for each action taken because of a listing, the number of institutions that took
+// MeasureCounts returns, for each action taken because of a listing, the number of institutions that took
 // it.
-func Taken(taken *risk.Taken) []*apiv1.Taken {
+func MeasureCounts(taken *risk.MeasureCounts) []*apiv1.Taken {
 	var messages []*apiv1.Taken
 	for action, n := range taken {
 		if n > 0 {

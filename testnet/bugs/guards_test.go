@@ -59,7 +59,7 @@ var guards = map[string]bug{
 	"a restarted node is no copy": {"node/twice.go",
 		"if began <= history.lastAlive {", "if false {", "node", "TestOnlyAProcessThatReturns"},
 	"an empty state does not pass over the log": {"node/unfounded.go",
-		"err != nil || !n.store.Unfounded() {", "err != nil || true {", "testnet", "TestNodeAppliesLogThatOlderProgramSkipped"},
+		"err != nil || !n.store.IgnoredAllCommands() {", "err != nil || true {", "testnet", "TestNodeAppliesLogThatOlderProgramSkipped"},
 	"a leader is elected or vouched for": {"consensus/sender.go",
 		"return t.claims.lead(server, term)", "return nil", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
 	"who leads hands over": {"consensus/sender.go",
@@ -181,7 +181,7 @@ var guards = map[string]bug{
 	"weighing: a listing speaks for its purposes": {"check/weigh.go",
 		" || s.Body.Purposes&purpose == 0 {", " {", "check", "TestTranscripts"},
 	"weighing: few listings of one reporter are looked at": {"store/query.go",
-		"if voices++; voices > risk.MaxVoices {", "if voices++; voices > 1<<30 {", "replay", "TestHeaping"},
+		"if voices++; voices > risk.MaxListingsPerReporter {", "if voices++; voices > 1<<30 {", "replay", "TestHeaping"},
 
 	// The ledger, and who lies about it.
 	"a node cosigns what it has itself": {"node/checkpoint.go",

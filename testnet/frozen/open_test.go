@@ -266,7 +266,7 @@ func (n *openedRelease) listings(t *testing.T, kindName, spelling string) (ownLi
 	if err != nil {
 		t.Errorf("%s %q: %v", kind, spelling, err)
 	}
-	related, err := n.localClient.Around(t.Context(), kind, spelling)
+	related, err := n.localClient.EnclosingListings(t.Context(), kind, spelling)
 	if err != nil {
 		t.Errorf("%s %q: %v", kind, spelling, err)
 	}

@@ -47,7 +47,7 @@ func (s *surveyor) readComplaints() {
 		}
 		s.addMessage("complaint "+id, complaint)
 		for i, step := range complaint.Steps {
-			words, err := s.hub.Profile().OpenWords(step.Words)
+			words, err := s.hub.Profile().DecryptContent(step.Words)
 			s.addError(err)
 			s.addFact(fmt.Sprintf("words %s %d", id, i), words)
 		}
@@ -83,7 +83,7 @@ func (s *surveyor) readClosedDays(now time.Time) {
 	from, to := now.AddDate(-1, 0, 0).Format(time.DateOnly), now.Format(time.DateOnly)
 	days, err := s.hub.KeptDays(s.ctx, from, to, false)
 	s.addError(err)
-	closedDays, unreadDays, err := client.Days(s.hub.Profile(), days)
+	closedDays, unreadDays, err := client.DecryptDays(s.hub.Profile(), days)
 	s.addError(err)
 	for _, remark := range unreadDays {
 		s.addError(fmt.Errorf("a closed day cannot be read: %+v", remark))
@@ -93,7 +93,7 @@ func (s *surveyor) readClosedDays(now time.Time) {
 	for _, day := range closedDays {
 		s.addFact(fmt.Sprintf("%s %s %s", factDay, day.Institution, day.Date), map[string]any{"date": day.Date, "version": day.Version,
 			"institution": day.Institution, "first_closed_at_ms": day.FirstClosed, "closed_at_ms": day.ClosedAt, "salt": day.Salt,
-			"figures": day.Figures, "committed": committed[risk.CommitDay(day.Commits())]})
+			"figures": day.Figures, "committed": committed[risk.CommitDay(day.CommitmentText())]})
 	}
 }
 

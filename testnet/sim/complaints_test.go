@@ -217,7 +217,7 @@ func (w *longRun) reportMerchants(institution string, names []string) {
 // complain files the complaints about merchants, and returns how many were refused.
 func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 	w.Helper()
-	var complaints []client.Complaining
+	var complaints []client.PreparedComplaint
 	for _, m := range disputed {
 		w.complaints[m.name] = nil
 		for i, id := range w.listings[m.name] {
@@ -226,7 +226,7 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 			}
 			_, complaint := client.NewReceipt()
 			w.complaints[m.name] = append(w.complaints[m.name], complaint)
-			complaints = append(complaints, client.Complaining{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
+			complaints = append(complaints, client.PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
 		}
 	}
 	return countRefusals(w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
@@ -237,7 +237,7 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 // sendAnswers sends the answers that are planned for today.
 func (w *longRun) sendAnswers() {
 	w.Helper()
-	answers := map[string][]client.Answering{}
+	answers := map[string][]client.PreparedAct{}
 	for _, m := range merchants {
 		answer, hasAnswer := m.answers[w.day]
 		if !hasAnswer {
@@ -254,7 +254,7 @@ func (w *longRun) sendAnswers() {
 			if answer.Complaint = id; m.name == "a reporter has left" && i == 1 {
 				continue
 			}
-			answers[institution] = append(answers[institution], client.Answering{ComplaintAnswer: answer, Words: risk.NewBody(nil)})
+			answers[institution] = append(answers[institution], client.PreparedAct{ComplaintAnswer: answer, Words: risk.NewBody(nil)})
 		}
 	}
 	for _, institution := range slices.Sorted(maps.Keys(answers)) {
@@ -335,7 +335,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 			for i := range 20 {
 				confirmed = append(confirmed, w.listings[fmt.Sprint("bad ", i)]...)
 			}
-			return client.Found(ctx, a, risk.FoundRight, confirmed...)
+			return client.SendFinding(ctx, a, risk.FoundRight, confirmed...)
 		})
 		for _, day := range testDays {
 			if w.down = ""; day == 8 {
@@ -409,7 +409,7 @@ func (w *longRun) runEvents() {
 		}
 	case 46:
 		from := w.begin.AddDate(0, 0, 48).UnixMilli()
-		sendAsHub(&risk.SetClosedDays{Periods: []risk.ClosedPeriod{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
+		sendAsHub(&risk.SetHolidays{Periods: []risk.ClosedPeriod{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
 	case 58:
 		sendAsHub(&risk.Advance{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
 		if c := w.complaint(leavingReporter); c.State != "referred" || c.WaitsFor != "hub" {

@@ -191,7 +191,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		w.wantTextInFiles(dir, true, []byte(publicNote))
 		w.wantTextInFiles(earlierBackup, true, splitBytes(ciphertext)...)
 		w.wantTextInFiles(dir, false, []byte(sealedText))
-		if _, err := sealed.Open(w.readSealedWords(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNotForYou) {
+		if _, err := sealed.Open(w.readSealedWords(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNoMatchingKey) {
 			t.Errorf("an uninvolved institution can decrypt the text: %v", err)
 		}
 
@@ -229,12 +229,12 @@ func (w *longRun) fileSealedComplaint(name string) (id risk.ID, ciphertext []byt
 		if err != nil {
 			return nil, err
 		}
-		sealedWords, _, err := client.Seal(client.Words{Text: sealedText}, keys, reporters[0])
+		sealedWords, _, err := client.Seal(client.ComplaintContent{Text: sealedText}, keys, reporters[0])
 		if err != nil {
 			return nil, err
 		}
 		ciphertext = sealedWords.Data
-		return client.Complain(ctx, a, []client.Complaining{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedWords}})
+		return client.Complain(ctx, a, []client.PreparedComplaint{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedWords}})
 	})
 	return id, ciphertext
 }

@@ -53,7 +53,7 @@ func (c *dayCloser) closeDay(institution, date string, amount int64) error {
 	var book figures.Book
 	day, err := time.ParseInLocation(time.DateOnly, date, time.Local)
 	if err == nil {
-		err = book.Add("", day, figures.Words{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}, amount)
+		err = book.Add("", day, figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}, amount)
 	}
 	if err != nil {
 		c.Fatal(err)
@@ -69,7 +69,7 @@ func (c *dayCloser) wantMonth(institution, want string) {
 	c.Helper()
 	var got string
 	if err := c.runAt(institution, func(ctx context.Context, node *client.Client) error {
-		m, err := client.MonthOf(ctx, node, "2000-01", time.Now())
+		m, err := client.BuildMonthReport(ctx, node, "2000-01", time.Now())
 		if err == nil {
 			isUninvolved := func(r figures.Remark) bool { return !slices.Contains(m.Institutions, r.Institution) }
 			got = fmt.Sprintf("closed %d, late %v, missing %v", m.Closed, m.Late, slices.DeleteFunc(m.Missing, isUninvolved))

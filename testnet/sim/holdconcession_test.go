@@ -48,8 +48,8 @@ func (d *holdNetwork) concede(merchant string) {
 	if err != nil {
 		d.Fatal(err)
 	}
-	answer := client.Answering{ComplaintAnswer: risk.ComplaintAnswer{Complaint: d.complaints[merchant][0], Act: risk.Concede}, Words: risk.NewBody(nil)}
-	if _, err := client.AnswerComplaints(context.Background(), author, []client.Answering{answer}); err != nil {
+	answer := client.PreparedAct{ComplaintAnswer: risk.ComplaintAnswer{Complaint: d.complaints[merchant][0], Act: risk.Concede}, Words: risk.NewBody(nil)}
+	if _, err := client.AnswerComplaints(context.Background(), author, []client.PreparedAct{answer}); err != nil {
 		d.Fatal(err)
 	}
 }

@@ -36,7 +36,7 @@ func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 		takenEntry := entries[shop.String()]
 		network.must(network.handleEntry(network.nodes[0], takenEntry, "taken", "Li", ""))
 		network.runAs("member-1", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-			return client.Tell(ctx, a, risk.HoldFunds, stall)
+			return client.SendFeedback(ctx, a, risk.HoldFunds, stall)
 		})
 		time.Sleep(3 * time.Second)
 		network.must(network.nodes[1].halt())

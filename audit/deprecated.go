@@ -1,0 +1,80 @@
+package audit
+
+import (
+	"context"
+	"crypto/tls"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/node"
+)
+
+// This file keeps the names of earlier releases working.
+
+// Deprecated: Use [VerificationResult].
+type Account = VerificationResult
+
+// Deprecated: Use [MessageReader].
+type Ask = MessageReader
+
+// Deprecated: Use [SavedStateError].
+type KeptError = SavedStateError
+
+// Deprecated: Use [NodeMessages].
+type Reading = NodeMessages
+
+// Deprecated: Use [PastState].
+type Then = PastState
+
+// Deprecated: Use [NewMessageReader].
+func AskAs(profile *client.Profile) MessageReader { return NewMessageReader(profile) }
+
+// Deprecated: Use [LoadSavedSigners].
+func KeptSigners(dir string) *Signers { return LoadSavedSigners(dir) }
+
+// Deprecated: Use [Correspondence.HasOpeningMessage].
+func (c *Correspondence) Whole() bool { return c.HasOpeningMessage() }
+
+// Deprecated: Use [Exchange.RetainThreads].
+func (e *Exchange) Only(threads []*Correspondence) { e.RetainThreads(threads) }
+
+// Deprecated: Use [Exchange.DescribeReadErrors].
+func (e *Exchange) WhyNot(institution string) string { return e.DescribeReadErrors(institution) }
+
+// Deprecated: Use [Log.ReadBackwards].
+func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
+	return l.ReadBackwards(ctx, signed, span, filter, limit, maxLeaves)
+}
+
+// Deprecated: Use [Log.SetTLSConfig].
+func (l *Log) Renew(config *tls.Config) { l.SetTLSConfig(config) }
+
+// Deprecated: Use [Replica.StateAt].
+func (r *Replica) Then(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {
+	return r.StateAt(ctx, keys, at)
+}
+
+// Deprecated: Use [Session.StateAt].
+func (s *Session) Then(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
+	return s.StateAt(ctx, signed, size, at, keys, o)
+}
+
+// Deprecated: Use [Signers.GroupMessages].
+func (s *Signers) Correspond(e *Exchange) (result []*Correspondence) { return s.GroupMessages(e) }
+
+// Deprecated: Use [Signers.CoversExchange].
+func (s *Signers) Know(e *Exchange) bool { return s.CoversExchange(e) }
+
+// Deprecated: Use [Signers.VerifyMessage].
+func (s *Signers) Message(stored *apiv1.KeptMessage) ProvenMessage { return s.VerifyMessage(stored) }
+
+// Deprecated: Use [Signers.ReadBothSides].
+func (s *Signers) ReadBoth(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+	return s.ReadBothSides(ctx, address, threadID, read)
+}
+
+// Deprecated: Use [PastState.CheckQuestion].
+func (t *PastState) Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
+	return t.CheckQuestion(ctx, q)
+}

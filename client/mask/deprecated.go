@@ -1,0 +1,12 @@
+package mask
+
+// This file keeps the names of earlier releases working.
+
+// Deprecated: Use [Match].
+type Found = Match
+
+// Deprecated: Use [MayContainNumber].
+func Possible[T string | []byte](text T) bool { return MayContainNumber(text) }
+
+// Deprecated: Use [WholeNumber].
+func Whole(text string) string { return WholeNumber(text) }

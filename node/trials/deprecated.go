@@ -1,0 +1,42 @@
+package trials
+
+import apiv1 "github.com/risknet/risknet/api/v1"
+
+// This file keeps the names of earlier releases working.
+
+// Deprecated: Use [Anonymizer].
+type Crowd = Anonymizer
+
+// Deprecated: Use [MaxAnswersPerDay].
+const MostAnswers = MaxAnswersPerDay
+
+// Deprecated: Use [MaxPayments].
+const MostPayments = MaxPayments
+
+// Deprecated: Use [MergeHits].
+func JoinHits(dst, src *apiv1.HitsResult) { MergeHits(dst, src) }
+
+// Deprecated: Use [MergeTrials].
+func JoinTrials(dst, src *apiv1.TrialResult) { MergeTrials(dst, src) }
+
+// Deprecated: Use [StripHits].
+func PlainHits(result *apiv1.HitsResult) { StripHits(result) }
+
+// Deprecated: Use [StripTrial].
+func PlainTrial(result *apiv1.TrialResult) { StripTrial(result) }
+
+// Deprecated: Use [Anonymizer.AnonymizeHits].
+func (c Anonymizer) Hits(result *apiv1.HitsResult, fromMillis int64) {
+	c.AnonymizeHits(result, fromMillis)
+}
+
+// Deprecated: Use [Anonymizer.AnonymizeTrial].
+func (c Anonymizer) Trial(result *apiv1.TrialResult, fromMillis int64) {
+	c.AnonymizeTrial(result, fromMillis)
+}
+
+// Deprecated: Use [Hits.Add].
+func (h *Hits) See(decision *apiv1.Decision) error { return h.Add(decision) }
+
+// Deprecated: Use [Trial.Add].
+func (t *Trial) See(decision *apiv1.Decision) error { return t.Add(decision) }
