@@ -322,7 +322,8 @@ func (h *searchHandlers) findEntry(v *visit, s *client.SearchText) ([]searchHit,
 }
 
 // findSubject looks up text as an identifier of the given kind. It returns a hit if the identifier
-// has listings or if isLikely is set. The hit includes the number of stopped payments.
+// has listings, or if the caller sets isLikely because text is probably of that kind. The hit
+// includes the number of stopped payments.
 func (h *searchHandlers) findSubject(v *visit, text string, kind risk.Kind, isLikely bool) ([]searchHit, error) {
 	s, err := h.node.ListedSubject(v.Context(), kind, text)
 	if err != nil {

@@ -17,7 +17,7 @@ func TestEachNumberOfLineIsSearched(t *testing.T) {
 	}
 }
 
-// Leading zeros must not make a number octal.
+// An entry number with leading zeros must be parsed as decimal, not as octal.
 func TestLedgerEntryIsFoundByNumber(t *testing.T) {
 	_, auditor := startRealNodes(t)
 	web := openConsole(t, auditor, "")

@@ -24,7 +24,7 @@ type searchHandlers struct {
 // in memory only.
 type searchQuery struct {
 	text    string
-	isOrder bool                              // the user confirmed that it is an order number
+	isOrder bool                              // the user confirmed that the query is an order number
 	results [2]backgroundValue[[]resultsPart] // results in English and in Chinese
 }
 
@@ -55,7 +55,7 @@ type resultsPart struct {
 	// after the user confirms.
 	AsksIfOrder   bool
 	Places        string   // the kinds of records that were searched
-	Gaps          []string // errors from kinds that could not be searched
+	Gaps          []string // errors from the kinds of records that could not be searched
 	MissingReason string   // why no entry or listing has this number, if known
 }
 
@@ -109,7 +109,7 @@ func (h *searchHandlers) resultsPage(v *visit) error {
 	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", page)
 }
 
-// resultsMaxAge is how long results are cached before a reload repeats the search.
+// resultsMaxAge is how long results are cached. After that, reloading the page repeats the search.
 const resultsMaxAge = 2 * time.Second
 
 // findAll starts searching for every line in the background. The returned function waits for the

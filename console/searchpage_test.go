@@ -114,8 +114,9 @@ func TestSearchWithoutResults(t *testing.T) {
 	wantTexts(t, web.get(400, "search/99"), "path: ")
 }
 
-// A step_up advice only asks to verify the payer, so the payment counts as neither refused nor
-// passed. Without any amounts, the page shows a dash rather than a total of 0.
+// The advice step_up only asks the institution to verify the payer, so the payment counts as
+// neither refused nor passed. If no payment has an amount, the page shows a dash rather than a
+// total of 0.
 func TestVerifiedPaymentsCountNeitherAsRefusedNorAsPassed(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	now := time.Now().UnixMilli()
@@ -132,7 +133,7 @@ func TestVerifiedPaymentsCountNeitherAsRefusedNorAsPassed(t *testing.T) {
 	wantTexts(t, web.waitForPage(subjectPage), "Passed before it was listed</dt><dd>1</dd>")
 }
 
-// Notes, names and order numbers come from other institutions.
+// Notes, names and order numbers come from other institutions, so they cannot be trusted.
 func TestSearchResultsAreEscaped(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	node.pastDecisions, node.listings, node.partners = fillHostile(&apiv1.ListDecisionsResponse{}), []*apiv1.Listing{fillHostile(&apiv1.Listing{State: "active"})}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}

@@ -12,8 +12,8 @@ import (
 // digits, and order numbers are often longer.
 func isLongNumber(cell string) bool { return len(cell) > 15 && strings.Trim(cell, "0123456789") == "" }
 
-// idCell marks a listing id as text. Otherwise a spreadsheet would turn 41.10 into 41.1. Commands
-// that import the file strip the mark.
+// idCell marks a listing id as text, because a spreadsheet would otherwise read the id 41.10 as the
+// number 41.1. Commands that import the file strip the mark.
 func idCell(id string) string {
 	if id == "" {
 		return ""

@@ -25,9 +25,9 @@ const startPageWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
-	Count   string // hold requests about to lapse, shown in the title
+	Count   string // number of hold requests about to lapse; shown in the title
 	Day     string
-	Waiting []todo // tasks
+	Waiting []todo // items that need action
 	Notices []todo // items that need no action
 	Entries string // text of the link to the inbox
 
@@ -74,7 +74,7 @@ func (c *Console) startPage(v *visit) error {
 		entries, err = c.inboxEntries(ctx, false)
 		return err
 	})
-	var countErr error // older nodes cannot count, which is not fatal
+	var countErr error // not fatal, because older nodes cannot count payments
 	group.Go(func() error {
 		countErr = errCountingUnsupported
 		if node, ok := c.node.(countingNode); ok {
@@ -141,8 +141,9 @@ func (v *visit) newDayNews(hours *pastHours, unusual []unusualHour, stopped *sto
 	return news
 }
 
-// countPayees counts the distinct payees in inbox entries about payments that passed before the
-// payee was listed. Each listing has its own entry, so a payee can occur several times.
+// countPayees counts the distinct payees in the given inbox entries. Each entry is about payments
+// that passed before their payee was listed. There is one entry per listing, so a payee with
+// several listings occurs several times.
 func (v *visit) countPayees(entries []*apiv1.InboxEntry) int {
 	payees, payeeByListing := map[string]bool{}, map[string]string{}
 	if c := v.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node has no alerts

@@ -16,7 +16,7 @@ func busyNode(now time.Time) *fakeNode {
 	hour := now.Truncate(time.Hour)
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: hour.Add(-9 * 24 * time.Hour).UnixMilli()}
 	for hourStart := hour.Add(-9 * 24 * time.Hour); !hourStart.After(hour); hourStart = hourStart.Add(time.Hour) {
-		hoursFromMinimum := (int(hour.Sub(hourStart)/time.Hour) + 24 - 7) % 24 // traffic is lowest seven hours ago
+		hoursFromMinimum := (int(hour.Sub(hourStart)/time.Hour) + 24 - 7) % 24 // traffic was lowest seven hours ago
 		load := uint64(2 + min(hoursFromMinimum, 24-hoursFromMinimum))
 		node.counts.Hours = append(node.counts.Hours, &apiv1.PaymentHour{AtMs: hourStart.UnixMilli(), Allow: 900 * load, StepUp: 5 * load, Limit: load / 2})
 	}

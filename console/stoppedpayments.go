@@ -160,7 +160,7 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 	if err != nil {
 		return err
 	}
-	if next == "" { // the node may have counted payments it has no record of
+	if next == "" { // all were read, but the node may have counted more than it stored
 		total = max(total, int(hour.payments))
 	}
 	mostFrequent := func(counts map[string]int) (key string, share float64) {
@@ -218,7 +218,7 @@ func (l locale) reasonText(r *apiv1.Reason) string {
 	return cmp.Or(l.either(r.Text, r.TextZh), r.Text, r.Rule)
 }
 
-// sumWithoutAmounts returns the placeholder for a total when no payment has an amount.
+// sumWithoutAmounts returns the text to show in place of a total when no payment has an amount.
 func sumWithoutAmounts(payments int) string {
 	if payments > 0 {
 		return "–"
@@ -226,11 +226,13 @@ func sumWithoutAmounts(payments int) string {
 	return "0"
 }
 
-// isIncomplete reports whether noticeably fewer answers were read than payments were counted. The
-// counts are slightly newer than the answers, so a gap of up to 10% is ignored.
+// isIncomplete reports whether the number of stored answers that were read is noticeably below the
+// node's own count of payments. That count is slightly more recent than the answers, so a gap of up
+// to 10% is ignored.
 func isIncomplete(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
-// missingAnswersReason explains why fewer answers were read than payments were counted.
+// missingAnswersReason explains why the page found fewer stored answers than the node counted
+// payments.
 func (v *visit) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:

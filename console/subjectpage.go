@@ -143,9 +143,9 @@ func (l locale) tierText(tier uint32) string {
 	return names[min(int(tier), len(names)-1)]
 }
 
-// findSecondReport returns the oldest listing that comes from a second institution, or nil. It
-// considers only listings for which isSuspectInForce is true. The listings must be sorted newest
-// first.
+// findSecondReport returns the listing with which a second institution first reported the subject,
+// or nil. It considers only listings for which isSuspectInForce is true. The listings must be
+// sorted newest first.
 func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
 	for _, listing := range slices.Backward(listings) { // oldest first
@@ -256,8 +256,8 @@ func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, subjectAct
 	return h.addAlerts(v, page, listings)
 }
 
-// addAlerts adds the alerts about payments checked before the subject was listed. For the newest
-// group of alerts, it also adds a figure counting the payments that were let through.
+// addAlerts adds the alerts about payments that were checked before the subject was listed. For the
+// newest group of alerts, it also shows how many of those payments were let through.
 func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*apiv1.Listing) error {
 	groups, err := h.alertsAboutListings(v, listings)
 	if err != nil {
@@ -286,7 +286,8 @@ func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*
 	return nil
 }
 
-// stoppedDaysChart charts the stopped payments per day and marks the day of the second report.
+// stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
+// institution reported the subject.
 func (l locale) stoppedDaysChart(subjectActivity *activity, secondListing *apiv1.Listing) *chart {
 	result := &chart{Label: l.either("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
 	today := startOfDay(wallclock.Now())

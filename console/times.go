@@ -111,7 +111,7 @@ func (l locale) due(millis int64) template.HTML {
 	}
 	t := time.UnixMilli(millis)
 	text, urgency := l.deadline(t, wallclock.Now())
-	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // one of three words
+	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // urgency is one of three fixed values
 }
 
 // shortTime is dayTime for Unix milliseconds.

@@ -34,8 +34,8 @@ const (
 type todayView struct {
 	Since          int64
 	Day            string // Since as a date, for the form
-	CountedFromMS  int64  // earlier events are not counted yet; 0 if none remain
-	CountedUntilMS int64  // later events are not counted yet; 0 if none remain
+	CountedFromMS  int64  // events before this are not counted yet; 0 if all are
+	CountedUntilMS int64  // events after this are not counted yet; 0 if all are
 	Leaves         uint64
 	More           uint64 // events dropped because a list was full
 	Listings       []countRow
@@ -245,8 +245,8 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 	return l.translate("A rule set was published.")
 }
 
-// todayPage shows the hub's start page. Other roles are redirected to their own start page, unless
-// the URL has a query.
+// todayPage shows the hub's start page. Users with other roles are redirected to their own start
+// page, unless the URL has query parameters.
 func (c *Console) todayPage(v *visit) error {
 	role := c.node.Profile().Role()
 	isHub := role == roleHub || role == "" // a profile without a certificate has no role

@@ -28,7 +28,7 @@ type trialView struct {
 	Number   string
 	Time     string   // the period covered
 	Back     string   // URL of the page for signing the set, or empty
-	Changed  bool     // members have perturbed the figures for privacy
+	Changed  bool     // members have added noise to the figures for privacy
 	Lines    []string // summary sentences
 	Gaps     []string
 	Few      string
@@ -89,8 +89,8 @@ func (c *Console) startPublishedTrial(v *visit) error {
 }
 
 // startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
-// page does not repeat the trial. This matters because members limit how often the hub may query
-// them per day.
+// page does not repeat the trial. This matters because each member accepts only a limited number of
+// queries from the hub per day.
 func (c *Console) startTrial(v *visit, source []byte, signURL string) error {
 	days, err := strconv.Atoi(cmp.Or(v.PostForm.Get("days"), trialDays[0]))
 	if err != nil || !slices.Contains(trialDays, strconv.Itoa(days)) {
@@ -215,8 +215,8 @@ func (v *visit) newHitsView(r *apiv1.HitsResult) *hitsView {
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	fewCount := uint32(0)
 	for _, rule := range r.Rules {
-		// Members report a count of zero as "few", so only a real count proves that a rule also ran
-		// in the other mode.
+		// A rule is either in force or in shadow mode. Show a row for its other mode only if that
+		// mode has a numeric count, because members report even zero payments as "few".
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := v.newTallyRow(v.translate("in force"), rule.Rule, rule.Live)

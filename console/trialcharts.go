@@ -45,9 +45,9 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	return charts
 }
 
-// tallyBars returns a bar for each tally with a non-zero count. This omits tallies that
-// institutions reported only as "few", because "few" can mean anything from no payments to many
-// payments of one payee; see [explain.FewMeans].
+// tallyBars returns a bar for each tally with a non-zero count. Tallies that institutions reported
+// only as "few" get no bar, because their size is unknown: "few" can mean no payments at all, or
+// many payments to a single payee. See [explain.FewMeans].
 func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 	maxPayments := uint64(1)
 	for _, t := range tallies {

@@ -22,7 +22,8 @@ const (
 	baselineDays = 7
 	// minExcess is how many stopped payments above the baseline it takes to flag an hour.
 	minExcess = 20
-	// minUsualPayments is the smallest baseline at which a drop in payments can flag an hour.
+	// minUsualPayments is how many payments an hour must usually have before a drop in payments can
+	// flag it.
 	minUsualPayments = 100
 )
 
@@ -71,7 +72,7 @@ func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 // unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
 	start         int64
-	hasTooFew     bool   // true: too few checked; false: too many stopped
+	hasTooFew     bool   // true: too few payments were checked; false: too many were stopped
 	payments      uint64 // checked payments if hasTooFew, else stopped ones
 	usualPayments uint64 // baseline minimum if hasTooFew, else maximum
 }
@@ -171,8 +172,8 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 	return stopped, all
 }
 
-// periodStartText formats the start of the displayed period. That is yesterday, except from 23:00
-// on, when it is midnight today.
+// periodStartText formats the start of the displayed period. The period starts yesterday, except
+// between 23:00 and midnight, when it starts at 00:00 today.
 func (l locale) periodStartText(begin int64) string {
 	if formatClock(begin) == "00:00" {
 		return l.either("00:00 today", "今日 00:00 ")

@@ -32,8 +32,8 @@ type verificationReport struct {
 
 func (r *verificationReport) hasNoProblems() bool { return len(r.Problems) == 0 }
 
-// countUnverified returns how many entries of a ledger of the given size are unverified. Unless r
-// is a successful verification, that is all of them.
+// countUnverified returns how many entries are unverified in a ledger of the given size. If r does
+// not report a successful verification, all entries count as unverified.
 func (r *verificationReport) countUnverified(size uint64) uint64 {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return size
@@ -45,9 +45,11 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 const auditSessionPeriod = time.Hour
 
 // previousSession returns the ledger size and end time of the last successful verification before
-// the auditor's current session. The page summarizes the entries added since then, so verifying
-// again does not clear the summary. If all verifications belong to this session, previousSession
-// returns the oldest. It returns zeros if r is not a successful verification.
+// the auditor's current session. The page summarizes the entries added since then. Verifications in
+// the current session are skipped, so that verifying again does not empty that summary.
+//
+// If all verifications belong to this session, previousSession uses the oldest. It returns zeros if
+// r does not report a successful verification.
 func (r *verificationReport) previousSession(now time.Time) (size uint64, endedMs int64) {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return 0, 0
@@ -68,7 +70,7 @@ const maxEarlierReports = 8
 type earlierReport struct {
 	EndedMS int64
 	Size    uint64
-	Anew    bool // it verified the whole ledger from scratch
+	Anew    bool // the run verified the whole ledger from scratch
 	Good    bool
 }
 

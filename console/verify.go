@@ -47,8 +47,8 @@ type nodeResult struct {
 	Why string
 }
 
-// nodeResults replaces connection errors with a plain explanation. Other errors are shown as they
-// are.
+// nodeResults returns the result to show for each node. It replaces connection errors with a plain
+// explanation, and leaves other errors as they are.
 func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}

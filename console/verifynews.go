@@ -19,8 +19,8 @@ const (
 	newestMaxAge = time.Minute
 )
 
-// newestEntries holds the ledger entries of the last 24 hours, or all entries since the auditor's
-// last successful verification if that is older.
+// newestEntries holds the ledger entries of the last 24 hours. If the auditor's last successful
+// verification is older than that, it holds all entries since that verification.
 type newestEntries struct {
 	size          uint64        // size of the ledger
 	verifiedCount uint64        // entries covered by that verification
@@ -46,8 +46,8 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 }
 
 // findNewest returns the newest entries of a ledger of the given size. Entries with many listings
-// are slow to read. After startPageWait, findNewest falls back to the cached entries, or to nil if
-// they are too old.
+// are slow to read, so findNewest waits at most startPageWait. It then returns the cached entries
+// instead, or nil if the cache is too old.
 func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.previousSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
@@ -110,7 +110,7 @@ func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *n
 
 // verificationTask returns the auditor's next task, or nil if the ledger and all nodes are
 // verified. It also returns nil if the last verification found problems, because the page already
-// leads with them.
+// shows those at the top.
 func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *todo {
 	task := &todo{Kind: v.either("Ledger", "账本"), Due: v.either("no deadline", "无期限"), Do: v.either("Verify", "核验")}
 	if lastReport == nil {

@@ -49,7 +49,7 @@ type frame struct {
 	Practice      bool   // the console shows sample data
 	Node          string // identifies the node, for users with several consoles
 	Menu          []menuEntry
-	Counts        map[string]string // pending tasks, by menu path
+	Counts        map[string]string // number of pending tasks, by menu path
 	At            menuEntry         // the menu entry of this page
 	Tab           string            // path of the open tab
 	Find          string            // placeholder of the search field; empty hides the field
@@ -116,7 +116,7 @@ func pageURL(path string, query url.Values) string {
 
 // redirect responds with 303 See Other, so that reloading the target page does not resubmit a form.
 func (v *visit) redirect(page string) error {
-	if v.Method == http.MethodPost { // the form may have completed a task
+	if v.Method == http.MethodPost { // submitting the form may have completed a pending task
 		v.console.counts.expire()
 	}
 	v.w.Header().Set("Location", "/"+v.console.guard.secret+"/"+page)

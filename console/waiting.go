@@ -19,8 +19,9 @@ const (
 	// maxRowsPerKind limits the rows for one kind of inbox entry. If there are more entries, the
 	// last row summarizes the rest.
 	maxRowsPerKind = 3
-	// lapseWarning is how close to lapsing an unanswered hold request must be to count in the start
-	// page's title. A hold request asks an acquirer to withhold the money of an order.
+	// lapseWarning is the time before an unanswered hold request lapses during which the start page
+	// counts the request in its title. A hold request asks an acquirer to withhold the money of an
+	// order.
 	lapseWarning = 2 * time.Hour
 )
 
@@ -32,8 +33,8 @@ type waitingRow struct {
 }
 
 // entryDeadline returns an inbox entry's deadline, or zero if it has none. In entries about holds,
-// DueMs can be merely the end of the hold. It counts as a deadline only for the kinds of entries
-// that ask the user to act by then.
+// DueMs may just say when the hold ends. There, DueMs counts as a deadline only if the entry asks
+// the user to act by that time.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0

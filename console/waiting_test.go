@@ -9,8 +9,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The list is sorted by deadline, including that of an approved hold whose money has not been
-// withheld yet.
+// The task list is sorted by deadline. An approved hold still has a deadline if its money has not
+// been withheld yet.
 func TestAllowedHoldsComeFirstAndPayeesCountOnce(t *testing.T) {
 	now := time.Now()
 	node := busyNode(now)

@@ -59,7 +59,7 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
 		millis(check.IdleMillis),            // payment counters
 		retention,                           // an institution's exceptions
-		links.OnboardedRetention, retention, // credit codes of merchants, and a no to a withdrawn case
+		links.OnboardedRetention, retention, // credit codes of merchants; the answer "no" about a withdrawn case
 		inbox.Retention, inbox.DoneRetention, // inbox
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}

@@ -105,7 +105,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 		_, key, _ := ed25519.GenerateKey(rand.Reader)
 		f.keys = append(f.keys, key)
 	}
-	client.SortKeys(f.keys) // the last keys become spares
+	client.SortKeys(f.keys) // the keys that sort last become the spare keys
 	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub} {
 		if err := write(); err != nil {
 			return nil, err

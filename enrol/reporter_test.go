@@ -37,7 +37,8 @@ func TestSettingsHaveTheReportingID(t *testing.T) {
 }
 
 // The reporting id is the pseudonym under which an institution reports. It must not be sent to a
-// joining node of the first release, because that release refuses messages with unknown fields.
+// joining node that runs risknet's first release, because that release refuses messages with
+// unknown fields.
 func TestOlderJoinerGetsNoReportingID(t *testing.T) {
 	invitation := openInvitation(t, nil)
 	invitation.registry.reporter = risk.ID{5}

@@ -7,25 +7,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Listings has the data that decides whether a merchant can have an escrow.
+// Listings holds a merchant's listings (blacklist entries), and the other data that decides whether
+// the merchant's money may be kept in escrow.
 type Listings struct {
-	All         []*risk.ListingDetail // of all tokens of the merchant, in every state
+	All         []*risk.ListingDetail // listings under any of the merchant's tokens, in any state
 	Policy      *risk.Policy
-	IsProtected bool  // the hub protects the merchant against reports of members
+	IsProtected bool  // the hub shields the merchant from members' reports
 	Now         int64 // Unix milliseconds
 }
 
-// counts reports whether a listing can be a reason for an escrow. Its risk type must endanger prepaid money. Listings
-// of victims do not count. Nor does a listing that is not meant for screening payments, that only advises observing,
-// or that the hub has barred from delaying money after a complaint.
+// counts reports whether a listing can justify an escrow. Its risk type must be one that endangers
+// prepaid money. Even then, the listing does not count if it names a victim, is not meant for
+// screening payments, or only advises observing. Nor does it count if the hub has ruled, after a
+// complaint, that it must not delay money.
 func counts(s *risk.ListingDetail) bool {
 	limit := s.Listing.Dispute.AtMost
 	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
 		s.Body.Action >= risk.StepUp && (limit == 0 || limit >= risk.DelaySettlement)
 }
 
-// weigh weighs the listings that count, as a check does. If withSuspended is set, it treats suspended listings as in
-// force.
+// weigh returns the combined weight of the listings that can justify an escrow, computed as in a
+// payment check. If withSuspended is set, it treats suspended listings as in force.
 func (l *Listings) weigh(withSuspended bool) risk.Weight {
 	var counted []*risk.ListingDetail
 	for _, s := range l.All {
@@ -46,12 +48,12 @@ func (l *Listings) suffices(w risk.Weight) bool {
 	return !w.Named && (w.Authority || w.Origins >= 2 && w.AtMost >= risk.StepUp && !l.IsProtected)
 }
 
-// PermitEscrow reports whether two independent origins or an authority report that the merchant endangers prepaid
-// money.
+// PermitEscrow reports whether the listings justify an escrow. They do if an authority, or two
+// independent sources (origins), report that the merchant endangers prepaid money.
 func (l *Listings) PermitEscrow() bool { return l.suffices(l.weigh(false)) }
 
-// ExpireAt returns the first expiry of a listing after which the others do not permit an escrow. It returns zero if the
-// listings do not permit one now.
+// ExpireAt returns the time at which so many listings will have expired that the rest no longer
+// permit an escrow. It returns zero if the listings do not permit one now.
 func (l *Listings) ExpireAt() int64 {
 	if !l.PermitEscrow() {
 		return 0
@@ -72,7 +74,8 @@ func (l *Listings) ExpireAt() int64 {
 	return 0
 }
 
-// AreSuspended reports whether only a suspension keeps the listings from permitting an escrow.
+// AreSuspended reports whether the listings do not permit an escrow now, but would if the suspended
+// ones were resumed.
 func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(l.weigh(true)) }
 
 // Code returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
@@ -112,8 +115,8 @@ func (l *Listings) ValidateForEscrow() error {
 		"merchant: its reports weigh too little (confidence %d of 1000), or have only a name; an escrow needs a stronger report, or an authority", w.Confidence)
 }
 
-// EndReason returns why the listings no longer permit an escrow that started at startedAt. If several listings have
-// ended since then, it returns the reason for the latest.
+// EndReason returns why the listings no longer permit an escrow that started at startedAt. If
+// several listings have ended since then, it returns the reason why the last of them ended.
 func (l *Listings) EndReason(startedAt int64) string {
 	reason, last := TooFewOrigins, startedAt
 	for _, s := range l.All {
@@ -127,13 +130,14 @@ func (l *Listings) EndReason(startedAt int64) string {
 	return reason
 }
 
-// endOf returns why and since when a listing does not count. The reason is empty if it still counts.
+// listingEnd returns why and when a listing stopped justifying an escrow. The reason is empty if
+// the listing has not stopped.
 func listingEnd(s *risk.ListingDetail, now int64) (reason string, at int64) {
 	l := &s.Listing
 	switch state := l.StateAt(now); {
 	case l.Dispute.Freed:
 		return Complaint, max(l.EndedAt, l.ChangedAt)
-	case l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(now): // the reporter has not answered
+	case l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(now): // the reporter has not answered a complaint
 		return Complaint, l.Dispute.Late
 	case l.Dispute.Complaint != (risk.ID{}) && !counts(s):
 		return Complaint, l.ChangedAt

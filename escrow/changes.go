@@ -5,8 +5,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event of an order. It returns false if the event would change nothing, because callers repeat
-// a call that got no answer. If the event moves money and has no amount, Admit sets it to all that is open.
+// Admit validates a new event of an order. If the event would change nothing, Admit returns false
+// and no error, because a caller that got no response will retry its call. If the event moves money
+// but has no amount, Admit sets e.Amount to the order's remaining amount.
 func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	switch e.What {
 	case Confirmed, Delivered, Pay:
@@ -55,7 +56,8 @@ func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.find(Refunded, e.Reference)
-	// A refund that is known only from a hold can still be recorded here, with its number.
+	// A refund that so far is known only from a released hold has already reduced o.Open. It may
+	// still be recorded here under its own refund number.
 	refundable := o.Open + max(0, o.holdRefunds-o.ownRefunds)
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:

@@ -25,21 +25,21 @@ type Event = apiv1.EscrowEvent
 // The kinds of events about a whole escrow. They are stored, so they never change.
 const (
 	Start   = "start"
-	Rekey   = "rekey" // adds new tokens of the merchant
+	Rekey   = "rekey" // adds new tokens (keyed hashes) that identify the merchant
 	Keep    = "keep"
 	Suspend = "suspend"
 	Resume  = "resume"
 	End     = "end"
 )
 
-// The kinds of events about an order. The last three are also its final states.
+// The kinds of events about an order. The last three also name the order's final states.
 const (
 	Add          = "add"
 	Remove       = "remove"
 	Delivered    = "delivered" // confirmed by the carrier
 	Confirmed    = "confirmed" // delivery confirmed by the buyer's institution
-	Pay          = "pay"       // a person's decision
-	Return       = "return"    // a person's decision
+	Pay          = "pay"       // a person decided to pay the merchant
+	Return       = "return"    // a person decided to return the money to the buyer
 	HoldReturned = "hold_returned"
 	HoldRefunded = "hold_refunded"
 	PaidOut      = "paid_out"
@@ -54,20 +54,21 @@ const (
 	Ended     = "ended"
 )
 
-// The states of an order that has open money.
+// The states of an order with open money, that is, money not yet paid out, refunded or returned.
 const (
 	Kept     = "kept"
 	Due      = "due"
 	ToReturn = "to_return"
 )
 
-// The tasks of a settlement system.
+// The tasks that an order can have for the acquirer's settlement system.
 const (
 	ToDoPayOut = "pay_out"
 	ToDoReturn = "return"
 )
 
-// The reasons why an order is not kept any more. ByDecision is also a reason for the end of an escrow.
+// The reasons why an order's money is no longer kept. ByDecision is also a reason for the end of an
+// escrow.
 const (
 	ByBuyer    = "buyer"
 	ByCarrier  = "carrier"
@@ -94,7 +95,7 @@ const (
 	TooLate      = "too_late"
 )
 
-// OtherInstitution names a buyer's institution that has no node.
+// OtherInstitution stands for the buyer's institution if that institution has no node.
 const OtherInstitution = "other"
 
 const day = 24 * time.Hour
@@ -106,7 +107,7 @@ const (
 	DecideAhead = 3 * day
 	// ExpiryAhead is how long before the expiry of an escrow's listings the inbox warns of it.
 	ExpiryAhead = 7 * day
-	// MaxKeep is how far ahead the next decision can be.
+	// MaxKeep is how far into the future a person can postpone the decision.
 	MaxKeep = 90 * day
 	// MaxSuspension is how long orders stay kept while a listing that the escrow needs is suspended. Money that was
 	// paid out cannot be recovered, so the hub gets this time to examine the listing. It equals the longest hold
@@ -123,7 +124,8 @@ const (
 	MaxConfirmationsPerCall = 1_000
 	// MaxAmount is the highest amount of an order in minor units. The sum of 900,000 such orders fits an int64.
 	MaxAmount = 10_000_000_000_000
-	// maxOrderEvents limits how many events an order can collect while it stays open, for example by partial refunds.
+	// maxOrderEvents limits how many events, such as partial refunds, an order can collect while it
+	// stays open.
 	maxOrderEvents = 50
 )
 
@@ -134,5 +136,6 @@ func Compare(a, b *Event) int {
 		cmp.Compare(a.Words, b.Words), cmp.Compare(a.By, b.By), cmp.Compare(a.LedgerSize, b.LedgerSize))
 }
 
-// WaitsForDecision reports whether only a decision about an escrow closes an entry of the inbox.
+// WaitsForDecision reports whether e is an inbox entry that stays open until a person decides about
+// an escrow.
 func WaitsForDecision(e *apiv1.InboxEntry) bool { return e.GetWhat() == "escrow_decide" }

@@ -14,22 +14,25 @@ import (
 type State struct {
 	Start *Event
 	End   *Event // nil until it has ended
-	// Tokens are all known tokens of the merchant. Acquirer is the code with which the last ones were made.
+	// Tokens are all known tokens (keyed hashes) of the merchant. Acquirer is the acquirer code
+	// from which the newest tokens were computed.
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
-	// DecideBy is the time by which a person has to decide about the kept orders. Words is the reason for this time,
-	// if a person has set it.
+	// DecideBy is the time by which a person has to decide about the kept orders. If a person chose
+	// that time, Words is the reason they gave.
 	DecideBy int64
 	Words    string
 	// SuspendedUntil is zero unless the escrow is suspended.
 	SuspendedUntil int64
-	// LedgerSize is the largest ledger from which an event follows. A node with a shorter ledger may lack the
-	// listings that permit the escrow, so it must not end it.
+	// LedgerSize is the largest ledger size on which any of the events was based. A node with a
+	// shorter ledger may lack the listings that permit the escrow, so that node must not end the
+	// escrow.
 	LedgerSize uint64
-	LastAt     int64 // of the last event
+	LastAt     int64 // time of the last event
 }
 
-// StateOf applies the sorted events about a whole escrow. It returns nil if its start is missing.
+// StateOf computes the state of an escrow from its sorted events. It returns nil if the Start event
+// is missing.
 func StateOf(events []*Event) *State {
 	i := slices.IndexFunc(events, func(e *Event) bool { return e.What == Start })
 	if i < 0 {
@@ -47,7 +50,7 @@ func StateOf(events []*Event) *State {
 		case Keep:
 			s.DecideBy, s.Words = e.UntilMs, e.Words
 		case Suspend:
-			if s.SuspendedUntil == 0 { // several nodes may have recorded it
+			if s.SuspendedUntil == 0 { // several nodes may have recorded the suspension
 				s.SuspendedUntil = e.UntilMs
 			}
 		case Resume:
@@ -71,7 +74,7 @@ func (s *State) IsAbout(tokens []*apiv1.AskedToken) bool {
 	return len(s.NewTokens(tokens)) < len(tokens)
 }
 
-// HasEpoch reports whether the escrow knows a token that was made with this key.
+// HasEpoch reports whether the escrow knows a token that was made with the key of the given epoch.
 func (s *State) HasEpoch(epoch uint32) bool {
 	return slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch })
 }
@@ -124,7 +127,8 @@ func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecideAhead.Milliseconds()
 }
 
-// ExpiresSoon reports whether kept orders become due to the merchant soon, because the escrow's listings expire.
+// ExpiresSoon reports whether the escrow's listings expire soon, which would make its kept orders
+// payable to the merchant.
 func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
 	return v.ExpiresAtMs != 0 && v.KeptOrders > 0 && now >= v.ExpiresAtMs-ExpiryAhead.Milliseconds()
 }
@@ -146,8 +150,9 @@ func (s *State) ValidateTakesOrders() error {
 	return s.ValidateNotEnded()
 }
 
-// ValidateDecision returns an error unless a person can decide about orders now. Before that, the merchant has time
-// to deliver, and only a delivery pays an order out.
+// ValidateDecision returns an error if a person may not decide about the orders now. Until a
+// decision is allowed, the merchant has time to deliver, and only a delivery releases an order's
+// money.
 func (s *State) ValidateDecision(now int64) error {
 	from := s.Start.AtMs + (DecideAfter - DecideAhead).Milliseconds()
 	if s.End == nil && now < from {
@@ -159,7 +164,7 @@ func (s *State) ValidateDecision(now int64) error {
 
 // ValidateUntil validates the time of the next decision.
 func ValidateUntil(until, now int64) error {
-	if until <= now+DecideAhead.Milliseconds() || until > now+(MaxKeep+day).Milliseconds() { // a date means the end of its day
+	if until <= now+DecideAhead.Milliseconds() || until > now+(MaxKeep+day).Milliseconds() { // one extra day, because a date means the end of that day
 		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: give the date of the next decision, more than %d and at most %d days ahead", int(DecideAhead/day), int(MaxKeep/day))
 	}
 	return nil

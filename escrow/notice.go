@@ -50,7 +50,8 @@ func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bo
 	return out.String()
 }
 
-// noticeLines has the texts of a notice in one language. They are formats of package fmt, or layouts of package time.
+// noticeLines holds the texts of a notice in one language. Each is a fmt format string or a time
+// layout.
 type noticeLines struct {
 	started, kind, ended, sum, suspended, until, wayOut, contact string
 	timeLayout, dateLayout                                       string

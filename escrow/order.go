@@ -10,20 +10,23 @@ import (
 // Order is the state of an order. Its amount is always the sum of Open, PaidOut, Refunded and Returned.
 type Order struct {
 	*apiv1.EscrowOrder
-	// Release is the event after which the order is not kept any more, or nil.
+	// Release is the event that released the order's money from the escrow, or nil.
 	Release *Event
 	LastAt  int64 // time of the last event
-	// Unsaved lists events for money that went back to the buyer under a hold. They are already included in the sums,
-	// but have no timestamp yet. The caller must store them, because a hold may be deleted before the escrow is.
+	// Unsaved lists events for money that went back to the buyer under a hold, which is another
+	// institution's request to withhold the order's money. The events are already included in the
+	// sums, but have no timestamp yet. The caller must store them, because a hold may be deleted
+	// before the escrow is.
 	Unsaved []*Event
 
-	applied    []*Event // the events since the order was added that have moved money
+	applied    []*Event // events that have moved money since the order was added
 	events     int
 	ownRefunds int64 // sum of the refunds that were recorded in the escrow
-	// holdRefunds is the sum of the holds that were released because of a refund. That is usually a refund that is
-	// also recorded in the escrow, so only the higher of both sums counts.
+	// holdRefunds is the sum of the holds that were released because of a refund. The same refund
+	// is usually recorded in the escrow too, so only the larger of holdRefunds and ownRefunds
+	// counts.
 	holdRefunds int64
-	holdReturns int64 // sum of the holds whose money went back to the buyer, even if the order had no more
+	holdReturns int64 // sum of the holds returned to the buyer, even beyond the open amount
 }
 
 // FindAddEvent returns the event with which an order was added, and the events after it. It returns nil if the order was
@@ -55,8 +58,9 @@ func nextAdd(events []*Event, i int) int {
 // never removed, even if another node accepted the removal.
 func movesMoney(e *Event) bool { return e.What == PaidOut || e.What == Refunded || e.What == Returned }
 
-// OrderOf applies the sorted events of an order. end is the end of its escrow, or nil. holds are the holds that
-// partners have asked for on this order. It returns nil if the order is in no escrow.
+// OrderOf computes the state of an order from its sorted events. end is the event that ended the
+// escrow, or nil. holds are the holds that other institutions have requested on this order. OrderOf
+// returns nil if the order is not in an escrow.
 func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	add, rest := FindAddEvent(events)
 	if add == nil {
@@ -76,8 +80,9 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	for _, h := range holds {
 		o.applyHold(h)
 	}
-	// A hold can be recorded as returned after its end. That may be money which the escrow has as refunded or returned
-	// already. But what the merchant got cannot have gone back too, unless it was paid twice.
+	// A hold may be marked as returned to the buyer after it has ended. If the escrow already
+	// counts that money as refunded or returned, no harm is done. But money that was both paid out
+	// to the merchant and returned to the buyer was paid twice, and counts as excess.
 	o.Excess += min(o.PaidOut, max(0, o.holdReturns+o.PaidOut-o.Amount))
 	o.setState()
 	return o
@@ -102,7 +107,7 @@ func (o *Order) release(e *Event) {
 	}
 }
 
-// find returns the applied event of a kind with a reference, or nil.
+// find returns the applied event with the given kind and reference, or nil.
 func (o *Order) find(what, reference string) *Event {
 	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == what && e.Reference == reference }); i >= 0 {
 		return o.applied[i]
@@ -116,7 +121,7 @@ func (o *Order) apply(e *Event) {
 		o.release(e)
 		return
 	case PaidOut, Refunded, Returned, HoldReturned, HoldRefunded:
-	default: // also events of newer versions
+	default: // includes unknown events from newer versions
 		return
 	}
 	if o.find(e.What, e.Reference) != nil { // several nodes have recorded the same fact
@@ -142,7 +147,7 @@ func (o *Order) apply(e *Event) {
 	moved := min(amount, o.Open)
 	*total += moved
 	o.Open -= moved
-	if movesMoney(e) { // OrderOf adds the excess of holds
+	if movesMoney(e) { // for holds, OrderOf computes the excess
 		o.Excess += amount - moved
 	}
 }
@@ -170,14 +175,15 @@ func (o *Order) setState() {
 	}
 }
 
-// applyHold counts the money that went back to the buyer under a hold, and makes the order wait for an open hold.
+// applyHold counts the money that went back to the buyer under a hold. If the hold is still in
+// effect, applyHold blocks the order's money from being moved.
 func (o *Order) applyHold(h *apiv1.Hold) {
 	what, isHeld := "", h.State == partner.Held || h.State == partner.PartlyHeld
 	switch {
 	case h.State == partner.Returned:
 		what = HoldReturned
 	case o.Open == 0:
-	case isHeld, h.ToDo == partner.ToHold: // a request that nobody has allowed delays nothing
+	case isHeld, h.ToDo == partner.ToHold: // a hold request blocks nothing until it is approved
 		o.Hold = h.Id
 	case h.State == partner.Released && h.Reason == "refunded":
 		what = HoldRefunded

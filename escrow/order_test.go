@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// testOrder is an order of 1,000 fen at one node.
+// testOrder is an order of 1,000 fen (10 yuan), as one node sees it.
 type testOrder struct {
 	events []*Event
 	end    *Event
@@ -53,7 +53,7 @@ func TestOrderFollowsItsEventsAndHolds(t *testing.T) {
 	for name, c := range map[string]struct {
 		holds         []*apiv1.Hold
 		events        []*Event
-		want, refusal string // want has open, paid out, refunded and returned
+		want, refusal string // want lists the open, paid-out, refunded and returned amounts
 	}{
 		"no payment without a delivery":   {nil, []*Event{{What: PaidOut}}, "kept 1000+0+0+0", "still kept"},
 		"no return without a decision":    {nil, []*Event{{What: Delivered}, {What: Returned}}, "due 1000+0+0+0 pay_out", "due to the merchant"},
@@ -141,8 +141,8 @@ func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
 	}
 }
 
-// randomStep does something to an order at one node. It returns the amount that the node has let the settlement
-// system pay out or return.
+// randomStep applies a random action to an order at one node. It returns the amount that the node
+// allowed the settlement system to pay out or return.
 func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returned int64) {
 	switch random.IntN(10) {
 	case 0:
@@ -177,7 +177,8 @@ func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returne
 	return 0, 0
 }
 
-// Each order is changed at one node. Another node that is cut off changes its own copy, and then both are merged.
+// One node changes an order while a second, disconnected node changes its own copy. The two copies
+// are then merged.
 func TestEveryFenIsAccountedFor(t *testing.T) {
 	state := StateOf([]*Event{{What: Start}})
 	for seed := range uint64(200) {

@@ -17,7 +17,7 @@ func ValidateText(field, text string) error {
 	return nil
 }
 
-// ValidateNewOrder validates the form of an order that is to be added.
+// ValidateNewOrder checks that an order to be added is well formed.
 func ValidateNewOrder(o *apiv1.NewEscrowOrder) error {
 	if err := partner.ValidateOrderNumber(o.GetOrder()); err != nil {
 		return err
@@ -35,7 +35,8 @@ func ValidateNewOrder(o *apiv1.NewEscrowOrder) error {
 	return nil
 }
 
-// ValidateChange validates the form of a change of orders, except their numbers.
+// ValidateChange checks that a request to change orders is well formed. It does not check the order
+// numbers.
 func ValidateChange(req *apiv1.ChangeEscrowOrdersRequest) error {
 	isPayment := req.Change == PaidOut || req.Change == Returned
 	switch {

@@ -107,7 +107,7 @@ func (r runningPrograms) wantVerdict(step, merchant, verdict string) {
 // After failed calls, Python's gRPC client waits several seconds between connecting and starting
 // the TLS handshake. The node must tolerate that delay.
 func TestDefaultPythonClientReconnectsAfterRestart(t *testing.T) {
-	python := "/usr/bin/python3" // sees Debian's packages
+	python := "/usr/bin/python3" // unlike other Pythons, this one finds Debian's packages
 	requireInstalled(t, python, "/usr/lib/python3/dist-packages/grpc")
 	script, err := filepath.Abs("testdata/grpcio.py")
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // example describes how to run an example program.
 type example struct {
 	name         string
-	command      []string // no arguments; may end in the example's file name
+	command      []string // without the example's arguments; may end in its file name
 	grpc         bool     // the example uses listen.api, not listen.http
 	requirements []string // required executables and files
 	nodes        int      // number of nodes to query; zero means two

@@ -14,7 +14,7 @@ import (
 // still work.
 type relay struct {
 	node    string
-	dropped atomic.Pointer[atomic.Bool] // shared by the connections since the last drop
+	dropped atomic.Pointer[atomic.Bool] // flag shared by all connections opened since the last drop
 
 	mu   sync.Mutex
 	open []net.Conn

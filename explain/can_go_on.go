@@ -29,5 +29,5 @@ func causeText(cause string) Text {
 	if text, ok := causeTexts[cause]; ok {
 		return text
 	}
-	return Textf("the rules have changed", "规则已变更") // a cause from a newer node
+	return Textf("the rules have changed", "规则已变更") // unknown cause from a newer node
 }

@@ -54,15 +54,15 @@ func (deed *Effect) addEffect(english, chinese string, args ...any) {
 // error.
 var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
 
-// addWarning adds err as a warning, unless err is nil. The same error would stop the command if it
-// were sent directly rather than drafted. The Chinese warning consists of the chinese argument
-// followed by the English error message.
+// addWarning adds err as a warning, unless err is nil. In a draft, err is only a warning, although
+// it would stop the same command if that were sent directly. The Chinese warning consists of the
+// chinese argument followed by the English error message.
 func (deed *Effect) addWarning(chinese string, err error) {
 	if err == nil {
 		return
 	}
 	text := err.Error()
-	if _, rest, ok := strings.Cut(text, ": "); ok { // the prefix names a flag of another command
+	if _, rest, ok := strings.Cut(text, ": "); ok { // drop the prefix, which names another command's flag
 		text = rest
 	}
 	text = overrideHintPattern.ReplaceAllString(text, "")
@@ -97,8 +97,8 @@ type Subject struct {
 
 // New reads the state of the network and returns an Explainer.
 //
-// The network stores only a salted hash of each institution's name. An opening holds the name and
-// the salt, and so proves the name.
+// The network stores only a salted hash of each institution's name. Each of the openings holds a
+// name and its salt, so the name can be verified against that hash.
 func New(ctx context.Context, node Node, openings []client.NamedOpening, subjects ...*Subject) (*Explainer, error) {
 	e := &Explainer{node: node, openings: openings, subjects: subjects}
 	var err error
@@ -159,8 +159,8 @@ func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk
 	return Textf("%s with token %x (see --subject)", "%s（令牌 %x，请向起草人核对具体标识）", description, token[:])
 }
 
-// Command explains a command. It returns an error if it cannot explain all of the command, because
-// nobody should sign such a command.
+// Command explains a command. It returns an error if it cannot explain every part, because nobody
+// should sign a command that is only partly explained.
 func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Effect, error) {
 	deed := Effect{Kind: command.Params.Kind().String()}
 	var err error

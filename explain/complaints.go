@@ -79,8 +79,8 @@ func (e *Explainer) explainAnswer(ctx context.Context, deed *Effect, answer risk
 	return nil
 }
 
-// explainText decrypts an answer and adds its text and the names of its attachments to the deed, so
-// that the signer can read them.
+// explainText decrypts the answer to a complaint. It adds the answer's text and the names of its
+// attachments to the effect, so that the signer can read them.
 func (e *Explainer) explainText(deed *Effect, sealed []byte) {
 	if e.ReaderProfile == nil || len(sealed) == 0 {
 		return
@@ -98,8 +98,8 @@ func (e *Explainer) explainText(deed *Effect, sealed []byte) {
 	}
 }
 
-// markExpectedSubjects marks each subject that the signer expects as found if the listing refers to
-// it.
+// markExpectedSubjects takes the subjects that the signer expects, and marks as found those that
+// the listing refers to.
 func (e *Explainer) markExpectedSubjects(ctx context.Context, node complaintNode, listing string) error {
 	for _, s := range e.subjects {
 		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})

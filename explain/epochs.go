@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// VerifyNodesHaveKey returns an error if opening an epoch now would stop any node. An epoch is the period
-// during which one token key is in use. A node stops if it lacks the key, or if its key does not
-// match the commitment.
+// VerifyNodesHaveKey returns an error if opening an epoch now would stop any node. An epoch is the
+// period during which one token key is in use. A node stops if it lacks that key, or if its key
+// does not match the commitment, a hash that identifies the key.
 func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash) error {
 	var withoutKey, withOtherKey []string
 	for _, n := range nodes {
@@ -56,8 +56,8 @@ func EpochCommitment(n *apiv1.StatusRow, epoch risk.Epoch) (commitment []byte, o
 	return commitment, ok
 }
 
-// firstReleaseProtocol is the newest protocol that the first release supports. Nodes of that
-// release do not report their protocol.
+// firstReleaseProtocol is the newest protocol version that risknet's first release supports. Nodes
+// of that release do not report their protocol version.
 const firstReleaseProtocol = 2
 
 // VerifyNodesSupportProtocol returns an error if raising the network to the given protocol version would stop
@@ -120,10 +120,12 @@ func (l *lostListings) String() string {
 	return fmt.Sprintf("%s (%s%s)", FormatCount(l.count, "listing"), strings.Join(l.examples, ", "), ellipsis)
 }
 
-// VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given epoch.
+// VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given
+// epoch.
 //
-// The same subject may already be listed under the newer epoch, but only the reporter can match the
-// two tokens. The older listings end when the reporter imports its lists again.
+// This includes listings whose subject is already listed under the newer epoch too, because only
+// the reporter can tell that two tokens stand for the same subject. The older listings end when the
+// reporter imports its lists again.
 func VerifyNoListingInEpoch(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {

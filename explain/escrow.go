@@ -21,10 +21,10 @@ func EscrowEnd(reason string) Text {
 	if text, isKnown := escrowEnds[reason]; isKnown {
 		return text
 	}
-	return Textf("%[1]s", "%[1]s", Word(reason)) // a reason from a newer node
+	return Textf("%[1]s", "%[1]s", Word(reason)) // unknown reason from a newer node
 }
 
-// explainEscrow explains an entry about an escrow, and names the command for the next step.
+// explainEscrow explains an inbox entry about an escrow, and names the command for the next step.
 func explainEscrow(e *apiv1.InboxEntry) []Text {
 	orders := countText(int(e.Count), "order", "笔订单")
 	switch {

@@ -38,8 +38,8 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 }
 
 // VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, or
-// if a node fails to report its count. The nodes in exemptNodes need not report. The first result
-// lists the exempt nodes that did report.
+// if a node does not report how many of its exceptions would end. The nodes in exemptNodes need not
+// report. The first result lists the exempt nodes that reported anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
 	nodes, laggingNodes, err := waitForStatus(ctx, node)
 	if err != nil {

@@ -5,13 +5,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IsAboutComplaintHolds reports whether an entry of the inbox is about holds affected by the end of a complaint.
+// IsAboutComplaintHolds reports whether an inbox entry is about holds that are affected because a
+// complaint has ended.
 func IsAboutComplaintHolds(e *apiv1.InboxEntry) bool {
 	return e.What == "holds_conceded" || e.What == "holds_kept" || e.What == "holds_unmatched" || e.What == "holds_doubted"
 }
 
-// holdEntry explains an entry about a group of holds, the end of a hold, or the holds of a complaint. It returns nil for
-// other entries.
+// holdEntry explains an inbox entry about a group of holds, the end of a hold, or the holds
+// affected by a complaint. It returns nil for other entries.
 func holdEntry(e *apiv1.InboxEntry) (list []Text) {
 	if IsAboutComplaintHolds(e) {
 		return []Text{complaintEnd(e.Outcome, e.What == "holds_doubted"), ComplaintHolds(e.What, int(e.Count))}
@@ -41,8 +42,8 @@ func complaintEnd(state string, isAnotherReporter bool) Text {
 	return Textf("you have conceded a complaint about this merchant", "贵机构已接受关于该商户的异议申诉")
 }
 
-// ComplaintHolds explains what happened to count holds after the end of a complaint. kind is the kind of their entry
-// in the inbox.
+// ComplaintHolds explains what happened to some holds when a complaint ended. count is the number
+// of holds, and kind is the kind of the inbox entry about them.
 func ComplaintHolds(kind string, count int) Text {
 	holds := countText(count, "hold", "笔止付请求")
 	switch kind {

@@ -36,7 +36,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, Link(e.MerchantLink))
 	case e.What == "word_lost_weight":
 		reason, ok := lossReasons[e.Reason]
-		if !ok { // a reason from a newer node
+		if !ok { // unknown reason from a newer node
 			reason = Textf("%[1]s", "%[1]s", Word(e.Reason))
 		}
 		texts = append(texts, Textf("the weight of your reports is now %[1]s and no longer %[2]s, because %[3]s", "贵机构报送的权重由 %[2]s 降至 %[1]s，原因：%[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))

@@ -20,11 +20,12 @@ func LinkReason(reason string) Text {
 	if text, isKnown := linkReasons[reason]; isKnown {
 		return text
 	}
-	return Textf("%[1]q", "%[1]q", reason) // a reason from a newer node
+	return Textf("%[1]q", "%[1]q", reason) // unknown reason from a newer node
 }
 
-// Link explains the state of a question to an acquirer, or of an acquirer's request to the hub. Both are about
-// whether a merchant's number belongs to a case.
+// Link explains the state of a link. A link adds a merchant number to the fraud case of an existing
+// listing. First the merchant's acquirer is asked whether the number belongs to that case. If it
+// says yes, the hub enters or refuses the link.
 func Link(link *apiv1.MerchantLink) Text {
 	isRequest := link.Institution != ""
 	switch state := link.State; {

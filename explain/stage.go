@@ -68,8 +68,8 @@ func (e *Explainer) explainStage(ctx context.Context, d *Effect, p *risk.StageRu
 	return e.explainActivation(ctx, d, sets, p)
 }
 
-// InstitutionsWithoutNodes returns the names that match no node's institution. They are probably
-// misspelled.
+// InstitutionsWithoutNodes returns those of the institution names that have no node in the network.
+// Such names are probably misspelled.
 func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (missing []string, err error) {
 	if len(names) == 0 {
 		return nil, nil

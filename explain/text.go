@@ -102,6 +102,6 @@ func countText(n int, english, chinese string) Text {
 	return Textf("%[1]s", "%[2]s", FormatCount(n, english), FormatNumber(n)+" "+chinese)
 }
 
-// oneLine removes line breaks from untrusted text, so that it cannot pose as a line of this
-// program's output.
+// oneLine removes line breaks from untrusted text, so that no part of the text can pass for a
+// separate line of this program's output.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

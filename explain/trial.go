@@ -19,9 +19,9 @@ func Payments(c *apiv1.Count) Text {
 	return Textf("%s+few", "%s+少量", total)
 }
 
-// TrialCoverage describes the scope of a trial: the number of payments, the institutions and the period. A
-// trial replays past payments against a rule set or policy. Institutions with few or no payments
-// are called quiet.
+// TrialCoverage describes the scope of a trial: the number of payments, the institutions and the
+// period. A trial replays past payments against a rule set or policy. The text calls an institution
+// "quiet" if it had few or no payments.
 func TrialCoverage(reach *apiv1.Reach) Text {
 	institutionsText := Textf("", "")
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
@@ -81,8 +81,9 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 var FewMeans = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
 
-// passingToday returns the number of payments that pass today, capped at the total. The cap is
-// needed because members add noise to their counts to hide individual payments.
+// passingToday returns the number of payments that pass today, capped at the total number of
+// payments. It could otherwise exceed the total, because members add noise to their counts to hide
+// individual payments.
 func passingToday(result *apiv1.TrialResult) *apiv1.Count {
 	total, passing := result.GetReach().GetPayments(), result.GetPassing()
 	if total.GetPayments() == 0 || passing.GetPayments() <= total.GetPayments() {

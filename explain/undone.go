@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// explainUndone explains an inbox entry whose reports were undone, and by whom. If the entry is
-// open, it also asks the reader to review any measure taken because of the reports, such as holding
-// money.
+// explainUndone explains that the reports behind an inbox entry were undone, and says who undid
+// them. If the entry is open, it also asks the reader to review any measure taken because of the
+// reports, such as holding money.
 func explainUndone(entry *apiv1.InboxEntry) Text {
 	noun := Textf("report", "报送")
 	if entry.UndoTo > 0 {
@@ -37,7 +37,7 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	return Textf("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
-// explainImport describes how many of the institution's customers a single import listed.
+// explainImport describes how many of the institution's customers were listed by a single import.
 func explainImport(e *apiv1.InboxEntry) Text {
 	kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)

@@ -91,7 +91,8 @@ var EscrowOrder = Table[escrowOrder]{
 // CustomerOrder describes the fields that the buyer's institution sees: the first six of EscrowOrder.
 var CustomerOrder = EscrowOrder[:6:6]
 
-// Confirmation describes the confirmation of a buyer's institution that an order was delivered.
+// Confirmation describes the fields of the message with which a buyer's institution confirms that
+// an order was delivered.
 var Confirmation = Table[confirmation]{
 	{"partner", Always, "Partner", "合作机构", plainValue(confirmation.GetPartner)},
 	{"order", Always, "Order", "订单号", plainValue(confirmation.GetOrder)},

@@ -34,8 +34,8 @@ type Texts map[string]string
 
 func (t Texts) Get(name string) string { return t[name] }
 
-// Read parses a user's input into m. Errors begin with the field name. Console pages do not show
-// field names, so for page input a missing field is reported by its label.
+// Read parses a user's input into m. Errors begin with the field name. The exception is a missing
+// field on a console page: pages do not show field names, so that error uses the field's label.
 func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 	for _, input := range f {
 		text := strings.TrimSpace(texts.Get(input.Name))

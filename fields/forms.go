@@ -63,8 +63,8 @@ var WarningRequestForm = Form[warningRequest]{
 	{Field: listfile.Field{Name: "note"}, English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
 }
 
-// AcceptanceForm sets the amount and duration up to which a partner's holds are approved
-// automatically.
+// AcceptanceForm is the form that sets the limits for approving a partner's holds automatically:
+// the largest amount and the longest duration.
 var AcceptanceForm = Form[acceptanceRequest]{
 	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Set: setText(func(req acceptanceRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "currency", Required: true}, English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req acceptanceRequest) *string { return &req.Currency })},

@@ -15,7 +15,7 @@ import (
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as channel
 // and currency.
 type Figure struct {
-	Words        // Dimensions under their released name
+	Words        // deprecated alias of Dimensions, kept as the field's name
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
@@ -196,8 +196,8 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 }
 
 // mergeWallet reconciles two rows for the same payment when only one of them specifies a wallet.
-// The payment is then counted under that wallet. mergeWallet returns the updated words of the new
-// row.
+// The payment is then counted under that wallet. mergeWallet returns the updated dimensions of the
+// new row.
 func (b *Book) mergeWallet(earlier *countedPayment, date string, words Dimensions) Dimensions {
 	withoutWallet := words
 	withoutWallet.Wallet = ""

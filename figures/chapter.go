@@ -14,7 +14,8 @@ import (
 // chapterChannels lists the channels in display order.
 var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherWord, ""}
 
-// chapterChannelNames adds to and overrides reportSceneNames.
+// chapterChannelNames holds the channel names that differ from, or are missing in,
+// reportSceneNames.
 var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
 
 // chapterChannel returns the channel under which a payment is shown. Static and dynamic QR codes

@@ -20,7 +20,7 @@ const (
 	railChannelTable
 	foreignWalletTable
 	allForeignWalletTable
-	institutionTable // from here on, tables have no totals since launch
+	institutionTable // this table and those below have no totals since launch
 	sceneTable
 	countryTable
 	tableCount
@@ -125,7 +125,8 @@ func (c *monthCounter) recordWalletNames(d *Day) {
 }
 
 // areWalletsPartlyNamed reports whether any institution supplied wallet names on some days but not
-// on others. A wallet's month-on-month change would then reflect the reporting, not the payments.
+// on others. A wallet's month-on-month change would then show how often its name was supplied, not
+// how its payments changed.
 func (c *monthCounter) areWalletsPartlyNamed() bool {
 	for institution := range c.withWallets {
 		if c.withoutWallets[institution] {

@@ -57,8 +57,8 @@ type Launch struct {
 	// From is the first day covered. Without earlier totals, it is the first day with reported
 	// figures.
 	From string `json:"from"`
-	// EarlierUntil is the last day of the [EarlierTotals], and EarlierVersion their version. Both are
-	// zero if the report has none.
+	// EarlierUntil is the last day of the [EarlierTotals], and EarlierVersion is their version.
+	// Both are zero if the report has no earlier totals.
 	EarlierUntil   string `json:"earlier_until,omitempty"`
 	EarlierVersion int    `json:"earlier_version,omitempty"`
 	// EarlierUnread is set if earlier totals exist but cannot be read.

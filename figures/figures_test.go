@@ -362,7 +362,7 @@ func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
 	}
 	_, knownSection, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
 	head, _, _ := strings.Cut(knownSection, "</thead>")
-	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two columns plus <thead>
+	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two <th> cells, and <thead> matches too
 		t.Errorf("risk control table: got header %s, want two columns", head)
 	}
 }

@@ -1,7 +1,7 @@
 package figures
 
-// RiskStatistic is a risk statistic that the network computes from its own data, as opposed to a payment
-// figure reported by an institution.
+// RiskStatistic is a count that the network computes from its own data, such as the number of
+// payments checked. The report's other figures are supplied by the institutions.
 type RiskStatistic struct {
 	What  string `json:"what"` // one of the constants below
 	Count int64  `json:"count"`

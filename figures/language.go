@@ -74,7 +74,8 @@ func (l Language) displayName(names map[string]localizedName, word string) strin
 	return word
 }
 
-// officialRegions overrides package display with the names used in official Chinese documents.
+// officialRegions holds the region names used in official Chinese documents. They take precedence
+// over the names from golang.org/x/text/language/display.
 var officialRegions = map[string]string{"HK": "中国香港", "MO": "中国澳门", "TW": "中国台湾"}
 
 // countryName returns the name for an ISO 3166 country code.

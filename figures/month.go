@@ -46,7 +46,7 @@ const LateAfter = 24 * time.Hour
 
 // Line is a row of the report.
 type Line struct {
-	Of       string  `json:"of"` // the rail, scene, wallet or institution
+	Of       string  `json:"of"` // name of the rail, scene, wallet or institution
 	Channel  string  `json:"channel,omitempty"`
 	Country  string  `json:"country,omitempty"`
 	Currency string  `json:"currency"`
@@ -117,9 +117,9 @@ func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, e
 	return ReportSinceLaunch(month, nil, days, unread, now)
 }
 
-// ReportSinceLaunch is like [Report], but includes the earlier totals, which may be nil, in the
-// totals since launch. Days that the earlier totals cover are not counted twice. Earlier totals
-// that extend past the month are ignored, because they cannot be split.
+// ReportSinceLaunch is like [Report], but adds the earlier totals, which may be nil, to the totals
+// since launch. Days that the earlier totals cover are not counted twice. If the earlier totals end
+// after the month does, they are ignored, because they cannot be split by day.
 func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -159,7 +159,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread 
 		counter.add(d)
 	}
 	counter.compareMonths(m, closedByInstitution)
-	for _, r := range unread { // closed, so not missing
+	for _, r := range unread { // an unreadable day was closed, so it is not missing
 		if closedByInstitution[r.Institution] != nil {
 			closedByInstitution[r.Institution][r.From] = true
 		}
@@ -176,8 +176,8 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread 
 }
 
 // compareMonths counts each institution's closed days, and determines whether the same institutions
-// reported in both months. If they did not, the report omits the changes of totals, which would
-// mostly reflect who reported.
+// reported in this month and the previous one. If not, the report omits the month-on-month change
+// of the totals, because it would mostly show that institutions joined or left.
 func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]map[string]bool) {
 	c.daysByInstitution, c.isComparable = map[string]dayCounts{}, true
 	var joined []Remark

@@ -63,8 +63,8 @@ func (m *Month) findMissing(closedByInstitution map[string]map[string]bool, toda
 	m.Missing, m.Late, m.Corrected = MergeRemarks(m.Missing), MergeRemarks(m.Late), MergeRemarks(m.Corrected)
 }
 
-// AddMissingInstitutions takes the institutions that should have reported. If one of them has closed no day, all
-// past days of the month are marked as missing for that institution.
+// AddMissingInstitutions records the institutions that should have reported but have not closed any
+// day. For each of them, it marks all past days of the month as missing.
 func (m *Month) AddMissingInstitutions(institutions []string, now time.Time) {
 	closedByInstitution := map[string]map[string]bool{}
 	for _, name := range institutions {

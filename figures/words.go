@@ -37,8 +37,8 @@ var railNames = map[string]localizedName{"unionpay": {"UnionPay", "银联"}, "ne
 // risk check, plus "offline" for in-store payments of unknown type.
 func Channels() []string { return append(risk.Channels.Words(), "offline") }
 
-// reportScenes maps each channel to the payment scenario (支付场景) shown in the report. Despite the
-// name, it is unrelated to Dimensions.Scene.
+// reportScenes maps each channel to the payment scenario (支付场景) shown in the report. Despite its
+// name, this map is unrelated to Dimensions.Scene.
 var reportScenes = map[string]string{"qr_static": "offline", "qr_dynamic": "offline", "pos": "offline", "offline": "offline", "mini_program": "mini_program", "app": "app", "web": "web",
 	"transfer": "transfer", "ecny": "ecny", "netsunion": "", "": ""}
 
@@ -57,7 +57,8 @@ var (
 		"付款码": "qr_dynamic", "qr": "qr_dynamic", "qr_code": "qr_dynamic", "code": "qr_dynamic"}
 )
 
-// normalizeWord maps text to a key of words, ignoring case and resolving synonyms.
+// normalizeWord returns the key in the words map that text stands for, ignoring case and resolving
+// synonyms.
 func normalizeWord(text string, words, synonyms map[string]string) (word string, ok bool) {
 	word = risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text)))
 	if synonym := synonyms[word]; synonym != "" {

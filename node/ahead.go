@@ -20,9 +20,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A network that loses all of its voters can be restored from a backup. A surviving node with newer
-// data would then overwrite that data with the older state. Raft cannot detect this, because it
-// assumes that the leader has every committed command.
+// A network that loses all of its voters can be restored from a backup. A surviving node may have
+// newer data than the backup, and on rejoining would overwrite that data with the older state. Raft
+// cannot detect this, because it assumes that the leader has every committed command.
 //
 // So a node first compares its ledger, the Merkle tree of all commands, with the network's ledger.
 // If the network is missing any of the node's commands, the node is "ahead". It then keeps its
@@ -188,7 +188,7 @@ func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*
 
 const (
 	aheadInterval      = 2 * time.Second
-	aheadConfirmations = 3 // consecutive results; a peer may just be lagging
+	aheadConfirmations = 3 // comparisons in a row before the alarm; a peer may just be lagging
 )
 
 // watchAhead periodically compares the local ledger with the network's while this node's data is
@@ -255,8 +255,8 @@ func (r *recovery) findLackedByNetwork(ctx context.Context, local *store.Store) 
 }
 
 // findLackedWhileStopped is like findLackedByNetwork, but for a stopped node. If the store is
-// damaged, it compares the root hash saved in the anchor instead. The anchor records the node's
-// last position outside the data directory.
+// damaged, it uses the root hash saved in the anchor instead. The anchor is a set of files outside
+// the data directory that record the node's last position.
 func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, error) {
 	hasData, err := dirHasData(r.cfg.Data)
 	if err != nil || !hasData {
@@ -380,7 +380,7 @@ func (r *recovery) openPeerLedger(record *risk.PutNode, head risk.Head) *peerled
 // has a quorum. If no voter is ready, readyLedgers falls back to ready non-voters.
 func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger, error) {
 	if problem := loadError(&r.otherLeader); errors.Is(problem, errTwoNetworks) {
-		return nil, problem // an operator must first choose one network
+		return nil, problem // two networks exist; an operator must first choose one
 	}
 	evidence, err := r.askPeers(ctx)
 	if err != nil {

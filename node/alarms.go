@@ -31,7 +31,7 @@ func loadError(stored *atomic.Pointer[error]) error {
 	return nil
 }
 
-// allAlarms returns the alarms for monitoring. It extends n.alarms with problems that are also
+// allAlarms returns the alarms for monitoring. These are n.alarms, plus problems that are also
 // shown elsewhere, such as the reason why the node is not ready. Network-wide alarms are included
 // only on nodes of the hub, the institution that operates the network, because only the hub can
 // resolve them.

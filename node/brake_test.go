@@ -108,8 +108,8 @@ func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
 	node.expectBrakeCounts(1, 1)
 }
 
-// The brake had reverted a rule when the node answered a check. Given the name of that rule, an
-// auditor must be able to reproduce the answer from the ledger.
+// In this test, the node answers a check while the brake has reverted a rule. Given the name of
+// that rule, an auditor must be able to reproduce the answer from the ledger.
 func TestHistoricalReproducesBrakedRules(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)

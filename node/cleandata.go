@@ -34,7 +34,7 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 	if err := requireSpaceToUnpack(backup, cfg.Data); err != nil {
 		return info, fmt.Errorf("data: %w", err)
 	}
-	// After a crash from here on, the next call resumes from the complete backup.
+	// If the process crashes after this point, the next call resumes from the complete backup.
 	if err := removeData(&cfg); err != nil {
 		return info, err
 	}

@@ -18,9 +18,9 @@ func (c *clocks) countCompared() int {
 	return c.comparedCount
 }
 
-// differingClock applies when exactly one other voter's clock is known and it disagrees with the
-// local clock. It then returns that voter's name and how far its clock is ahead. In all other cases
-// the name is empty.
+// differingClock returns the name of the voter whose clock disagrees with the local clock, and how
+// far that clock is ahead. The name is empty unless exactly one other voter's clock is known and
+// that clock disagrees.
 func (c *clocks) differingClock(now time.Time) (peerName string, ahead time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,8 +49,8 @@ func (c *clocks) twoClocksAlarm() []string {
 		c.cfg.Name, peerName, ahead.Abs().Round(time.Second))}
 }
 
-// explainTimeError adds a hint about the clock that is probably wrong, if err rejects a command as
-// too old or too new.
+// explainTimeError adds a hint to err if err rejects a command as too old or too new. The hint says
+// which clock is probably wrong.
 func (c *clocks) explainTimeError(err error, signed *risk.Signed) error {
 	refusal, ok := errors.AsType[*risk.Error](err)
 	if !ok || refusal.Kind != risk.TooOld && refusal.Kind != risk.TooNew {

@@ -125,8 +125,9 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	if leaderTime.clocks == 2 {
 		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, answers carry the stale advice", ahead.Abs().Round(time.Second), relation)
 	}
-	// Two clocks cannot show which is wrong, and a new leader initially knows only two. So keep an
-	// earlier result based on three clocks, unless the new measurement contradicts it.
+	// With only two clocks, there is no telling which one is wrong, and a new leader initially
+	// knows only two. So keep the offset found earlier with three or more clocks, unless the new
+	// measurement contradicts it.
 	if previous := time.Duration(c.aheadNanos.Load()); leaderTime.clocks > 2 {
 		c.aheadNanos.Store(int64(ahead))
 	} else if (previous - ahead).Abs() > maxClockDifference {

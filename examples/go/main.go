@@ -58,7 +58,7 @@ func check(node *ask.Client, transaction string, fen int64, merchant string) str
 		return fmt.Sprintf("step_up, because %v", err)
 	}
 	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)
-	if answer.Settlement != "" { // can accompany any advice
+	if answer.Settlement != "" { // an answer may have settlement advice whatever its main advice
 		text += "; the payee's money: " + string(answer.Settlement)
 	}
 	if answer.PayerWarning != "" {

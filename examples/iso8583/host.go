@@ -94,7 +94,7 @@ func (h *host) decide(p *payment) verdict {
 
 // authorize lets the institution's own systems decide about a payment that risknet lets pass.
 func (h *host) authorize(p *payment, answer ask.Answer) verdict {
-	settlement := answer.Settlement // can accompany any advice
+	settlement := answer.Settlement // may be set whatever answer.Advice is
 	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
 		settlement = answer.Advice // older nodes do not set Settlement
 	}

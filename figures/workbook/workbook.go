@@ -203,7 +203,7 @@ func (w *writer) addChart(sheet, cell string, chart *excelize.Chart) {
 }
 
 // addComparison adds a chart below a table, along with a copy of the charted values. The chart
-// cannot refer to the table's rows, because they include totals and other currencies.
+// needs this copy, because the table's own rows also include totals and other currencies.
 func (w *writer) addComparison(t *figures.Table, c *figures.Comparison) {
 	if c == nil {
 		return

@@ -18,8 +18,8 @@ import (
 // merchant's consent.
 const PlaceCode uint16 = 44
 
-// Window is how far before and after a fraud the card's other payments are considered, in
-// milliseconds.
+// Window is the time before and after a fraud within which the card's other payments are
+// considered, in milliseconds.
 const Window = int64(14 * 24 * time.Hour / time.Millisecond)
 
 // Fraud is a confirmed fraud at the place.
@@ -27,8 +27,8 @@ type Fraud struct {
 	At int64 // time of the payment, in Unix milliseconds
 	// HasUnusualAmount is set if the amount was unusual for the payer; see [UnusualAmount] and [IsAmountRule].
 	HasUnusualAmount bool
-	// OtherFrauds contains the times of the payer's frauds and unusual amounts at other places. It
-	// excludes payments that turned out to be legitimate.
+	// OtherFrauds holds the times of the payer's payments at other places that were fraudulent or
+	// had an unusual amount. It excludes payments that turned out to be legitimate.
 	OtherFrauds []int64
 	// LacksAnswers is set if some records of the payer's payments within [Window] have been deleted.
 	LacksAnswers bool
@@ -37,7 +37,8 @@ type Fraud struct {
 // Finding is the content of a report about a place, with the reason for it.
 type Finding struct {
 	Reason Reason
-	// Code is the risk type. It is zero if all amounts were unusual, because such frauds say nothing about the place.
+	// Code is the risk type. It is zero if every fraud had an unusual amount, because such a fraud
+	// points to a stolen card and says nothing about the place.
 	Code uint16
 	Tier risk.Tier
 	// From and To are the times of the first and the last fraud, in Unix milliseconds.

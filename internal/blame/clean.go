@@ -25,16 +25,18 @@ type StoppedPayment struct {
 }
 
 // IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
-// and mean are the number and the mean amount of the cardholder's earlier payments. This
-// requirement stops a thief from making a place look clean with tiny payments on stolen cards.
+// and mean are the number and the mean amount of the cardholder's earlier payments. [IsClean]
+// counts only typical amounts as evidence, so that a thief cannot make a place look clean with tiny
+// payments on stolen cards.
 func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 && 2*amount >= mean }
 
 // IsClean reports whether a reported place appears to be free of fraud again, judging by the
 // payments of one institution's customers. lastFraudAt is the time of the latest fraud that any
 // institution reported there.
 //
-// The lower the fraud rate was until then, the more good payments are needed: one if all payments
-// were frauds, two if half of them were, and so on. Each payer counts once.
+// The place is clean once enough different payers have made good payments since lastFraudAt. The
+// rarer fraud was before that time, the less a good payment proves, so the more are needed: one if
+// all payments were frauds, two if half of them were, and so on.
 func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 	earlierPayments, frauds, goodPayers := 1, 1, map[string]bool{}
 	for _, p := range payments {

@@ -3,7 +3,7 @@ package blame
 // Stop describes why a payment was stopped. Both fields are false if it was not stopped, or was
 // stopped for another reason.
 type Stop struct {
-	ForAmount bool // by a rule about the amount; see [IsAmountRule]
+	ForAmount bool // stopped by a rule about the amount; see [IsAmountRule]
 	ByListing bool
 }
 

@@ -4,5 +4,5 @@ import "syscall"
 
 // advise asks the kernel to use huge pages for some memory.
 func advise(memory []byte) {
-	_ = syscall.Madvise(memory, syscall.MADV_HUGEPAGE) // if it refuses, ordinary pages work too
+	_ = syscall.Madvise(memory, syscall.MADV_HUGEPAGE) // if the kernel refuses, ordinary pages work too
 }

@@ -1,6 +1,7 @@
 // Package hugepages allocates large tables in huge pages of memory, if the operating system offers
-// them. A check reads a few random places of such a table. With ordinary pages, the processor must
-// look up the address of nearly every place first, which takes longer than the read itself.
+// them. A payment check reads a few random locations in such a table. With ordinary pages, nearly
+// every one of these reads misses the processor's address translation cache (TLB), and the miss
+// takes longer than the read itself.
 package hugepages
 
 import "unsafe"
@@ -8,8 +9,8 @@ import "unsafe"
 // pageBytes is the size of a huge page on amd64, and on arm64 with its usual settings.
 const pageBytes = 2 << 20
 
-// Make returns a slice of n zero elements, like make. A slice of at least two huge pages starts at
-// the boundary of a page, or as soon after it as the size of an element allows.
+// Make returns a slice of n zero elements, like make. If the slice is at least two huge pages long,
+// it starts at a page boundary, or as soon after one as the element size allows.
 func Make[T any](n int) []T {
 	var element T
 	size := int(unsafe.Sizeof(element))

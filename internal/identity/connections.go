@@ -139,7 +139,7 @@ func (r *connRegistry) revoke(set map[Fingerprint]bool) int {
 }
 
 // setProgramCAs replaces the CAs that the institution uses for its client programs. It closes the
-// connections that the new CAs do not admit, and returns their number.
+// connections that the new CAs do not admit, and returns how many it closed.
 func (r *connRegistry) setProgramCAs(next *programCAs) int {
 	return r.closeRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
 }

@@ -44,7 +44,7 @@ func (f *Files) versions() (versions [4]fileVersion) {
 	return versions
 }
 
-// Changed reports whether a file was replaced since the given bundle was read.
+// Changed reports whether any of the files has been replaced since the given bundle was read.
 func (f *Files) Changed(since *Bundle) bool { return f.versions() != since.versions }
 
 // Read reads all files. An error includes the name of the bad file.

@@ -19,8 +19,9 @@ import (
 func CheckNode(local, peer *x509.Certificate) error {
 	ownIdentity, _ := FromCertificate(local)
 	peerIdentity, _ := FromCertificate(peer)
-	// The local certificate has no network name if the institution's own CA issued it. Then the
-	// trusted CA alone determines the network.
+	// The local certificate has no network name if the institution's own CA issued it. In that case
+	// the networks cannot be compared, and it is enough that a trusted CA signed the peer's
+	// certificate.
 	if peerIdentity.Role != RoleNode || ownIdentity.Network != "" && peerIdentity.Network != ownIdentity.Network {
 		return bilingual.Errorf("该地址的证书属于网络 %[2]q 的 %[1]q，不是 %[3]q 的节点：请核对地址",
 			"endpoint: its certificate has the role %q in network %q, but a node of %q must answer here; correct the address", peerIdentity.Role, peerIdentity.Network, ownIdentity.Network)
@@ -28,7 +29,7 @@ func CheckNode(local, peer *x509.Certificate) error {
 	return nil
 }
 
-// CheckInstitution returns an error if a certificate belongs to none of these institutions.
+// CheckInstitution returns an error unless peer belongs to one of the named institutions.
 func CheckInstitution(peer *x509.Certificate, names []string) error {
 	id, _ := FromCertificate(peer)
 	if id.Institution == "" || !slices.Contains(names, id.Institution) {

@@ -32,9 +32,9 @@ type certificateID struct {
 	serial string
 }
 
-// readProgramCAs reads CA certificates and their revocation lists from one PEM file. It refuses the
-// network's CAs, because every certificate in the network would otherwise count as a program of
-// this institution.
+// readProgramCAs reads CA certificates and their revocation lists from one PEM file. It returns an
+// error if the file contains one of the network's CAs, because the holder of any certificate in the
+// network would then count as a program of this institution.
 func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -60,13 +60,13 @@ func (c *Credentials) CheckIssuer() error {
 	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so the other nodes refuse this one; put the certificate and key of this node there, or have the hub issue new ones, and restart it")
 }
 
-// SetHosts sets the hosts at which other nodes reach this node. A replacement certificate must
-// cover each of these hosts that the current certificate covers.
+// SetHosts sets the hosts at which other nodes reach this node. If the current certificate is valid
+// for one of these hosts, its replacement must be valid for that host too.
 func (c *Credentials) SetHosts(hosts []string) { c.hosts.Store(&hosts) }
 
 // lostHosts returns the node's hosts that the current certificate covers and the next certificate
-// does not. A host that neither covers must not block a renewal; [Credentials.CheckHosts] reports
-// it.
+// does not. A host that neither certificate covers is left out, so that it does not block a
+// renewal. [Credentials.CheckHosts] reports such hosts.
 func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	hosts := c.hosts.Load()
 	if hosts == nil {

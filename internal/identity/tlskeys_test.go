@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// Certificate files and requests must be accepted exactly if a TLS handshake accepts their key
+// A certificate file or request must be accepted if and only if a TLS handshake accepts its key
 // type.
 func TestAcceptedKeysMatchTLS(t *testing.T) {
 	authority, err := NewAuthority("testnet", time.Now())

@@ -25,7 +25,7 @@ func newAuthor(name byte, keys int) Author {
 	return a
 }
 
-// Public returns the public half of a key.
+// Public returns the author's i'th public key.
 func (a Author) Public(i int) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(a.Keys[i].Public().(ed25519.PublicKey))}
 }
@@ -48,7 +48,7 @@ func New(t testing.TB) *Ledger {
 	return &Ledger{t: t, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
-// Found creates the network and admits the members. secret is the first key for hashing
+// Found creates (founds) the network and admits the members. secret is the first key for hashing
 // identifiers.
 func (l *Ledger) Found(secret [32]byte) {
 	l.t.Helper()

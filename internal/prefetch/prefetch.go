@@ -1,5 +1,6 @@
-// Package prefetch asks the processor to load memory into its cache before the program needs it. An
-// ordinary read cannot do that, because the processor soon stops to wait for its result.
+// Package prefetch asks the processor to load memory into its cache before the program needs it.
+// Reading the memory early is no substitute, because the processor soon stalls until an ordinary
+// read completes.
 package prefetch
 
 import "unsafe"

@@ -66,7 +66,7 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 		return CutShort, err
 	}
 	reader := bufio.NewReaderSize(file, int(min(info.Size(), frameBytes+MaxRecord)))
-	isDamaged, hasZeros := false, false // since the last intact record
+	isDamaged, hasZeros := false, false // both describe the bytes since the last intact record
 	for damage := Undamaged; ; {
 		record, err := readRecord(reader)
 		skipBytes := frameBytes + len(record)
@@ -167,7 +167,7 @@ func (f *File) write(writer io.Writer, record []byte) error {
 func (f *File) Append(record []byte) error {
 	err := f.write(io.NewOffsetWriter(f.file, f.end), record)
 	if err != nil {
-		_ = f.file.Truncate(f.end) // if this fails, the next record overwrites the rest
+		_ = f.file.Truncate(f.end) // if this fails, the next record overwrites the partial one
 	}
 	return err
 }

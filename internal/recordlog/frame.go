@@ -9,8 +9,8 @@ const (
 	// headBytes is the length of the header that precedes a record's data. A frame is a header plus
 	// data.
 	headBytes = 36
-	// frameMark is the highest byte of a record's length. It distinguishes a record from zeros, which
-	// a file system may leave after a power failure.
+	// frameMark is stored in the highest byte of a record's length field. It distinguishes a record
+	// from the zeros that a file system may leave after a power failure.
 	frameMark = 0xb7
 )
 

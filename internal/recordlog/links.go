@@ -10,8 +10,8 @@ import (
 const linkCost = 16
 
 // links is a chained hash table over the keys of the open segment. It is filled lazily, so that
-// appends cost nothing extra. Lookups scan the remaining keys linearly until the scans have cost as
-// much as inserting those keys would.
+// appends cost nothing extra. At first, lookups scan the keys that are not in the table linearly.
+// Those keys are inserted once the scans have cost as much as the insertion would.
 type links struct {
 	mu           sync.Mutex
 	buckets      []uint32 // 1 + index of each bucket's last entry; 0 if empty
@@ -31,7 +31,7 @@ func (l *links) find(keys []uint64, key uint64) (indexes []uint32, linkedCount i
 	if len(l.buckets) > 0 {
 		for next := l.buckets[l.slot(key)]; next != 0; next = l.previous[next-1] {
 			l.work++
-			if i := next - 1; int(i) < len(keys) && keys[i] == key { // a newer snapshot may have inserted more entries
+			if i := next - 1; int(i) < len(keys) && keys[i] == key { // a lookup on a newer snapshot may have added entries beyond keys
 				indexes = append(indexes, i)
 			}
 		}

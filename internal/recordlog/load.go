@@ -36,7 +36,7 @@ type segment struct {
 // segmentFlags are shared by all copies of a segment.
 type segmentFlags struct {
 	damaged atomic.Bool // the damage has been reported
-	removed atomic.Bool // a missing file is expected and is not an error
+	removed atomic.Bool // the log removed the file, so its absence is not an error
 }
 
 func (l *Log) path(number uint32, suffix string) string {
@@ -146,7 +146,8 @@ func (l *Log) addSealed(number uint32) error {
 		s.summary, s.indexBytes = x.summary, x.bytes()
 	}
 	if s.records == 0 {
-		// The file may become readable again, so keep it until it expires.
+		// The file may become readable again, so keep it. Its modification time decides when it
+		// expires.
 		s.oldest, s.newest = info.ModTime().UnixMilli(), info.ModTime().UnixMilli()
 	}
 	l.sealed = append(l.sealed, s)

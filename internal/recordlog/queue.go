@@ -26,7 +26,7 @@ type queue struct {
 }
 
 func newQueue(bytes int) *queue {
-	size := min(max(bytes, 8<<10)/2, chunkBytes) // at least two: one is filled while another is written
+	size := min(max(bytes, 8<<10)/2, chunkBytes) // at least two chunks: one is filled while another is written
 	maxChunks := max(2, bytes/size)
 	return &queue{wake: make(chan struct{}, 1), size: size, maxChunks: maxChunks, full: make([][]byte, 0, maxChunks), free: make([][]byte, 0, maxChunks)}
 }

@@ -19,7 +19,7 @@ type reader struct {
 
 	data  []byte
 	begin int64 // offset of data in the segment
-	gap   int   // bytes to skip after a read error; 0 until the first
+	gap   int   // bytes skipped after the last read error; 0 if there was none
 }
 
 // record is an intact record and its byte range in the segment.
@@ -69,9 +69,9 @@ func (r *reader) bytes(start int64, n int) []byte {
 	return r.data[start-r.begin:][:n]
 }
 
-// read fills r.data. It replaces unreadable bytes with zeros, which callers see as damaged records.
-// A failing disk can take seconds per error, so the number of skipped bytes doubles with each
-// error.
+// read fills r.data. After a read error, it skips some bytes and fills them with zeros, which
+// callers see as damaged records. A failing disk can take seconds per error, so the number of
+// skipped bytes doubles with each error.
 func (r *reader) read(start int64, n int) {
 	r.data, r.begin = slices.Grow(r.data[:0], n)[:n], start
 	for rest := r.data; len(rest) > 0; {

@@ -172,7 +172,7 @@ func (l *Log) Flush() error {
 func (l *Log) Stats() Stats {
 	s := Stats{Lost: l.queue.lostRecords()}
 	if limit := l.maxBytes(); limit > 0 {
-		s.FullBytes = limit - l.segmentBytes() // a full log may just have removed its oldest segment
+		s.FullBytes = limit - l.segmentBytes() // a full log is a segment below the limit after each removal
 	}
 	cutoff := l.oldestReadable()
 	add := func(x summary, bytes int64) {
@@ -184,7 +184,7 @@ func (l *Log) Stats() Stats {
 		}
 	}
 	l.mu.Lock()
-	first := l.number // numbers begin at 1, so a gap means a removal
+	first := l.number // segments are numbered from 1, so first > 1 means that some were removed
 	if len(l.sealed) > 0 {
 		first = l.sealed[0].number
 	}

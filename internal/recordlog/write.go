@@ -241,8 +241,8 @@ func (l *Log) freeSpace(n int64) error {
 // positions must never decrease.
 func (l *Log) canRemove(s *segment) bool { return l.file != nil || s != l.sealed[len(l.sealed)-1] }
 
-// remove deletes a segment. It deletes the index last, because Open cleans up orphaned indexes.
-// Reads that have the file open can continue.
+// remove deletes a segment and then its index. A crash in between is harmless, because Open cleans
+// up orphaned indexes. Reads that have the file open can continue.
 func (l *Log) remove(s *segment) error {
 	s.removed.Store(true)
 	for _, suffix := range []string{recordsSuffix, indexSuffix} {

@@ -40,7 +40,7 @@ var kinds = []kind{
 	{"data_in_doubt", []string{"the data directory cannot be trusted", "waiting until a majority of the other voters has as much data as this node had"}, event},
 	{"peer_ignored", []string{"an impossible answer of another node is ignored"}, event},
 	{"no_network", []string{"this node has no network yet"}, condition},
-	{"new_life", []string{"this node is rebuilt from the other nodes"}, event}, // its data was unusable
+	{"new_life", []string{"this node is rebuilt from the other nodes"}, event}, // the node's data was unusable
 	{"forked", []string{"another node has another root at this size"}, event},
 	{"diverged", []string{"it has diverged, signs nothing more"}, condition},
 	{"exceptions_old", []string{"the own exceptions may be old"}, condition},
@@ -60,7 +60,7 @@ var kinds = []kind{
 	{"clocks_apart", []string{"and there is no third clock to compare them with"}, condition},
 	{"disk_failing", []string{"the disk hangs", "the log cannot be written"}, event},
 	{"certificate_unusable", []string{"the certificate files were changed and cannot be used", "tls.certificate: was not issued by a CA in tls.ca"}, condition},
-	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition}, // by this node or by a peer
+	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition}, // refused by this node or by a peer
 	{"certificate_ends", []string{"this node's certificate ends at"}, condition},
 	{"misplaced", []string{"this node does not listen at the address in its record"}, condition},
 	{"certificate_hosts", []string{"tls.certificate: does not name"}, condition},

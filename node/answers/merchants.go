@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AnswersAbout returns the institution's stored answers for each transaction id, from this node and from the given
-// nodes of the institution. The answers of a node that cannot be reached are missing.
+// AnswersAbout returns the institution's stored answers for each transaction id. It searches this
+// node and siblings, which are other nodes of the institution. Unreachable nodes are skipped.
 func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) (found [][]*apiv1.Decision, err error) {
 	for part := range slices.Chunk(transactions, maxOutcomes) {
 		wanted := make([]*apiv1.PaymentOutcome, len(part))
@@ -37,8 +37,9 @@ func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, tr
 	return found, nil
 }
 
-// NewestAnswersNaming returns one page of the institution's newest stored answers that name a subject, from this node
-// and from the given nodes of the institution. The subject must have tokens.
+// NewestAnswersNaming returns one page of the institution's newest stored answers that mention a
+// subject. It searches this node and siblings. The subject must be identified by its tokens (keyed
+// hashes).
 func (s *Service) NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
 	req := &apiv1.ListDecisionsRequest{Subject: subject, ThisNode: true, Institution: s.Institution()}
 	pages, _, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {

@@ -23,10 +23,10 @@ import (
 // maxOutcomes is the maximum number of outcomes in one message.
 const maxOutcomes = 1_000
 
-// ReportOutcomes records how payments ended, such as charged_back, at all nodes of the institution.
-// Transaction ids are not unique, so the receiving node first resolves each outcome to specific
-// answers. It then forwards the outcomes by answer id, which nodes of earlier releases understand
-// too.
+// ReportOutcomes records the outcomes of payments, such as charged_back, at all nodes of the
+// institution. Transaction ids are not unique, so this node first finds the specific answers that
+// each outcome refers to. It then forwards the outcomes with the ids of those answers, a form that
+// nodes of earlier releases understand too.
 func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
 	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {
@@ -128,8 +128,8 @@ func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOu
 	return recorded, nil
 }
 
-// findPayments asks the other nodes for their answers to payments with the transaction ids of the
-// outcomes.
+// findPayments asks the other nodes for their answers that have the same transaction id as one of
+// the outcomes.
 func (s *Service) findPayments(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
 	request := &apiv1.FindPaymentsRequest{Institution: institution}
 	var outcomeIndexes []int // index of the outcome for each transaction id

@@ -25,8 +25,8 @@ const (
 // when the node reverts it to its version in the previous rule set. reportedAt is in Unix
 // milliseconds.
 //
-// The entry is marked as new if the report adds a rule, concerns a different rule set, or reopens
-// an ended entry.
+// The entry is marked as new if the report adds a rule or concerns a different rule set. It is also
+// marked as new if it had ended and the report reopens it.
 func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, reportedAt int64, institutions int) error {
 	return k.inbox.Put(id, func(e *apiv1.InboxEntry) (needsAction bool) {
 		if e.RulesVersion != report.RulesVersion || e.Outcome == endedOutcome {
@@ -55,7 +55,7 @@ func (k *Keeper) closeEntries() error {
 			return err
 		}
 		if set == nil || set.State != risk.RulesSuperseded && set.State != risk.RulesRolledBack {
-			continue // may still be active at some institutions
+			continue // the rule set may still be active at some institutions
 		}
 		if err := k.inbox.Put(id, func(current *apiv1.InboxEntry) bool {
 			if current.RulesVersion == e.RulesVersion {

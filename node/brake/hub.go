@@ -80,7 +80,7 @@ func (k *Keeper) sendReports(ctx context.Context) error {
 		}
 		if err := k.records.Change(func() ([]shared.Record, error) {
 			if current, ok := k.records.Get(r.ID); !ok || current.Value != r.Value {
-				return nil, nil // changed in the meantime; keep it queued
+				return nil, nil // the report changed in the meantime; keep it queued
 			}
 			return []shared.Record{{ID: r.ID, IsRemoved: true}}, nil
 		}); err != nil {

@@ -125,8 +125,9 @@ func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	}
 }
 
-// PrefetchPayer is called before a check. It starts to load the memory that CountPayment and RecordPayer need
-// afterwards. Waiting for that memory would take a tenth of the time of a check.
+// PrefetchPayer is called before a check. It starts loading into the CPU cache the memory that
+// CountPayment and RecordPayer need afterwards. Without it, waiting for that memory would take a
+// tenth of a check's time.
 func (k *Keeper) PrefetchPayer(q *check.Query) {
 	if k != nil {
 		k.payers.prefetch(q)
@@ -186,8 +187,8 @@ func (k *Keeper) update() error {
 	return errors.Join(k.saveRecord(), k.closeEntries())
 }
 
-// brakeRules applies the brake in the checker and leaves saving for later. The rules keep stopping
-// legitimate payments until they are braked, so this must not wait for the disk.
+// brakeRules applies the brake in the checker at once, and leaves saving it for later. It must not
+// wait for the disk, because the rules keep stopping legitimate payments until they are braked.
 func (k *Keeper) brakeRules(req brakeRequest) {
 	watched := req.ruleSet
 	k.mu.Lock()

@@ -157,8 +157,8 @@ func (node *testNode) allowPayments(from, to int) {
 	}
 }
 
-// stopPayments simulates rule stopping one payment for each payer in [from, to). It reports whether
-// the rule is then braked, that is, reverted to its previous version.
+// stopPayments simulates one payment by each payer in [from, to), all stopped by the given rule. It
+// reports whether the rule is then braked, that is, reverted to its previous version.
 func (node *testNode) stopPayments(from, to int, rule string) (braked bool) {
 	node.t.Helper()
 	for n := from; n < to; n++ {

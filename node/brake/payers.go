@@ -29,9 +29,10 @@ const (
 	// rule set becomes active, because the brake depends on the payers known at that moment.
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
-	// forgetCycleDays is how long it takes to clear the whole table, at one part per day. A cleared
-	// payer is added again by the next payment. The cycle is shorter than the retention time,
-	// because payers seen on a rule set's first day enter the table a day late.
+	// forgetCycleDays is how many days it takes to clear the whole table of payers, at one part per
+	// day. A payer who was cleared is added again at their next payment. No payer may be remembered
+	// for longer than check.IdleMillis. The cycle is shorter than that, because payers seen on a
+	// rule set's first day enter the table a day late.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -55,7 +56,7 @@ type payers struct {
 
 	// The following fields are owned by the saving goroutine.
 	savedAt        time.Time
-	forgottenUntil int64 // progress of forget, in days since 1970
+	forgottenUntil int64 // the day up to which forget has run, in days since 1970
 }
 
 // subjectKey returns the table key of a payer or payee. It is derived from the subject's first
@@ -68,7 +69,8 @@ func subjectKey(s *check.Subject) uint64 {
 	return brake.TokenKey(s.Asked[0].Kind, &s.Asked[0].Token)
 }
 
-// prefetch starts to load the memory that add and has need for the payer of a payment.
+// prefetch starts loading the payer's part of the table into the CPU cache, for the methods add and
+// has.
 func (p *payers) prefetch(q *check.Query) {
 	payer := q.PayerIndex()
 	if payer < 0 {

@@ -16,8 +16,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Record ID prefixes. A braked rule is a rule that the node has reverted to its previous version.
-// HASH and VERSION identify a rule set. memberPrefix is used only on the hub's nodes.
+// Prefixes of record IDs. The comment on each gives the rest of the ID and what the record holds.
+// HASH and VERSION identify a rule set. A braked rule is a rule that the node has reverted to its
+// previous version. memberPrefix is used only on the hub's nodes.
 const (
 	brakedPrefix = "braked/"   // NODE/HASH: a BrakeRecord
 	offPrefix    = "off/"      // HASH: the brake is switched off for this set
@@ -52,9 +53,9 @@ func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 // CorrectFormerSet adjusts b.FormerSet, the baseline that the checker compares a new rule set with.
 // It must be called before the checker sees the batch.
 //
-// If the node braked a rule of the former set, the new set may repeat the same mistake, and
-// comparing the two would not reveal it. In that case the baseline stays the older set that the
-// rule was reverted to. A reactivated set keeps the baseline it had the first time.
+// If the node braked a rule of the former set, the new set may contain the same faulty rule, and
+// comparing the two sets would not reveal it. In that case the baseline remains the older set to
+// which the rule was reverted. A reactivated set keeps the baseline it had the first time.
 func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	if k == nil || len(b.Rules) == 0 {
 		return nil
@@ -120,11 +121,11 @@ func (k *Keeper) applyRecords() {
 	case watched.formerVersion == 0:
 		k.record, k.isSaved = nil, true
 	case k.record == nil || string(k.record.RulesHash) != string(watched.hash[:]):
-		if k.record, k.isSaved = k.findRecord(watched.hash), false; k.record != nil { // reactivated: saveRecord reopens the inbox entry
-			k.record.RulesVersion = watched.version // the same text may have a new version number
+		if k.record, k.isSaved = k.findRecord(watched.hash), false; k.record != nil { // the set was reactivated; saveRecord reopens its inbox entry
+			k.record.RulesVersion = watched.version // the same rules may be reactivated under a new version
 		}
 	}
-	if k.record != nil && (watched.isOff || watched.stopLimit > k.record.MayStop) { // switched off, or the hub raised the limit
+	if k.record != nil && (watched.isOff || watched.stopLimit > k.record.MayStop) { // the brake is off, or the hub now lets the set stop more payments
 		k.record, k.isSaved = nil, false
 	}
 	if ids := ruleIDs(k.record); !sameRules(ids, k.checker.BrakedRules()) {

@@ -15,9 +15,9 @@ import (
 // A closed day holds an institution's final payment totals for one day. It is stored on all of that
 // institution's nodes, and on the nodes of the hub, the network's clearing house.
 //
-// Each node periodically contacts every other node. If the peer accepts this institution's days,
-// the node sends it the days that it is missing. Once per start, the node also fetches the days
-// that it is missing itself, for example after a disk replacement.
+// Each node periodically contacts every other node. If the peer stores this institution's days, the
+// node sends the days that the peer lacks. Once after each start, the node also fetches the days
+// that it lacks itself, for example after a disk replacement.
 
 const (
 	retryInterval    = time.Minute // after a failed exchange
@@ -81,8 +81,9 @@ func (k *Keeper) exchangeAll(ctx context.Context) error {
 	return nil
 }
 
-// exchangeWith exchanges days with one peer. It starts with an empty probe, so that another
-// member's node does not learn when this institution closes its days.
+// exchangeWith exchanges days with one peer. It first sends an empty request to learn whether the
+// peer stores this institution's days. Sending the days right away would tell other members when
+// this institution closes them.
 func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, exchange *exchangeState) error {
 	conn, err := k.Dial(node)
 	if err != nil {

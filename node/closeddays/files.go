@@ -45,8 +45,9 @@ func folderName(institution string) string {
 
 func (f *dayFiles) dir() string { return filepath.Join(f.Config.Data, "figures") }
 
-// put stores a day. If day has no content, put only reports whether the content is needed. If two
-// users closed the same version, the later submission wins.
+// put stores a day. Peers first offer a day without its content, and send the content only if it is
+// needed. For such an offer, put stores nothing and reports whether this node needs the content. If
+// two users closed the same version of a day, the later submission wins.
 func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

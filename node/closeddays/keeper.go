@@ -48,7 +48,8 @@ func New(e *env.Env, state State) *Keeper {
 
 const (
 	maxDaysPerRequest = 800
-	// maxDayBytes fits 5,000 totals, and is below the lowest configurable message limit.
+	// maxDayBytes is the maximum size of a day. It is enough for 5,000 totals, and is below the
+	// lowest configurable message limit.
 	maxDayBytes = 1 << 20
 	maxDaySpan  = 800 // widest date range of a request, in days
 	// maxResponseBytes is the page size of ListDays. It is below the clients' lowest message limit.
@@ -97,8 +98,8 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 	return resp, nil
 }
 
-// maxUTCOffset is the offset of the earliest time zone. A day cannot have ended anywhere before it
-// ends there.
+// maxUTCOffset is the offset of the time zone in which each day ends first. Until a day has ended
+// there, no institution can close it.
 const maxUTCOffset = 14 * time.Hour
 
 func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {

@@ -140,7 +140,7 @@ func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // first by fetching, then by being sent
+	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // first the node fetches the days, then a peer sends them
 		nodes[step.receiver].Config.Data = t.TempDir()
 		if err := nodes[step.caller].exchangeAll(t.Context()); err != nil {
 			t.Fatal(err)

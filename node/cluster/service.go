@@ -45,17 +45,18 @@ func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) 
 	return s.localStatus(ctx, req), nil
 }
 
-// countKey is a gRPC metadata key that adds the number of blacklist listings in force to a status
-// response. Counting is opt-in because nodes poll each other often, and a million listings take a
-// second to count.
+// countKey is a gRPC metadata key with which a caller asks for the number of listings in force in
+// the status response. Counting is opt-in because nodes poll each other often, and a million
+// listings take a second to count.
 const countKey = "risknet-count"
 
 // countTimeout is how long a status request waits for the count, which takes 10 s for ten million
-// listings. After a timeout, later requests barely wait until a count is ready again.
+// listings. After one request has timed out, later requests wait only a millisecond, until one of
+// them gets a count in time.
 const countTimeout = 300 * time.Millisecond
 
-// statusWithCount returns the status of this node, with the number of listings in force if it is ready
-// in time.
+// statusWithCount returns the status of this node. It includes the number of listings in force if
+// the count finishes in time.
 func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse {
 	nodeStatus := s.localStatus(ctx, &apiv1.NodeStatusRequest{})
 	timeout := countTimeout

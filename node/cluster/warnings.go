@@ -22,8 +22,8 @@ func (s *Service) Warnings(ctx context.Context) []string {
 	return append(s.spareKeyWarning(institutions), s.departureWarnings(ctx, institutions)...)
 }
 
-// spareKeyWarning warns if the hub has no more keys than its signing threshold. After losing one
-// key, it could never add another, because adding a key also requires the threshold.
+// spareKeyWarning warns if the hub needs all of its keys to sign a command. If it lost one key, it
+// could never add another, because adding a key takes the same number of signatures.
 func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 	network, err := s.state.Network()
 	if err != nil || network == nil {
@@ -45,7 +45,7 @@ type departureIndex struct {
 	firstLeaf      uint64
 	nextLeaf       uint64
 	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
-	openedAt       map[risk.Epoch]uint64 // by epoch, the generation of the identifier hash key
+	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
 	lastRevocation uint64
 	lastExpiry     map[risk.ID]int64 // latest listing expiry per reporter, even if lifted
 }
@@ -53,8 +53,9 @@ type departureIndex struct {
 // departuresTimeout limits how long one call scans the ledger. The next call resumes the scan.
 const departuresTimeout = 500 * time.Millisecond
 
-// departureWarnings lists the cleanup still needed for institutions that have left. Until it is
-// done, they hold valid certificates and know the key with which identifiers are hashed.
+// departureWarnings lists the cleanup still needed for institutions that have left. Until the
+// cleanup is done, those institutions still hold valid certificates and know the key with which
+// identifiers are hashed.
 func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.Institution) (warnings []string) {
 	exited := slices.DeleteFunc(slices.Clone(institutions), func(institution *risk.Institution) bool { return institution.Stage != risk.StageExited })
 	if len(exited) == 0 {

@@ -32,7 +32,8 @@ const (
 	topicPermit = "permit" // product application; complaints have no topic
 	// topicProbe is a deliberately invalid topic, used to find hub nodes. A hub node rejects the
 	// topic, while any other node replies that it does not belong to the hub. An empty request with
-	// a valid topic would not work, because nodes of the previous release would store it.
+	// a valid topic cannot serve as the probe, because hub nodes of the previous release would
+	// store it as a real request.
 	topicProbe = "?"
 
 	maxRequests               = 1_000
@@ -174,7 +175,7 @@ func (s *Service) KeepForHub(ctx context.Context, req *apiv1.PassToHubRequest) (
 }
 
 func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) (*apiv1.PassToHubResponse, error) {
-	if req.About != "" && req.About != topicPermit { // no caller would ever fetch it
+	if req.About != "" && req.About != topicPermit { // the hub never fetches requests with other topics
 		return nil, status.Errorf(codes.InvalidArgument, "about: %q is not known; leave it out, or use permit", req.About)
 	}
 	if len(req.Sealed) == 0 {
@@ -204,8 +205,8 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 	return &apiv1.PassToHubResponse{Node: s.Config.Name}, nil
 }
 
-// PassedToHub deletes the requests in req.Drop, which the caller has decrypted, from all hub nodes.
-// It returns the oldest pending requests whose topic is req.About.
+// PassedToHub returns the oldest pending requests whose topic is req.About. It also deletes from
+// all hub nodes the requests in req.Drop, which the caller has already decrypted.
 func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest) (*apiv1.PassedToHubResponse, error) {
 	s.hubRequests.Refresh(ctx)
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })

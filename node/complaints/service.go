@@ -148,8 +148,9 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 		}
 		result.Steps = append(result.Steps, message)
 	}
-	// If an institution filed the complaint directly, the ledger already reveals it as the filer.
-	// The reporter needs to know the filer in order to encrypt the answer for it.
+	// The hub always sees who filed the complaint. Others see it if the filer is not the hub,
+	// because the ledger reveals such a filer anyway. The reporter needs to know the filer in order
+	// to encrypt the answer for it.
 	network, err := s.state.Network()
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleHub || err == nil && network != nil && complaint.Filer != network.Hub {
