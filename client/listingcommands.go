@@ -27,19 +27,19 @@ func isWithoutEffect(outcome *apiv1.Outcome) bool {
 }
 
 // SendInCommands splits ids into batches of up to maxItems and calls send for each, typically to
-// run [Lift], [Suspend], [SendFeedback] or [SendFinding]. If progress is not nil, it is called with the number of
-// listings processed so far.
+// run [Lift], [Suspend], [SendFeedback] or [SendFinding]. If progress is not nil, it is called with
+// the number of listings processed so far.
 //
 // A listing that has already ended or needs no change is not an error, so an interrupted call can
-// be repeated. The exception is a call with a single ID, where scripts rely on the exit code. Any
-// other refusal stops the call, which then returns the outcomes so far.
+// be repeated. If ids has only one element, it is an error, because scripts rely on the exit code
+// in that case. Any other refusal stops the call, which then returns the outcomes so far.
 func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
 	result := &ListingOutcomes{}
 	var draftErr error
 	for batch := range slices.Chunk(ids, maxItems) {
 		receipt, err := send(batch)
 		if isDrafted(err) {
-			draftErr = err // all commands are in the same draft
+			draftErr = err // saved for cosigning; later commands join the same draft
 			continue
 		}
 		if len(receipt.GetOutcomes()) != len(batch) {

@@ -11,10 +11,12 @@ import (
 )
 
 // AddMembersWithoutDays completes an auditor's monthly report with the institutions that run nodes
-// but submitted no daily figures. The hub's report already includes them.
+// but submitted no daily figures. It leaves the hub's own report unchanged, since that already
+// includes them.
 //
-// The hub submits no figures and must be excluded. The network records only its reporter ID, so its
-// name is looked up in openings, the auditor's list of IDs and names.
+// The hub submits no figures, so it must not be counted among these institutions. The network
+// identifies the hub only by its reporter ID. The hub's name is therefore looked up in openings,
+// the auditor's list of IDs and names.
 func AddMembersWithoutDays(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)

@@ -53,7 +53,7 @@ func Money(text, currency string) (int64, error) {
 	return risk.ParseAmount(removeZeros(listfile.RemoveRoundingError(normalised), currency), currency)
 }
 
-// isCurrency reports whether word is empty or denotes currency.
+// isCurrency reports whether word is empty or names the given currency.
 func isCurrency(word, currency string) bool {
 	code, _ := risk.Currencies.Canonical(word)
 	return word == "" || code == currency

@@ -22,7 +22,8 @@ type RiskNode interface {
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 }
 
-// countTimeout bounds each count. A count that times out is reported as a lower bound.
+// countTimeout limits the time spent on each count. If it expires, the count so far is reported as
+// a lower bound.
 const countTimeout = 5 * time.Second
 
 type monthCounter struct {
@@ -94,8 +95,8 @@ func (counter *monthCounter) countFrauds(ctx context.Context) error {
 
 // countDecisions counts the distinct payments among the matching decisions.
 func (counter *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
-	// Several payments may have the same number.
-	payments, count, isIncomplete := map[string][]*apiv1.Decision{}, int64(0), false // by payment number
+	// Different payments may share a transaction ID.
+	payments, count, isIncomplete := map[string][]*apiv1.Decision{}, int64(0), false // keyed by transaction ID
 	filter.FromMs, filter.ToMs = counter.from, counter.to
 	timedOut, err := runWithLimit(ctx, func(ctx context.Context) error {
 		_, err := counter.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {

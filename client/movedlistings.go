@@ -10,10 +10,10 @@ import (
 )
 
 // Listings are stored under tokens, which are keyed hashes of identifiers. A subject's token
-// changes when the key is rotated or the identifier's normal form changes. Reporting it again then
-// creates a second listing, and only the reporter knows that the two are related. So an import
-// lifts the old listing once the new one exists. Listings still under an old key are lost when that
-// key is retired.
+// changes when the key is rotated or the identifier's normal form changes. Reporting the subject
+// again then creates a second listing, and only the reporter knows that the two are related. So an
+// import lifts the old listing once the new one exists; this is called moving the listing. Listings
+// still under an old key are lost when that key is retired.
 
 // moves maps an older listing to the new token of its subject.
 type moves map[listingKey]risk.Token
@@ -24,7 +24,7 @@ func (m moves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *
 	}
 }
 
-// newest returns key with its token replaced by the subject's newest token.
+// newest returns the listingKey with its token replaced by the subject's newest token.
 func (m moves) newest(key listingKey) listingKey {
 	if token, isMoved := m[key]; isMoved {
 		key.token = token
@@ -40,7 +40,7 @@ func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item 
 }
 
 // liftMoved lifts old listings that have a replacement under the newest token. If the import stops
-// before this step, both listings remain until a later import that adds a listing.
+// before this step, the old and the new listing both remain until a later import adds a listing.
 func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil

@@ -125,7 +125,8 @@ func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.C
 	return conn, err
 }
 
-// refusingNodes lists the nodes that one request could not reach because of a certificate error.
+// refusingNodes lists the nodes that could not be reached during one request because of a
+// certificate error.
 type refusingNodes []string
 
 // addFailed records the node if err is a certificate error. It reports whether every eligible node

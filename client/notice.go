@@ -127,7 +127,8 @@ var measuresInChinese = map[string]string{"step_up": "要求重新核实身份",
 var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "its amount was limited", "delay_settlement": "its settlement was delayed",
 	"hold_funds": "its money was held", "deny": "it was refused"}
 
-// nameMeasures returns the texts for the advice of an answer, and for its settlement if that is a further measure.
+// nameMeasures returns the texts for the measures in an answer: the advice and, if it is a separate
+// measure, the settlement advice about the payee's money.
 func nameMeasures(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
 	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
 		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))

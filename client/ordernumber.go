@@ -23,8 +23,8 @@ func orderNumber(text string) (string, error) {
 	return number, nil
 }
 
-// minRoundedLength is the shortest number that counts as rounded when all digits after the 15th are
-// zero.
+// minRoundedLength is the minimum length of a number that isRounded treats as rounded because all
+// its digits after the 15th are zero.
 const minRoundedLength = 20
 
 // isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or

@@ -59,8 +59,9 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 }
 
 // OutcomesForPayment returns the outcomes to report for the payment of decision d. sameNumber must
-// hold all decisions with d's transaction number. If that number is missing or shared by several
-// payments, the outcomes refer to decision IDs instead.
+// hold all decisions with d's transaction ID. Normally the result is one outcome that refers to
+// that ID. If the ID is missing or shared by several payments, there is instead one outcome for
+// each decision about the payment.
 func OutcomesForPayment(d *apiv1.Decision, sameNumber []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (list []*apiv1.PaymentOutcome) {
 	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
 	if number != "" && !token.IsMissingNumber(number) {

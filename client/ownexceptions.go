@@ -64,7 +64,7 @@ func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException 
 	if !found {
 		return nil
 	}
-	// Tokens are unique across kinds, so one match is enough.
+	// Different kinds never share a token, so only this match needs testing.
 	if e := g.exceptions[g.tokens[index].exception]; e.kind == lookup.Kind && now < e.expiresMs {
 		return e
 	}
@@ -128,8 +128,9 @@ func (c *Client) institution() string {
 	return cmp.Or(c.caller.Institution, c.profile.Institution)
 }
 
-// copyOwnExceptions starts refreshing our exceptions if other institutions' nodes may answer. It
-// returns after the first attempt. An institution without nodes has no exceptions.
+// copyOwnExceptions starts refreshing our copy of the exceptions in the background, if other
+// institutions' nodes may answer our checks. It returns after the first attempt to copy them. An
+// institution without nodes has no exceptions.
 func (a *Asker) copyOwnExceptions(nodes []*Client) {
 	switch {
 	case !a.hasOtherInstitutions:
@@ -229,8 +230,8 @@ func (e *ownException) parse(kind, advice string) (err error) {
 	return err
 }
 
-// listExceptions is the fallback for first-release nodes, which return their few exceptions in one
-// message.
+// listExceptions is the fallback for nodes of the first release, which return all their exceptions
+// in one message.
 func (c *Client) listExceptions(ctx context.Context, conn grpc.ClientConnInterface) (*ownExceptions, error) {
 	list, err := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// OwnNetwork returns an error if id is not the profile's network. Name and CA are not enough,
-// because two networks can share them.
+// OwnNetwork returns an error if id is not the ID of the profile's network. Comparing the network's
+// name and CA would not be enough, because two networks can share them.
 func (c *Client) OwnNetwork(id risk.Hash) error {
 	if p := c.profile; p.Network != "" && p.Network != id.String() {
 		return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %.16s…，配置文件属于 %.16s…）：请更正地址，或改用对应网络的配置文件（--profile）",

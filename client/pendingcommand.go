@@ -139,7 +139,8 @@ func (s *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.
 	s.bytes += len(body.Data) + 24
 }
 
-// hasSpaceFor reports whether the parts of one record fit into the command.
+// hasSpaceFor reports whether the parts of one record, one for each identifier, fit into the
+// command.
 func (s *pendingCommand) hasSpaceFor(parts []casePart) bool {
 	size := s.bytes
 	for i := range parts {

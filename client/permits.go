@@ -123,8 +123,8 @@ type PermitsNode interface {
 }
 
 // PermittedProducts returns an institution's code and the products that it has permits for. The hub
-// uses this when it suspends the institution. If the name is not in the directory, code is empty
-// and products covers all acquirers.
+// uses this when it suspends the institution. If the institution is not in the directory of codes,
+// code is empty and the products of all acquirers are returned.
 func PermittedProducts(ctx context.Context, node PermitsNode, institution string) (code string, products []string, err error) {
 	network, err := node.Network(ctx)
 	if err != nil || network.Protocol < PermitsProtocol {
@@ -146,8 +146,8 @@ func PermittedProducts(ctx context.Context, node PermitsNode, institution string
 	return code, products, err
 }
 
-// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger, where
-// it would link the institution's pseudonym to its public code.
+// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger. In the
+// ledger, it would link the institution's pseudonymous reporter ID to its public acquirer code.
 type PermitRequest struct {
 	Version  int    `json:"risknet_permit_request"`
 	Network  string `json:"network"`
@@ -190,7 +190,8 @@ type WaitingPermit struct {
 	Err         error // set if the request is unreadable
 }
 
-// AskedPermits returns our pending permit requests. An institution without a node has none.
+// AskedPermits returns the permit requests that we have sent and that are still pending. An
+// institution without a node has none.
 func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err error) {
 	err = c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "product_asked" {

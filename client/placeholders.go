@@ -9,8 +9,9 @@ import (
 )
 
 // reportPlaceholders adds a reason to the answer for each identifier that is a placeholder such as
-// NULL, so that the user notices a column of bogus values. The node cannot do this in general: it
-// sees only hashes, and tests them for placeholders only when it finds a listing.
+// NULL, so that the user notices a column of bogus values. The client must do this because the node
+// sees only hashes. The node tests whether a hash belongs to a placeholder only when it finds a
+// listing for it.
 func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
@@ -21,7 +22,7 @@ func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 			continue
 		}
 		placeholder := token.WhyNonIdentifying(s.subject)
-		if placeholder == token.Identifying || s.subject.Kind == risk.KindDomain { // a mail provider's domain may be listed
+		if placeholder == token.Identifying || s.subject.Kind == risk.KindDomain { // a mail provider's domain is shared, yet may be listed
 			continue
 		}
 		isAboutSubject := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }

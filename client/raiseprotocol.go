@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Programs that only support protocol 1 or 2 must stop once the network moves on. Under protocols 3
-// to 7 they can still read the state, and stop only when they meet an unknown record, so
-// RaiseProtocol adds one. From protocol 8 on, the new storage format stops them anyway.
+// Programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
+// Under protocols 3 to 7 they can still read the state, and stop only when they meet a record that
+// they do not know. So RaiseProtocol adds such a record, the stop record. From protocol 8 on, the
+// new storage format stops them anyway.
 const (
 	firstWithStopRecord = 3
 	lastWithStopRecord  = 7
@@ -50,5 +51,5 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 	if network.Protocol < version {
 		return raiseReceipt, raiseErr
 	}
-	return sender.Do(ctx, command, nil, nil) // already active; return the network's refusal
+	return sender.Do(ctx, command, nil, nil) // the version is already active, so the network will refuse
 }

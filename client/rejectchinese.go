@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// rejectsInChinese translates field errors from second-release nodes, which send only English.
-// Newer errors carry their own Chinese text.
+// rejectsInChinese translates field errors from nodes of the second release, which send only
+// English. Errors from newer nodes carry their own Chinese text.
 var rejectsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",
@@ -84,8 +84,8 @@ var rejectsInChinese = map[string]string{
 	"is not known":                                                                        "填写的值无法识别，请核对",
 }
 
-// placeholderCure is the bilingual advice for a value that matches too many subjects, such as a
-// placeholder.
+// placeholderCure tells the user, in both languages, what to do about a value that matches too many
+// subjects, such as a placeholder.
 type placeholderCure token.NonIdentifyingReason
 
 func (c placeholderCure) String() string  { return token.NonIdentifyingReason(c).Suggestion() }

@@ -8,18 +8,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A listing is renewed only by a report with a later source date. Importing a file should renew its
-// listings even if the file has not changed. So the source date starts at the file's timestamp and
-// advances in fixed steps. A second import within the same step changes nothing, and an import in a
-// later step renews the listings.
+// Each report has a source date, and only a report with a later source date renews a listing.
+// Importing a file should renew its listings even if the file has not changed. So the source date
+// starts at the file's timestamp and advances in fixed steps as time passes. A second import within
+// the same step changes nothing, and an import in a later step renews the listings.
 
-// longestStep is just under a day, in milliseconds. It is prime, so that two files whose timestamps
-// differ by whole hours do not produce the same source date.
+// longestStep is just under a day, in milliseconds. Two files get the same source date if their
+// timestamps differ by a whole number of steps. Timestamps often differ by whole hours or days, so
+// the step is a prime, which does not divide such differences.
 const longestStep = 86_399_993
 
 // renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves
-// longestStep until it is at most an eighth of the lifetime. Halving keeps the step stable when the
-// lifetime varies slightly between imports.
+// longestStep until the step is at most an eighth of the lifetime. Simply using lifetime/8 would
+// change the step whenever the lifetime varies slightly between imports.
 func renewalStepFor(lifetime int64) int64 {
 	step := int64(longestStep)
 	for step > 1 && step > lifetime/8 {
@@ -33,8 +34,9 @@ func (r *Report) renewalStep() int64 { return renewalStepFor(r.Item.Expiry - r.n
 // hasFileDate reports whether the source date defaulted to the file's timestamp.
 func (r *Report) hasFileDate() bool { return r.isUndated && r.Item.SourceDate == r.fileTime }
 
-// sourceDate returns the user's date, or else the latest step after the file's timestamp. A
-// timestamp more than [risk.MaxAheadMillis] in the future is ignored as a clock error.
+// sourceDate returns the date that the user gave, or else the file's timestamp plus the whole steps
+// that have passed since. A timestamp more than [risk.MaxAheadMillis] in the future is ignored as a
+// clock error.
 func (r *Report) sourceDate() int64 {
 	if !r.hasFileDate() || r.isStale() {
 		return r.Item.SourceDate
@@ -47,8 +49,8 @@ func (r *Report) sourceDate() int64 {
 }
 
 // coversDate reports whether the file is at least as new as a listing with this source date. A file
-// must not end listings that came from a newer file. A date that is a whole number of steps ahead
-// came from this same file.
+// must not end listings that came from a newer file. If date is a whole number of steps after the
+// file's timestamp, the listing came from an import of this same file.
 func (r *Report) coversDate(date int64) bool {
 	fileDate := r.Item.SourceDate
 	return fileDate == 0 || date <= fileDate || r.hasFileDate() && (date-fileDate)%r.renewalStep() == 0
@@ -79,8 +81,8 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	return run.ended[key], nil
 }
 
-// readEnded finds our listings from copied lists that are no older than this file. It maps each to
-// true if it has ended and has no current successor.
+// readEnded looks at our listings from copied lists whose source date is not before this file's
+// timestamp. In the result, a key is true if all such listings with that key have ended.
 func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 	ended := map[listingKey]bool{}
 	now := report.now.UnixMilli()

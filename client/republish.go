@@ -117,7 +117,7 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
 		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(n))}]
 		switch {
-		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // its target is skipped too
+		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // the lost listing that it lifts is not resent either
 		case hasEnded:
 			result.Ended++
 		case lostCommand.Signed.Bodies[n].Erased() || !isReport && item.Target.Leaf >= r.firstLeaf:
@@ -130,7 +130,7 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 }
 
 // removeLostListings removes lost listings from an Extend command, because their IDs may since have
-// been reused. It also caps the command's ledger size at the point of the loss.
+// been reused. It also limits p.Size to the size of the ledger before the first lost command.
 func (r *republishRun) removeLostListings(p *risk.Extend, result *RepublishResult) {
 	countBefore := len(p.Listings)
 	p.Listings = slices.DeleteFunc(p.Listings, func(id risk.ListingID) bool { return id.Leaf >= r.firstLeaf })

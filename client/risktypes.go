@@ -151,8 +151,8 @@ func (r *Report) useTable(table risk.CodeTable) error {
 	return r.setRiskType(r.unsureType)
 }
 
-// validateType rejects a risk type that the network does not support yet, and counts ambiguous
-// ones.
+// validateType rejects a risk type that the network does not support yet. It also counts the
+// records whose risk type is ambiguous.
 func (run *importRun) validateType(r *Report) error {
 	if err := needsProtocol(r.Item.Code, run.types.protocol); err != nil {
 		return err
@@ -183,8 +183,9 @@ func needsProtocol(code uint16, protocol uint32) error {
 }
 
 // claimOtherTable lets [Importer.Sync] clean up after an earlier import that wrongly used the
-// merchant table. Sync lifts only listings whose kind, list, code and origin occur in the file, so
-// the merchant version of the item's code is added to that set.
+// merchant table. Sync lifts only listings whose claim (kind, list, code and origin) occurs in the
+// file. So claimOtherTable adds a claim for the code that the item's number has in the merchant
+// table.
 func (run *importRun) claimOtherTable(kind risk.Kind, item *risk.Item) {
 	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
@@ -194,8 +195,9 @@ func (run *importRun) claimOtherTable(kind risk.Kind, item *risk.Item) {
 	run.subjects.claimNumber(claimOf(kind, &other))
 }
 
-// isListedForPerson reports whether the file lists the subject under the person version of c's
-// merchant code. If so, the existing listing came from an import with the wrong table.
+// isListedForPerson reports whether the file lists the subject with the same risk type number as c,
+// but from the person table instead of the merchant table. If so, the existing listing with claim c
+// came from an import that used the wrong table.
 func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {
 	if run.Template.CodeTable != risk.PersonTable || c.code >= risk.PersonCodeOffset {
 		return false

@@ -42,8 +42,8 @@ func countZeros(value string) (length, zeros int, isRound bool) {
 	return len(number), len(number) - sheetDigits, strings.HasSuffix(number[:sheetDigits], "0000")
 }
 
-// refuseRounded rejects a number that appears to be rounded. A single trailing zero is accepted if
-// the file has other long numbers that are intact.
+// refuseRounded rejects a number that appears to be rounded. A 16-digit number that ends in zero is
+// accepted if the file has other long numbers that are intact.
 func (run *importRun) refuseRounded(s token.Subject) error {
 	if run.Exact || !roundedKinds.Has(s.Kind) {
 		return nil
@@ -55,8 +55,8 @@ func (run *importRun) refuseRounded(s token.Subject) error {
 	return listfile.AddFieldName(s.Kind.String(), errRounded)
 }
 
-// refuseRoundedFile returns an error if, in the first rows, at least minRoundedToRefuse long
-// numbers and at least half of them appear to be rounded.
+// refuseRoundedFile examines the long numbers in the first rows. It returns an error if those that
+// appear to be rounded make up at least half, and there are at least minRoundedToRefuse of them.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	longNumbers, rounded := 0, 0
 	for _, row := range rows.Peek() {

@@ -24,7 +24,7 @@ const trialsDomain = "risknet/v1 trials\x00"
 const (
 	// trialSeconds is the default and maximum time limit for a trial.
 	trialSeconds = 600
-	// trialSlack allows for the calls between nodes.
+	// trialSlack is added to a trial's time limit to allow for the calls between nodes.
 	trialSlack = 15 * time.Second
 )
 
@@ -94,7 +94,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 			return err
 		})
 		if firstErr != nil && status.Code(err) == codes.PermissionDenied {
-			return out, firstErr // the fallback node belongs to another institution
+			return out, firstErr // another institution's node refused; our own node's error is more useful
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
 		firstErr = cmp.Or(firstErr, explainTrials(explain(conn.address, err)))

@@ -138,11 +138,11 @@ func dropGroupSeparator(r rune) rune {
 func (s *SearchText) findKinds() {
 	for _, kind := range risk.AllKinds() {
 		_, err := token.Normalise(kind, s.Text)
-		if err == nil && (kind != risk.KindDomain || strings.Contains(s.Text, ".")) { // T-1 would be a valid domain too
+		if err == nil && (kind != risk.KindDomain || strings.Contains(s.Text, ".")) { // require a dot, or an order number like T-1 would be a domain
 			s.Kinds = append(s.Kinds, kind)
 		}
 	}
-	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // wallet operators have names, not numbers
+	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // a wallet's prefix is an operator's name, never a number
 		s.Kinds = slices.DeleteFunc(s.Kinds, func(k risk.Kind) bool { return k == risk.KindWallet })
 	}
 	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return vagueness(a) - vagueness(b) })
@@ -152,7 +152,7 @@ func (s *SearchText) findKinds() {
 // vagueness ranks a kind by how permissive its format is, from 0 (strict) to 2 (almost any text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
-	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // these also accept name/San Zhang
+	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // their format also fits text such as name/San Zhang
 		return 1
 	case risk.KindDevice, risk.KindMiniProgram:
 		return 2

@@ -77,7 +77,7 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 		return err
 	}
 	rows.SetDefaultUnit(string(amounts))
-	rows.Peek() // detects the day/month order
+	rows.Peek() // look ahead to detect the order of day and month
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -101,8 +101,8 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 }
 
 // amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
-// other title without a unit is an error, because whole yuan look like fen and the totals would
-// silently be off by a factor of 100.
+// other title without a unit is an error. Amounts in whole yuan cannot be told from amounts in fen,
+// so a wrong guess would silently put the totals off by a factor of 100.
 func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 	index := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
 	if s.Amounts != "" || index < 0 {
@@ -141,7 +141,7 @@ func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) erro
 		case "rail", "channel", "scene":
 			err = setCategory(&words, c.Field, text)
 		case "transaction_type", "business_type", walletNameField.Name:
-		case "transaction_date": // a "time" column already includes the date
+		case "transaction_date": // used only if there is no "time" column, which includes the date
 			if !slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "time" }) {
 				err = q.Set("time", text)
 			}
@@ -187,7 +187,8 @@ func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) erro
 	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), words, payment.Amount)
 }
 
-// setCategory parses the rail, channel or scene of a payment into words.
+// setCategory parses a payment's rail (clearing network), channel or scene (domestic, inbound or
+// outbound), and stores it in the matching field of words.
 func setCategory(words *figures.Dimensions, field, text string) (err error) {
 	switch field {
 	case "rail":

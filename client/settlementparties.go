@@ -10,8 +10,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// settledParties are the columns that distinguish payments with the same number, in priority order.
-// Each party is taken from its first column that has a value.
+// settledParties are the columns that identify the payee and the payer, in priority order. They
+// distinguish payments that have the same number. For each party, the first column with a value is
+// used.
 var settledParties = []string{"merchant", "payee.merchant", "payee.wallet", "payee.account", "payee.card", "payee.phone",
 	"payer.phone", "payer.wallet", "payer.account", "payer.card", "phone", "wallet", "account", "card"}
 

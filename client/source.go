@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution may maintain several lists of its own. Each report carries a mark, derived from
-// the list's name, and an import ends only listings with its own mark. Reports from older programs
-// are unmarked, and any import can end them.
+// An institution may maintain several lists of its own. Each report carries a mark, which is a
+// keyed hash of the list's name. An import ends only listings that have the mark of the list being
+// imported. Reports from older programs are unmarked, and any import can end them.
 
 // SourceOf derives a list name from the letters of a file name, so that fraud-2026-12-22.csv and
 // fraud_20261223 (1).xlsx count as the same list.
@@ -61,8 +61,8 @@ func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, er
 	return c, key, err
 }
 
-// isReplacedByCopy reports whether l came from the public list being imported, but was reported as
-// our own by an older program. The import's new listing then replaces it.
+// isReplacedByCopy reports whether l came from the public list being imported, but an older program
+// reported it as our own finding rather than as a copy. The import's new listing then replaces l.
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
 	if !run.aggregate || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
@@ -72,7 +72,8 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 	return isListed
 }
 
-// liftCopied lifts the listings found by isReplacedByCopy, and counts them as moved.
+// liftCopied lifts the listings found by isReplacedByCopy. The result counts them as moved rather
+// than lifted, because each has a replacement.
 func (run *importRun) liftCopied(ctx context.Context, ids []string) error {
 	listings := make([]risk.ListingID, len(ids))
 	for i, id := range ids {

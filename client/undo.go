@@ -29,8 +29,9 @@ type UndoRange struct {
 	// Since, if set, overrides From and To. It selects all changes from that time on, from any
 	// source.
 	Since time.Time
-	// AllSources includes changes from every source list. By default only the source of the first
-	// change is included, so that undoing an import spares a colleague's concurrent report.
+	// AllSources includes changes from every source, that is, from every list that the reporter
+	// imports. By default only the source of the first change is included, so that undoing an
+	// import spares a colleague's concurrent report.
 	AllSources bool
 }
 
@@ -57,7 +58,7 @@ type UndoPlan struct {
 
 	toEnd, toRestore, toReinstate []risk.ListingID
 	endedEarlier                  []risk.ListingID // ended by an earlier undo
-	inForce, suspended            []risk.ListingID // current reports with content from the range
+	inForce, suspended            []risk.ListingID // current reports whose content was set in the range
 }
 
 // CodeCount counts listings by their risk code.
@@ -257,7 +258,7 @@ func (p *UndoPlan) addReport(report *changedReport) {
 	}
 }
 
-// addCurrent adds a current listing whose content is from the range.
+// addCurrent adds a current listing whose content was set by a change in the range.
 func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 	if isNew {
 		p.NewListings[report.code]++
@@ -276,8 +277,8 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 // Changes returns the number of reports that the undo changes.
 func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReinstate) }
 
-// InForce and Suspended count the current reports whose content comes from the range. The hub can
-// suspend the reports that are in force, and resume the suspended reports.
+// InForce and Suspended count the current reports whose content was set by a change in the range.
+// The hub can suspend the reports that are in force, and resume the suspended reports.
 func (p *UndoPlan) InForce() int   { return len(p.inForce) }
 func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 
@@ -285,9 +286,10 @@ func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 // abuse.
 func (p *UndoPlan) EndedByEarlierUndo() int { return len(p.endedEarlier) }
 
-// FitDraft truncates the plan to fit into one draft, and returns the number of reports left over.
+// FitDraft truncates the plan so that its commands fit into one draft for cosigning. It returns the
+// number of reports left over.
 func (p *UndoPlan) FitDraft() (remaining int) {
-	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // each list may end in a partly filled command
+	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // each slice below may end in a partly filled command
 	for _, ids := range []*[]risk.ListingID{&p.toEnd, &p.toRestore, &p.toReinstate} {
 		count := min(capacity, len(*ids))
 		remaining += len(*ids) - count

@@ -40,12 +40,12 @@ type importFinder struct {
 	imports       map[string]*ImportSummary // the latest import of each source
 	allImports    []*ImportSummary
 	current       *ImportSummary            // the import of the message being processed
-	members       map[string]*changedReport // multi-listing reports, by secondary listing ID
+	members       map[string]*changedReport // reports with several listings, by the IDs of their further listings
 	otherReporter risk.ID
 }
 
-// findImport assigns a command to an import. A command that only lifts listings has no source, and
-// joins the preceding import.
+// findImport assigns the command in message to an import. A command that only lifts listings does
+// not name the list that it came from, so it is assigned to the preceding import.
 func (c *changeCollector) findImport(message *apiv1.ListChangesResponse) error {
 	if message.Precision != message.PrecisionAfter {
 		c.plan.Precision, c.plan.PrecisionAfter = int(message.Precision), int(message.PrecisionAfter)

@@ -16,8 +16,8 @@ import (
 // UndoRun executes an [UndoPlan]. After an interruption, run it again with a fresh plan for the
 // same range.
 type UndoRun struct {
-	// To signs and sends the commands. Undoing another institution's changes requires the hub's
-	// threshold of keys.
+	// To signs and sends the commands. To undo another institution's changes, it must sign with as
+	// many of the hub's keys as the threshold requires.
 	To Sender
 	// InFlight limits concurrent commands. Zero means 8.
 	InFlight int
@@ -42,7 +42,7 @@ type postponedUndo struct {
 
 // UndoResult counts reports by outcome. A report with several identifiers counts once.
 type UndoResult struct {
-	Ended     int // ended; for Suspend, suspended or resumed
+	Ended     int // ended; after Suspend, the number suspended or resumed
 	Restored  int // reverted to their earlier content
 	Returned  int // reinstated after being lifted
 	Unchanged int // already undone
@@ -98,7 +98,7 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult
 	return u.result, u.draft
 }
 
-// EndAsErrors is the fallback for protocols before [UndoProtocol]. It only ends the new listings,
+// EndAsErrors replaces Undo under protocols before [UndoProtocol]. It only ends the new listings,
 // and each counts as an error against its reporter.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A sync normally lifts the listings that are missing from the file. An unreadable line could refer
-// to any of them, so if there is one, no missing listing is lifted.
+// to any of them, so if the file has such a line, the sync lifts none of them.
 
 // UnreadableLinesError means that a sync did not lift the missing listings, because some lines were
 // unreadable.
@@ -86,9 +86,9 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 	return false
 }
 
-// setFields sets the report's fields from a record, continuing after errors and returning the
-// first. isIdentified is false if an invalid field is needed to tell which listing the record
-// refers to.
+// setFields sets the report's fields from a record. It continues after an error and returns the
+// first one. isIdentified is false if one of the invalid fields is needed to tell which listing the
+// record refers to.
 func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool, err error) {
 	isIdentified = true
 	for i, c := range columns {

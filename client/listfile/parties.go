@@ -26,7 +26,8 @@ type party struct {
 	ids       []identifier
 }
 
-// identifier is one identifier of a party. It cannot be imported if fault is set.
+// identifier is one identifier of a party. If fault is set, the identifier is invalid and cannot be
+// imported.
 type identifier struct {
 	kind        risk.Kind
 	value       string
@@ -75,7 +76,7 @@ func (r *RowReader) nextParty() (Row, error) {
 		if err != nil {
 			return Row{Line: p.line}, err
 		}
-		if r.onlyKind != 0 { // keep kind 0, so that its error is reported
+		if r.onlyKind != 0 { // keep identifiers of unknown kind (0), so that their errors are reported
 			p.ids = slices.DeleteFunc(p.ids, func(id identifier) bool { return id.kind != 0 && id.kind != r.onlyKind })
 		}
 		for i := range p.ids {
@@ -120,7 +121,8 @@ func (r *RowReader) WeakAliasKinds() (kinds []risk.Kind) {
 	return kinds
 }
 
-// LacksAliases reports whether the aliases of a record may be in a file that was not read.
+// LacksAliases reports whether the record with the given reference may have aliases in a companion
+// file that was not read; see [RowReader.MissingFile].
 func (r *RowReader) LacksAliases(reference string) bool {
 	sdn, ok := r.parties.(*sdnReader)
 	return ok && sdn.lacksAliases(reference)

@@ -166,8 +166,9 @@ func upperLetters(text string) (letters []rune) {
 	return letters
 }
 
-// canSpell reports whether letters can be picked from words, in order. The first word must
-// contribute, and every contributing word must supply its initial.
+// canSpell reports whether letters can be formed by picking letters from words, in order. The first
+// word must supply at least one letter, and the first letter picked from any word must be its
+// initial.
 func canSpell(letters []rune, words [][]rune) bool {
 	isSpelt := make([]bool, len(letters)+1) // isSpelt[n]: the words so far can spell the first n letters
 	isSpelt[0] = true
@@ -190,9 +191,9 @@ func canSpell(letters []rune, words [][]rune) bool {
 	return isSpelt[len(letters)]
 }
 
-// shortAliasReason returns the reason to skip a short alias, or "" if the alias is long enough.
-// Several words are always long enough. So are two Chinese, Japanese or Korean characters, since
-// these names are written without spaces.
+// shortAliasReason returns the reason to skip an alias that is too short, or "" if the alias is
+// long enough. An alias of several words is always long enough. So is one of two or more Chinese,
+// Japanese or Korean characters, since such names are written without spaces.
 func shortAliasReason(kind risk.Kind, name string, quality nameQuality) string {
 	letters := upperLetters(name)
 	if strings.Contains(name, " ") || len(letters) > 1 && unicode.In(letters[0], unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana) {

@@ -19,8 +19,8 @@ type register struct {
 	country string // code of the issuer, if it is always the same country
 }
 
-// globalRegisters maps each worldwide register to the country where it is based. A country
-// mentioned next to such a number is the company's, not the issuer's.
+// globalRegisters maps each worldwide register to the country where it is based. If a list mentions
+// a country next to a number from such a register, that is the company's country, not the issuer's.
 var globalRegisters = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
 
 // personRegisters and companyRegisters are in priority order. The first match wins.
@@ -143,8 +143,8 @@ type document struct {
 	descriptions  []string // most specific first
 	number        string   // the number, perhaps with words around it
 	country       string   // English name of the issuer
-	nationalities []string // for a company, the issuers of its other numbers
-	nearCountries []string // from the address or programme; a fallback
+	nationalities []string // for a company, the countries that issued its other numbers
+	nearCountries []string // fallback: countries of the address or the sanctions programme
 }
 
 // documentWords are generic words that may precede a number without indicating an issuer.
@@ -187,10 +187,10 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	for _, country := range countries {
 		id.value = country + "/" + reg.name + "/" + number
 		if kind == risk.KindCompany && country == "CN" && len(compact) == 18 {
-			id.value = compact // a Chinese credit code needs no country and register
+			id.value = compact // a Chinese company's 18-character credit code needs no prefix
 		}
 		p.ids = append(p.ids, id)
-		if strings.Contains(id.value, ".") { // payment systems write the number without points
+		if strings.Contains(id.value, ".") { // payment systems write the number without dots
 			id.value = country + "/" + reg.name + "/" + compact
 			p.ids = append(p.ids, id)
 		}
@@ -240,7 +240,7 @@ func splitNumber(text string) (words, number, brackets string) {
 			break
 		}
 		if content := text[open+1 : len(text)-1]; len(content) == 1 && text[open-1] != ' ' {
-			text = text[:open] + content // the brackets have a check digit, as in K123456(7)
+			text = text[:open] + content // the brackets hold a check digit, as in K123456(7)
 		} else if text = strings.TrimSpace(text[:open]); countryOf(brackets) == "" {
 			brackets = content
 		}
@@ -262,7 +262,7 @@ func splitNumber(text string) (words, number, brackets string) {
 		if slices.ContainsFunc(fields[end:], hasDigit) {
 			return words, "", brackets
 		}
-		fields, brackets = fields[:end], cmp.Or(brackets, strings.Join(fields[end:], " ")) // the text after the number is the place of the register
+		fields, brackets = fields[:end], cmp.Or(brackets, strings.Join(fields[end:], " ")) // the trailing words say where the register is kept
 	}
 	for _, field := range fields {
 		if strings.ContainsFunc(field, isInvalidInNumber) || strings.EqualFold(strings.Trim(field, ".:"), "no") {

@@ -28,8 +28,9 @@ var (
 	// permanentDate matches placeholder dates such as 2099-12-31 and 9999-12-31, which mean "never
 	// expires".
 	permanentDate = regexp.MustCompile(`^(2099|[3-9][0-9]{3})[-/.年]?12[-/.月]?31`)
-	// ambiguousPeriod matches a number followed by m, which could mean months or minutes.
-	// A number above 60 with a lower-case m is accepted as a Go duration, which the caller parses.
+	// ambiguousPeriod matches a number followed by m or M, which could mean months or minutes.
+	// ParsePeriod rejects such text, unless the number is above 60 and the m is lower case. The
+	// caller then parses it as a Go duration.
 	ambiguousPeriod = regexp.MustCompile(`^([0-9]{1,2})(m|M)$`)
 )
 

@@ -35,7 +35,7 @@ var partyWords = []struct{ prefix, role string }{
 // otherSide means "the other party". Victims use it in titles to refer to the suspect.
 const otherSide = "对方"
 
-// paymentRoles maps a role in a case to the party of the payment.
+// paymentRoles maps a role in a fraud case to the matching party of a payment, as a field prefix.
 var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
 
 // splitRole splits a title into its role prefix and the remainder.
@@ -59,8 +59,8 @@ func isContact(title string) bool {
 // personalKinds are the kinds of identifiers that suspects and victims can both have.
 var personalKinds = []risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail, risk.KindCard, risk.KindAccount, risk.KindWallet}
 
-// caseAttribute matches title remainders that describe the case rather than a person, such as
-// "amount" in "victim amount".
+// caseAttribute matches the part of a title after its role prefix if that part describes the case
+// rather than a person, such as "amount" in "victim amount".
 var caseAttribute = regexp.MustCompile(`^数|(?:金额|数|类型|类别|时间|日期|原因|地点|地址|情况|手法|方式|等级|标志|标识|状态|amount|count|type|time|date|reason)$`)
 
 // identifierColumns groups the indexes of a list's identifier columns by role.
@@ -68,8 +68,8 @@ type identifierColumns struct {
 	suspects, victims, contacts, payers, payees []int
 	persons                                     []int // personal identifiers whose title gives no role
 	otherKinds                                  []int // merchants, devices and other kinds
-	// These are set if any title mentions the role, even a non-identifier column such as "victim
-	// name".
+	// These are set if any title mentions the role, even the title of a column without identifiers,
+	// such as "victim name".
 	mentionsSuspects, mentionsVictims bool
 }
 

@@ -8,13 +8,14 @@ import (
 
 // A column title can be a yes-or-no question about the row, such as is_fraud, blacklisted or 是否涉案.
 
-// accusations are the topics of such questions, like "fraud". If the answer is "no", the row is not
-// imported. The words in listedStates can be used as topics too.
+// accusations are topics of such questions that accuse the row's subject, such as "fraud". If the
+// answer is "no", the row is not imported. The words in listedStates can be topics too.
 var accusations = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
 	"fraud fraudulent confirmed_fraud scam suspicious suspect suspected confirmed reported high_risk")
 
-// questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. Without a
-// question marker, an English title is still returned as the topic, but a Chinese title yields "".
+// questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. If the title
+// lacks a question marker such as is_ or 是否, an English title is itself the topic, but a Chinese
+// title yields "".
 func questionTopic(title string) string {
 	name := NormaliseTitle(title)
 	for _, prefix := range []string{"是否已经", "是否已", "是否为", "是否被", "是否", "is_", "was_", "has_been_"} {
@@ -43,8 +44,8 @@ func removeNoun(topic string) string {
 	return topic
 }
 
-// stateField returns the helper field for a yes-or-no column that decides whether a row is
-// imported. It returns "" for other columns.
+// stateField returns helperState or helperEnded if title is a yes-or-no question that decides
+// whether a row is imported. It returns "" for other titles.
 func stateField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStates[topic] && len(topic) > 1:
@@ -55,7 +56,8 @@ func stateField(title string) string {
 	return ""
 }
 
-// oppositeResults maps the meaning of "yes" to the meaning of "no".
+// oppositeResults maps the result that "yes" stands for in a column to the result that "no" stands
+// for.
 var oppositeResults = map[string]string{"approved": "declined", "declined": "approved", "confirmed_fraud": "confirmed_good", "confirmed_good": "confirmed_fraud", "passed": "failed", "failed": "passed"}
 
 // resultForYes returns the result that "yes" stands for in a column such as is_fraud. It returns ""

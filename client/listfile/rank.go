@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// findOutranked returns the columns that lose to another column with the same field and a
-// better-ranked title.
+// findOutranked returns the columns that are not used because another column maps to the same field
+// and has a better-ranked title; see RowOptions.Rank.
 func (r *RowReader) findOutranked(titles []string, o *RowOptions) (outranked map[int]bool, err error) {
 	if o.Rank == nil {
 		return nil, nil

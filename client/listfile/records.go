@@ -24,7 +24,7 @@ func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
 	if err != nil || rec.fault != nil {
 		return row, true, err
 	}
-	if r.lines.rows == nil { // workbook rows have no fixed width
+	if r.lines.rows == nil { // only rows of a text file must be as wide as the header
 		for len(rec.fields) > r.width && strings.TrimSpace(rec.fields[len(rec.fields)-1]) == "" {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}

@@ -138,7 +138,7 @@ func (f *remarkFinder) repeatsTitles(cells []string, filledCount int) bool {
 }
 
 // beginsOtherTable reports whether a row is the header of another table: most of its cells are
-// known titles, and the other cells have no digits.
+// known titles, and the rest have no digits.
 func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
 	if len(filledCells) == 1 && len(f.titles) > 1 {
 		return false
@@ -146,9 +146,9 @@ func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
 	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
 }
 
-// isClearlyData is the fast path of classify. It accepts a row that starts with a value, or with a
-// word followed by a value in a later cell. It returns false if that word could start a total, a
-// signature or a header.
+// isClearlyData is the fast path of classify. It reports whether a row starts with a value (see
+// isValue), or starts with a word and has a value in a later cell. It returns false if that word
+// could start a total, a signature or a header.
 func (f *remarkFinder) isClearlyData(fields []string) bool {
 	for col, field := range fields {
 		first := strings.Trim(field, quoteCutset)

@@ -107,8 +107,9 @@ func (r *RowReader) isRemarkLine(cells []string) bool {
 	return true
 }
 
-// isValueWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". The
-// regular expressions for remarks give the same result, but take a third of an import's CPU time.
+// isValueWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". It is
+// only a shortcut: the regular expressions for remarks would give the same result, but would take a
+// third of an import's CPU time.
 func (f *remarkFinder) isValueWithColons(cell string) bool {
 	label, _, hasColon := strings.Cut(cell, ":")
 	if !hasColon || strings.ContainsAny(cell, quoteCutset) || !isValue(strings.ReplaceAll(cell, ":", "")) {

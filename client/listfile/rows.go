@@ -87,8 +87,8 @@ type RowReader struct {
 	Columns []Column
 	// Unused holds the titles of the columns that map to no field.
 	Unused []string
-	// Outranked holds the columns that lost to another column with the same field; see
-	// RowOptions.Rank.
+	// Outranked holds the columns that are not used because a better-ranked column maps to the same
+	// field; see RowOptions.Rank.
 	Outranked []Column
 	// UnknownStates holds unrecognised values found in status columns. Rows with these values are
 	// still imported.
@@ -129,7 +129,7 @@ type RowReader struct {
 	ignoresDuplicates  bool           // see IgnoresDuplicates
 	identity           string         // see RowOptions.Identity
 	kind               risk.Kind      // kind of identifiers in a list without columns; may be 0
-	parties            partyReader    // replaces lines for a sanctions list
+	parties            partyReader    // used instead of the lines field for a sanctions list
 	queuedRows         []Row          // remaining rows of the current party
 	onlyKind           risk.Kind      // see RowOptions.Only
 	leftOut            map[string]int // number of records that were left out, by reason
@@ -155,7 +155,7 @@ type RowOptions struct {
 	// Kind is the kind of the identifiers in files without columns. It is needed only if Identity
 	// is not the name of a kind.
 	Kind risk.Kind
-	// Repeat allows several columns with the same field. It also marks the file as containing
+	// Repeat allows several columns to map to the same field. It also marks the file as containing
 	// payments.
 	Repeat bool
 	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
@@ -243,7 +243,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return r, nil
 }
 
-// LineOf returns the line number to report after Next returns row with an error.
+// LineOf returns the line number for an error message. row is the row that Next returned along with
+// the error.
 func (r *RowReader) LineOf(row Row) int {
 	if r.lines == nil {
 		return row.Line
@@ -287,8 +288,8 @@ const (
 	aheadBytes = 4 << 20
 )
 
-// Peek peeks at the first rows; [RowReader.Next] still returns them. Call it before the first
-// Next. Repeated calls return the same rows.
+// Peek returns the first rows without consuming them; [RowReader.Next] still returns them. Call it
+// before the first Next. Repeated calls return the same rows.
 func (r *RowReader) Peek() (rows []Row) {
 	if len(r.firstRows) > 0 {
 		for _, buffered := range r.firstRows {

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	maxSheetRows = 1 << 20 // the limits of spreadsheets
+	maxSheetRows = 1 << 20 // the most rows and columns that a spreadsheet allows
 	maxColumns   = 1 << 14
 
-	// minColumnsRead is the number of columns that are always read. Columns beyond it are read only
-	// up to the last column in use.
+	// minColumnsRead is the number of columns that are always read. Further columns are read only
+	// up to the last one that the RowReader uses.
 	minColumnsRead = 256
 	// maxBlankRows is the longest run of empty rows that is returned. Longer gaps are skipped.
 	maxBlankRows = 1000

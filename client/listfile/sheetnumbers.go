@@ -128,7 +128,7 @@ func roundLikeSheet(value float64) string {
 
 const (
 	lastDay    = 2_958_465 // 9999-12-31
-	minDateDay = 20_000    // in 1954; smaller values are taken as durations
+	minDateDay = 20_000    // a day in 1954; smaller values are taken as durations
 	leapDay    = 60        // 1900-02-29: spreadsheets count it, but it never existed
 )
 

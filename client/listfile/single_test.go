@@ -36,7 +36,7 @@ func TestQuotesAndSeparatorsAroundIdentifierAreRemoved(t *testing.T) {
 		{risk.KindCompany, `"name/Example Co., Ltd."`, "name/Example Co., Ltd."},
 		{risk.KindCompany, `GB/COMPANIES HOUSE/01234567,Shop`, columnsError},
 		{risk.KindPerson, `name/ZHANG, San`, "name/ZHANG, San"},
-		{risk.KindPerson, `ZHANG, San`, "ZHANG, San"}, // a later step refuses the name without its prefix
+		{risk.KindPerson, `ZHANG, San`, "ZHANG, San"}, // a later step rejects it for lacking the name/ prefix
 		{risk.KindURL, `https://example.org/a,b;c|d`, "https://example.org/a,b;c|d"},
 		{risk.KindURL, "https://example.org/a\tShop", columnsError},
 		{risk.KindDevice, `a1b2;c3,d4`, "a1b2;c3,d4"},

@@ -9,8 +9,8 @@ import (
 )
 
 // Values of a status column that say whether a row is on the list. Words such as "closed" and 停用
-// are deliberately absent. They may describe the merchant or account, which may have been closed
-// precisely because it is listed.
+// are deliberately absent, because they may describe the merchant or account rather than the
+// listing. An account may have been closed precisely because it is listed.
 var (
 	listedStates = wordSet("1 y yes true t on active current valid enabled listed effective in_force black blacklist blacklisted blocklist grey gray greylist watch watchlist hint " +
 		"add added insert create new update upsert 新增 增加 添加 修改 更新 属实 查实 已查实 核实 已核实 确认 已确认 确认欺诈 " +

@@ -27,7 +27,7 @@ func FieldOf(title string) string {
 	if field == "" {
 		field = rest
 	}
-	mayBeDate := strings.HasPrefix(name, "to_") || strings.HasPrefix(name, "from_") // to_date does not refer to a payee
+	mayBeDate := strings.HasPrefix(name, "to_") || strings.HasPrefix(name, "from_") // "to" usually means the payee, but not in to_date
 	if _, isKind := fieldKind(field); isKind || strings.HasPrefix(role, "pay") && !mayBeDate {
 		return role + field
 	}

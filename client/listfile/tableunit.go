@@ -48,8 +48,8 @@ type amountUnit struct {
 
 // SetDefaultUnit tells the reader which unit, "yuan" or "fen", the caller assumes if the table
 // declares none. This matters when a remark declares a unit after amounts were already read. The
-// remark is accepted if it agrees with the default on whether amounts are in fen. Without a
-// default, such a remark is always an error.
+// remark is accepted if both it and the default say fen, or neither does. Without a default, such a
+// remark is always an error.
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {

@@ -156,7 +156,7 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 	return nil
 }
 
-// linesAboveHeader returns the part of peekLines that precedes the header.
+// linesAboveHeader returns the lines in firstLines that precede the header.
 func (r *RowReader) linesAboveHeader(firstLines []string) []string {
 	header := slices.IndexFunc(firstLines, func(text string) bool {
 		return slices.ContainsFunc(Cells(text, r.lines.separator), func(cell string) bool {

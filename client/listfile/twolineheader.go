@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// A header may have two lines. Groups appear above the titles of their columns, and units appear
-// below the titles of amounts.
+// A header may have two lines. A group heading, such as 付款方 (payer), appears above the titles of
+// its columns. A unit, such as 元 (yuan), appears below the title of an amount column.
 //
 //	订单号 | 付款方 |      | 金额
 //	       | 手机号 | 账号 | 元

@@ -22,7 +22,7 @@ var multipleUnit = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万�
 func findMultiple(text string) (before, unit string) {
 	text = strings.ToLower(norm.NFKC.String(text))
 	match := multipleUnit.FindStringIndex(text)
-	if match == nil || len(text) == 1 { // a column may be called m
+	if match == nil || len(text) == 1 { // a lone "m" may be a column's name rather than "millions"
 		return "", ""
 	}
 	return text[:match[0]], strings.Trim(text[match[0]:match[1]], " ()[]_/-:,.'")

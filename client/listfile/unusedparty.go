@@ -27,8 +27,9 @@ func (o *RowOptions) withRole(c Column, title string) Column {
 	return c
 }
 
-// refuseUnusedParty returns an error if a payment file lacks an amount, payer or payee that an
-// unused column might contain. Checking an incomplete payment could give too lenient a result.
+// refuseUnusedParty returns an error if a payment file has no column for the amount, payer or
+// payee, but has an unused column that might hold it. A payment that is checked without this
+// information could get too lenient an answer.
 func (r *RowReader) refuseUnusedParty() error {
 	if !r.isPayments {
 		return nil

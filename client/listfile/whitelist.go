@@ -14,8 +14,8 @@ import (
 
 var (
 	whiteListWords = regexp.MustCompile(`(?i)白名单|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|white ?list|allow ?list|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
-	// aboutNextLines matches a comment that introduces the lines below it. Other comments may
-	// mention a white list harmlessly.
+	// aboutNextLines matches a comment line that introduces the lines below it. Any other comment
+	// line may mention a white list without the file being rejected.
 	aboutNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
 	// likeIdentifier matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.

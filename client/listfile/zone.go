@@ -32,9 +32,9 @@ const zonedLayout = "2006-01-02T15:04:05.999Z07:00"
 // instantFields are the fields in which a bare date means the start of that day.
 var instantFields = []string{"time", "transaction_date"}
 
-// addZone adds a zone to a time that lacks one. It prefers declaredZone, which may be nil, to the
-// default zone. Most bare dates are left unchanged, because only the caller knows whether the day
-// is inclusive.
+// addZone adds a zone to a time that lacks one. It uses declaredZone, or the default zone if that
+// is nil. Most dates without a time are left unchanged, because only the caller knows whether they
+// mean the start or the end of the day.
 func (c *cellReader) addZone(field, text string, declaredZone *time.Location) string {
 	zone := declaredZone
 	if zone == nil {

@@ -33,8 +33,9 @@ func Text(text string) string {
 	return out.String()
 }
 
-// WholeNumber masks text only if it consists of a single personal number. Use it for references such as
-// 2026/13800138000, where the digits are part of a case number.
+// WholeNumber masks text only if the whole text is a single personal number. Use it for references,
+// which may contain digits that merely look like one: the case number 2026/13800138000 is left
+// unchanged.
 func WholeNumber(text string) string {
 	trimmed := strings.TrimSpace(text)
 	if found := Find(trimmed); len(found) != 1 || found[0].From != 0 || found[0].To != len(trimmed) {

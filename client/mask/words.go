@@ -8,8 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// findEmails finds e-mail addresses. Chinese prose may touch an address without a space. So if the
-// character next to the @ is ASCII, that side of the address ends at the first non-ASCII character.
+// findEmails finds e-mail addresses. In Chinese prose, there may be no space around an address. So
+// if the character next to the @ is ASCII, that side of the address ends at the first non-ASCII
+// character.
 func (s *scanner) findEmails() {
 	for pos, r := range s.runes {
 		if r != '@' {
@@ -95,7 +96,7 @@ func isTopLevel(label []rune) bool {
 
 const shortestIBAN, longestIBAN = 15, 34
 
-// findIBANs finds accounts that begin with a country and two check digits.
+// findIBANs finds account numbers that begin with a country code and two check digits.
 func (s *scanner) findIBANs() {
 	for from := 0; from+shortestIBAN <= len(s.runes); from++ {
 		r := s.runes[from:]
@@ -154,9 +155,9 @@ func (s *scanner) findForeignPhones() {
 	}
 }
 
-// labelPattern matches a label, such as "account no.", at the end of the text before a number. It
-// also matches a 12-digit bank code and a slash. A labelled number is masked even if it cannot be
-// validated.
+// labelPattern matches a label, such as "account no.", at the end of the text that precedes a
+// number. A 12-digit bank code followed by a slash also counts as a label. A labelled number is
+// masked even if it cannot be validated.
 var labelPattern = regexp.MustCompile(`(?i)(?:(身份证|证件|护照|passport|\bid card)|(手机|电话|座机|phone|mobile|\btel)|(账号|帐号|账户|帐户|卡号|银行卡|\baccount|\bacct|\ba/c|\bcard no))` +
 	`(?:\s|号码|号|码|为|是|no\b|number|is\b|[.:：#=(（])*$|\b\d{12}/$`)
 

@@ -3,7 +3,7 @@
 // The text is encrypted with a random content key. That key is in turn encrypted for each reader
 // with HPKE (RFC 9180), producing a "wrap". The result, called a body, always contains five wraps
 // and no key IDs, which hides who the readers are. To decrypt, a reader tries each private key on
-// every wrap. The layout is:
+// every wrap. A body has the following byte layout, with sizes in bytes:
 //
 //	u8 version=1 | 5 wraps { 80 } | nonce 12 | AES-256-GCM of { u32 length | text | zeros }
 //
@@ -116,7 +116,7 @@ func wrapAll(key []byte, readers [][]byte) ([][]byte, error) {
 	wraps := make([][]byte, MaxReaders)
 	for i := range wraps {
 		if i >= len(readers) {
-			_, randomKey, err := NewKey() // a real wrap also starts with a public key
+			_, randomKey, err := NewKey() // like a real wrap, a dummy starts with a public key
 			if err != nil {
 				return nil, err
 			}

@@ -22,7 +22,7 @@ type correspondenceJSON struct {
 	State          string               `json:"state"` // empty if the first message is missing or not valid
 	Orders         []string             `json:"orders"`
 	RequestMissing bool                 `json:"request_missing,omitempty"`
-	BothSides      bool                 `json:"both_sides"`          // a node of each institution has answered
+	BothSides      bool                 `json:"both_sides"`          // a node of each institution supplied its messages
 	NotAsked       []string             `json:"not_asked,omitempty"` // institutions whose nodes did not answer
 	Messages       []partnerMessageJSON `json:"messages"`
 	OK             bool                 `json:"ok"` // no error was found in the messages that were read

@@ -79,8 +79,9 @@ A node gets its key with node join.`,
 	return cmd
 }
 
-// requestableRoles lists the roles of programs and people. Nodes get their certificates through an
-// invitation instead, which also proves that they are joining the right network.
+// requestableRoles lists the roles that a certificate request may ask for: those of programs and
+// people. Nodes get their certificates through an invitation instead, which also proves that they
+// are joining the right network.
 var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == node.RoleNode })
 
 func (o *requestOptions) run() (certificateRequestJSON, error) {

@@ -33,7 +33,7 @@ func addCommands(root *cobra.Command) {
 		}
 	}
 	root.ValidArgsFunction = keepOrder
-	root.InitDefaultHelpFlag() // or `--help --profile FILE` would treat FILE as a command
+	root.InitDefaultHelpFlag() // otherwise `--help --profile FILE` would treat FILE as a command
 	defaultHelp := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if role := profileRole(root); cmd == root {

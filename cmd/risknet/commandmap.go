@@ -32,7 +32,7 @@ type commandGroup struct {
 }
 
 // A commandEntry describes a noun command such as `risknet hold`. The verbs field maps roles to the
-// verbs they use. Both keys and values are space-separated lists.
+// subcommands (verbs) that they use. Both keys and values are space-separated lists.
 type commandEntry struct {
 	newCommand func() *cobra.Command
 	verbs      map[string]string

@@ -173,7 +173,8 @@ receipt, and nothing else.`,
 	return cmd
 }
 
-// receiptJSON is the part of a complaint that the holder of its receipt may see.
+// receiptJSON is the part of a complaint that may be shown to whoever holds the complaint's
+// receipt.
 type receiptJSON struct {
 	Ground   string `json:"ground"`
 	State    string `json:"state"`
@@ -205,7 +206,7 @@ func (j *complaintJSON) print(w io.Writer) {
 	for _, s := range j.Steps {
 		fmt.Fprintf(w, "%s  %s", s.At, s.Act)
 		if s.Text != "" {
-			fmt.Fprintf(w, ": %s", strings.ReplaceAll(s.Text, "\n", "\n    ")) // so that no line looks like a step
+			fmt.Fprintf(w, ": %s", strings.ReplaceAll(s.Text, "\n", "\n    ")) // indent, so that no line looks like a new step
 		}
 		if s.Sealed != "" {
 			fmt.Fprintf(w, " (%s)", s.Sealed)

@@ -12,8 +12,8 @@ import (
 )
 
 // cosigningAuditorKeys returns the auditor keys that must cosign `complaint decide`. It returns nil
-// for other commands, and whenever hub keys cosign instead. That is the case if --cosigner
-// specifies hub keys, if the draft is stored on the hub's node, or if there is no active auditor.
+// for other commands, and whenever hub keys cosign instead. Hub keys cosign if --cosigner specifies
+// them, if the draft is stored on the hub's node, or if there is no active auditor.
 func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, error) {
 	if cmd.Name() != "decide" {
 		return nil, nil

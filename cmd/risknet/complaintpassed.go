@@ -31,7 +31,8 @@ type passedAnswerJSON struct {
 }
 
 // sendToHub asks the hub to forward an answer to a complaint that the hub filed for this
-// institution. The network accepts such answers only from the filer.
+// institution. The answer must go through the hub, because the network accepts it only from the
+// institution that filed the complaint.
 func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")
@@ -49,8 +50,8 @@ func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *
 	})
 }
 
-// takenComplaintsJSON holds the results of the complaints and answers that the hub filed for other
-// institutions.
+// takenComplaintsJSON holds the results of the complaints and answers that the hub took from other
+// institutions and filed on their behalf.
 type takenComplaintsJSON struct {
 	openedComplaintsJSON
 	Answers []answeredComplaint `json:"answers,omitempty"`

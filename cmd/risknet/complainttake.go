@@ -49,7 +49,8 @@ func readComplaintRequest(path string) ([]byte, error) {
 	return text, nil
 }
 
-// openPassedComplaints submits the complaints and answers that are waiting at the hub's node.
+// openPassedComplaints submits the complaints and answers that other institutions have passed to
+// the hub's node.
 func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &takenComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
 	waitingCount, err := client.HandlePassedRequests(cmd.Context(), c, func(request *client.PassedRequest) error {

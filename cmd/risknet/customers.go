@@ -37,12 +37,12 @@ func (f *customerFile) kindOrDefault() (risk.Kind, error) {
 // customerList holds the customers read from a file. Their identifiers never leave this machine;
 // nodes receive only tokens, which are keyed hashes.
 type customerList struct {
-	names      client.IdentifiersByToken // identifiers by token; set with keepIdentifiers
-	tokens     []risk.TokenLookup        // set without keepIdentifiers
+	names      client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
+	tokens     []risk.TokenLookup        // set only if keepIdentifiers is false
 	lineErrors []string                  // errors of the first unreadable lines
 	errorCount int                       // number of unreadable lines
 
-	creditCodes *client.CreditCodes // merchants' codes; set without keepIdentifiers
+	creditCodes *client.CreditCodes // merchants' credit codes; set only if keepIdentifiers is false
 }
 
 // read reads the customers from a file. It skips unreadable lines, and fails if no line is
@@ -99,8 +99,9 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 	}
 }
 
-// watchCreditCodes registers the credit codes of the watched merchants with the node. It returns
-// the undecided matches between these merchants and reported cases.
+// watchCreditCodes registers the credit codes (Chinese company registration numbers) of the watched
+// merchants with the node. It returns the open questions, each of which asks whether one of these
+// merchants belongs to a reported case.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
 	if list := customers.creditCodes; list != nil && list.Unread > 0 {
 		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(list.Unread, "credit code"), list.FirstUnread)

@@ -161,7 +161,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // printRules prints the expression of each rule that contributed to the answer.
 func printRules(w io.Writer, answer apiv1.Answer, expressions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := expressions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a reverted rule used an older expression
+		if text := expressions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a braked rule did not run as this rule set defines it
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}

@@ -128,8 +128,8 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	})
 }
 
-// chooseFrauds returns the subjects of the confirmed frauds in the file. Subjects that will not be
-// reported include the reason.
+// chooseFrauds returns the subjects of the confirmed frauds in the file. For each subject that will
+// not be reported, the result says why.
 func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
 	file, size, _, err := openInput(cmd, o.file)
 	if err != nil {

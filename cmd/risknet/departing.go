@@ -206,17 +206,17 @@ JSON: {"reporter","stage","size"}.`,
 	return cmd
 }
 
-// firstProtocolWithUndo is the first protocol in which a suspension can be undone for a day.
+// firstProtocolWithUndo is the first protocol in which a suspension can be undone within a day.
 const firstProtocolWithUndo = 4
 
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
-// Older protocols cannot undo a suspension, so under them a live institution is only quarantined
-// unless forGood is set. If there is no terminal and forGood is false, the function returns
-// "suspended" without asking.
+// Older protocols cannot undo a suspension. Under them, a live institution is therefore quarantined
+// instead, which can be undone, unless forGood (permanently) is set. If there is no terminal and
+// forGood is false, the function returns "suspended" without asking.
 func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
-	if !forGood && !isInteractive { // scripts get exactly what they request
+	if !forGood && !isInteractive { // a script that asks to suspend never gets a quarantine instead
 		return suspended, nil
 	}
 	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none that is known")

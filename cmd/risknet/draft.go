@@ -168,9 +168,9 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author)
 // chooseCosigners returns the keys that must sign a draft in addition to ownKeys. A draft always
 // needs at least two keys in total.
 //
-// It uses the --cosigner keys if there are any. Otherwise it picks all other keys in use or,
-// failing that, firstSigners, provided that they supply exactly the missing number of signatures.
-// firstSigners holds the keys that usually sign together.
+// It uses the --cosigner keys if there are any. Otherwise it tries two sets in turn: all other keys
+// in use, and then firstSigners, the keys that usually sign together. It picks the first set that
+// supplies exactly the missing number of signatures.
 func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk.ID, threshold int) ([]risk.ID, error) {
 	otherKeys := slices.DeleteFunc(slices.Clone(keysInUse), func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
 	cosignerArgs, _ := cmd.Flags().GetStringArray("cosigner")

@@ -41,7 +41,8 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	return ""
 }
 
-// refuseLostListings returns an error if closing the epoch would hide listings that are in force.
+// refuseLostListings returns an error if listings in force are still hashed with the epoch's key.
+// Checks would no longer find them once the epoch is closed.
 func refuseLostListings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 	openings, err := client.LoadOpenings(openingsFile(cmd))
 	if err != nil {

@@ -2,7 +2,8 @@ package main
 
 import "testing"
 
-// TestPageOfEscrow runs the commands of the page about escrows, and compares their output; see [TestTutorials].
+// TestPageOfEscrow runs the commands in the documentation of escrows and verifies their output; see
+// [TestTutorials].
 func TestPageOfEscrow(t *testing.T) {
 	t.Parallel()
 	const page = "../../docs/escrow.md"

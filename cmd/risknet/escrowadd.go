@@ -59,7 +59,7 @@ merchant, all its lines must name the same one.
 			return err
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			// A long table needs several calls, so do a dry run of all of them first.
+			// A long table needs several calls. Dry-run them all before adding anything.
 			out, err := addEscrowOrders(cmd, c, v.Id, orders, a.isDryRun || len(orders) > escrow.MaxOrdersPerCall)
 			if err == nil && out.DryRun && !a.isDryRun {
 				out, err = addEscrowOrders(cmd, c, v.Id, orders, false)
@@ -88,7 +88,8 @@ func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*
 	return out, nil
 }
 
-// print also prints the sums of the given orders, so that a person notices amounts in the wrong unit.
+// print prints the result. It includes the total amount of the orders in each currency, so that the
+// user notices amounts in the wrong unit.
 func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	sums := map[string]int64{}
 	for _, o := range orders {
@@ -176,8 +177,8 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	}
 }
 
-// readLines returns the orders of a table, or the errors of all invalid lines. It recognises total lines and rounded
-// order numbers, as for a table of holds.
+// readLines returns the orders in a table, or the errors of all invalid lines. Like the reader for
+// a table of holds, it recognises totals rows and order numbers that a spreadsheet has rounded.
 func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var faults []error
 	var lines []holdLine
@@ -217,8 +218,9 @@ type firstMerchant struct {
 	line int
 }
 
-// compare returns an error if a row names another merchant. An export of all unsettled orders would otherwise put the
-// money of honest merchants into the escrow.
+// compare returns an error if a row names a different merchant than the first. An escrow is for one
+// merchant, and a table of all unsettled orders would otherwise put the money of honest merchants
+// into it.
 func (first *firstMerchant) compare(columns []client.Column, row *client.Row) error {
 	i := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "merchant" })
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// readOrderNumbers returns the normal forms of order numbers.
+// readOrderNumbers normalises order numbers.
 func readOrderNumbers(texts []string) (numbers []string, err error) {
 	for _, text := range texts {
 		number, err := client.OrderNumber(text)
@@ -131,8 +131,8 @@ func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
 	fmt.Fprintf(w, "%s  %s  %s\n", oneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
-// changeEscrowOrders sets up cmd to record a change to the orders given as arguments. money is nil for a change
-// without an amount.
+// changeEscrowOrders sets up cmd to record a change to the orders given as arguments. money holds
+// the amount flags, and is nil if the change has no amount.
 func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest, money *amountFlags) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -162,8 +162,8 @@ func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest,
 	return cmd
 }
 
-// readEscrowAmount reads the flags of an amount in the currency of an order. It refuses zero, because the node treats
-// zero as the whole open amount.
+// readEscrowAmount returns the amount given by the flags, in minor units of the order's currency.
+// It refuses zero, because the node would take zero to mean all of the order's remaining money.
 func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, money *amountFlags) (int64, error) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: order})
 	if err != nil {

@@ -60,8 +60,8 @@ func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv
 	})
 }
 
-// compareImportance orders the requests for one order. The greatest request determines whether a
-// new one is needed.
+// compareImportance ranks the hold requests for one order. The highest-ranked request determines
+// whether a new one is needed.
 //
 // Active requests rank highest: they are unanswered or hold money, and were not withdrawn. Ties go
 // to the newer request. An older hold thus outranks a newer failed request, because its money is
@@ -162,7 +162,7 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 // sentHolds tracks the requests that this command sent.
 type sentHolds struct {
 	requests          []*apiv1.Hold
-	withdrawn, lapsed int // repeats of withdrawn and of lapsed requests
+	withdrawn, lapsed int // number of lines that repeat a withdrawn or a lapsed request
 }
 
 // send sends a request for each line, unless an earlier request covers the line. It returns the
@@ -245,8 +245,9 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	}
 }
 
-// noteOtherMerchants says how many lines name another merchant than the open request that covers them. The merchant
-// of a request cannot be changed, and a complaint would withdraw the hold with those of the wrong merchant.
+// noteOtherMerchants warns about lines whose order already has an open request for a different
+// merchant. The merchant of a request cannot be changed. If a complaint about that wrong merchant
+// were conceded, the hold would be withdrawn along with that merchant's holds.
 func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) {
 	tokens := map[string][]*apiv1.AskedToken{}
 	var orders []string

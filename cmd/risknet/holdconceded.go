@@ -12,16 +12,18 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// concededHoldsJSON lists the ids of the holds affected by a conceded complaint.
+// concededHoldsJSON lists the ids of the holds affected by a conceded complaint, that is, one that
+// the listing's reporter has accepted as justified.
 type concededHoldsJSON struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	Kept      []string `json:"kept,omitempty"`      // backed by a police or court order
 	Unmatched []string `json:"unmatched,omitempty"` // their merchant is not known
 }
 
-// withdrawConcededHolds asks the node to withdraw the holds of a conceded complaint, and returns the affected
-// holds, or nil if there are none. On failure, it prints a note and returns the error. The concession itself is
-// already in the ledger.
+// withdrawConcededHolds asks the node to withdraw the holds on the orders of a merchant whose
+// complaint was conceded. It returns the affected holds, or nil if there are none. On failure, it
+// prints a note and returns the error. The concession still stands, because it is already in the
+// ledger.
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {

@@ -148,9 +148,9 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 }
 
 // orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
-// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so at least
-// four such digits are required across the table. They are all zero by chance in only one file in
-// 10,000.
+// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so the table
+// as a whole must have at least four digits beyond the 15th, all of them zero. That happens by
+// chance in at most one file in 10,000.
 func orderNumbersLookRounded(lines []holdLine) bool {
 	const keptDigits, minZeros = 15, 4
 	zeros := 0
@@ -180,7 +180,7 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 	maps.Copy(texts, defaults.texts)
 	for i, c := range columns {
 		if c.Field == "merchant" && row.Cells[i] != "" && client.ValidMerchant(row.Cells[i]) != nil {
-			defaults.unreadMerchants++ // probably a name; not worth delaying the hold
+			defaults.unreadMerchants++ // probably a name; ignore it rather than delay the hold
 		} else if row.Cells[i] != "" {
 			texts[c.Field] = row.Cells[i]
 		}

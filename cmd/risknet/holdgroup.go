@@ -14,7 +14,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// addGroupFlag lets a command for single holds work on a whole group. run does this work if --group is given.
+// addGroupFlag adds --group to a command that acts on single holds. A group consists of holds on a
+// merchant's orders that were requested together. If the flag is given, run is called with the
+// group's holds instead of the command's usual action.
 func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
 	id := cmd.Flags().String("group", "", "all orders of the group with this `id`, from the inbox, instead of single holds")
 	yes := cmd.Flags().Bool("yes", false, "with --group: do not ask for a confirmation")
@@ -107,7 +109,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 	})
 }
 
-// groupsText returns one line for each group among the holds that this institution has asked for.
+// groupsText returns one line for each group of holds that this institution has requested.
 func groupsText(holds []*apiv1.Hold) string {
 	var ids []string
 	groups := map[string][]*apiv1.Hold{}

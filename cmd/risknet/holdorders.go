@@ -43,10 +43,11 @@ func addStoredOrdersFlags(cmd *cobra.Command) *storedOrders {
 	return o
 }
 
-// paidOrderJSON is an order from the stored answers. Its JSON is a line for `hold ask --file`.
+// paidOrderJSON is an order found in the stored answers. Its JSON form is a valid input line for
+// `hold ask --file`.
 type paidOrderJSON struct {
 	Order    string `json:"order"`
-	Amount   string `json:"amount"` // in the currency itself, as in a table
+	Amount   string `json:"amount"` // in major units, as in a table
 	Currency string `json:"currency"`
 
 	minor, paidAt int64
@@ -88,7 +89,8 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string)
 	return order, ""
 }
 
-// readAnswers returns the stored answers about payments to a merchant by their transaction ids, the newest first.
+// readAnswers returns the stored answers about payments to a merchant, grouped by transaction id,
+// newest first.
 func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
 	from, _, err := parsePastPeriod(o.since, "", wallclock.Now())
 	if err != nil {
@@ -157,7 +159,7 @@ func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string
 		Code: template.Code, Words: template.Words, Hours: template.Hours}
 }
 
-// readTemplate returns the values of the flags that all requests share.
+// readTemplate builds a request from the flags, with the values that all requests share.
 func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
 	requireFlags(cmd, "merchant", "partner", "code")
 	if err := missingFlagsError(cmd); err != nil {
@@ -168,7 +170,7 @@ func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) 
 			"since: asks for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
-	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // any valid order
+	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
 	template, err := defaults.buildRequest(texts)
 	if err == nil {
 		err = fields.ValidHoldRequest(template)
@@ -253,8 +255,8 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 	fmt.Fprintln(w, strings.Join(parts, ", "))
 }
 
-// refuseUnusedFlags refuses --dry-run without --since, because the command would send the requests.
-// It also refuses --since together with an order or --file.
+// refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
+// requests sent. It also refuses --since together with an order or --file.
 func (o *storedOrders) refuseUnusedFlags(hasOtherOrders bool) error {
 	switch {
 	case o.since == "" && o.dryRun:

@@ -197,8 +197,8 @@ func (f *idFile) collect(value any, location string) {
 			f.isFirstPage = true
 		}
 		for _, field := range f.fields {
-			// A "what" field marks an inbox entry. Its "id" is not a listing id, so skip it when
-			// reading listings.
+			// A "what" field marks an inbox entry. The entry's "id" is not a listing id, so skip
+			// that field when reading listings.
 			if _, isEntry := v["what"]; isEntry && field == "id" && len(f.fields) > 1 {
 				continue
 			}

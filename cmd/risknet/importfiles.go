@@ -29,8 +29,8 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 }
 
 // openInputs opens one or two import files as a single reader. It separates two files with a DOS
-// end-of-file character, which restarts line numbering. It also returns the total size and the
-// older modification time.
+// end-of-file character, at which the row reader restarts line numbering. It also returns the total
+// size and the earlier of the modification times.
 func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.Time, error) {
 	first, size, modTime, err := openInput(cmd, paths[0])
 	if err != nil || len(paths) == 1 {
@@ -47,8 +47,9 @@ func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.
 	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, modTime, nil
 }
 
-// readAhead scans the whole list before anything is sent, because a late line may exclude the lines
-// after it. It returns a reader positioned at the start of the list.
+// readAhead scans the whole list before anything is sent. A line far down the file, such as the
+// heading "white list", may say that the lines after it must not be listed, and the file is then
+// rejected. readAhead returns a reader positioned at the start of the list.
 func (o *importOptions) readAhead(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
 	if o.dryRun {
 		return file, nil
@@ -109,9 +110,9 @@ func noteLeftOut(cmd *cobra.Command, lines *client.RowReader, result client.Impo
 const firstProtocolWithSources = 3
 
 // verifySources warns if the network's protocol is older than firstProtocolWithSources, because
-// only the latest listing per subject and code is then kept. If the user named a list of the
-// institution's own cases, it returns an error instead, because the network would refuse every
-// line.
+// only the latest listing per subject and code is then kept. If the user gave a name to one of the
+// institution's own lists, it returns an error instead. Older protocols do not support such names,
+// so the network would refuse every line.
 func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {

@@ -20,8 +20,8 @@ import (
 // ten times as many as any earlier import of the list.
 const largeImportMinSubjects = 1_000
 
-// minRecordsToCompare is the size below which a list is not compared with payments. A list counts
-// as unusual only if at least 20 of its subjects were paid.
+// minRecordsToCompare is the size below which a list is not compared with payments. A shorter list
+// could never count as unusual, because that requires payments to at least 20 of its subjects.
 const minRecordsToCompare = 20
 
 // paymentComparison is the result of comparing a list with the institution's payments before an
@@ -40,7 +40,7 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 		return nil, nil
 	}
 	dryImporter := *baseImporter
-	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil // if Own were set, PrepareImport would modify the node
+	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil // with Own set, PrepareImport would write to the node
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
@@ -153,6 +153,6 @@ type paidJSON struct {
 	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`
 	Since    string `json:"since"`
-	Unusual  bool   `json:"unusual"`         // more were paid than is usual for this list
+	Unusual  bool   `json:"unusual"`         // more subjects were paid than is usual for this list
 	Entry    string `json:"entry,omitempty"` // id of the inbox entry
 }

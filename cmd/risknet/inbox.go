@@ -61,7 +61,7 @@ type inboxJSON struct {
 	Undo            string   `json:"undo,omitempty"` // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
-	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or refuse good customers
+	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or that refuse good customers
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
@@ -164,7 +164,7 @@ func (j inboxJSON) partnerText() string {
 	if j.Group != "" {
 		text = j.Partner + ", " + partner.Amount(j.Amount, j.Currency)
 	}
-	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // do not show "asked" for a closed entry
+	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // do not show the outcome "asked" once the entry is done
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
 	if j.Longer != "" {

@@ -40,7 +40,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	if err != nil {
 		return err
 	}
-	var flagErr error // rejection of an inspection given by flags
+	var flagErr error // set if the inspection given by flags, not by a file, is rejected
 	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(r client.Reject) error {
 		if o.file != "" {
 			return rejects.add(r)

@@ -42,7 +42,7 @@ institution says that the key is new.`,
 			}
 			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
 				profilePath := *file
-				if path, err := filepath.Abs(*file); err == nil { // relative paths would resolve against the profile
+				if path, err := filepath.Abs(*file); err == nil { // in a profile, a relative path would start at the profile's directory
 					profilePath = path
 				}
 				fmt.Fprintf(w, "others now encrypt texts for you with the key in %s\nadd it to your profile, before older ones: sealing_keys: [%s]\n", *file, profilePath)

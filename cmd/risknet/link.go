@@ -27,15 +27,15 @@ JSON: [{"id","state","value","acquirer","case_listing","code","listing","reason"
 type linkJSON struct {
 	ID          string `json:"id"`
 	State       string `json:"state"`
-	Value       string `json:"value,omitempty"` // the merchant's number, if this computer knows it
+	Value       string `json:"value,omitempty"` // the merchant's number, if known on this machine
 	Acquirer    string `json:"acquirer,omitempty"`
 	CaseListing string `json:"case_listing"`
 	Code        uint32 `json:"code"`
 	Listing     string `json:"listing,omitempty"`
 	Reason      string `json:"reason,omitempty"`
-	IsDelivered bool   `json:"delivered,omitempty"` // the hub received the answer yes
-	From        string `json:"from,omitempty"`      // at the hub: the institution that has answered
-	IsOwnCode   bool   `json:"own_code,omitempty"`  // at the hub: the acquirer's code belongs to From
+	IsDelivered bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
+	From        string `json:"from,omitempty"`      // hub only: the institution that answered
+	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: the code in Acquirer belongs to From
 
 	link *apiv1.MerchantLink
 }
@@ -56,7 +56,8 @@ func linkRows(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*l
 	return rows
 }
 
-// text describes a link on one line, with the commands that decide about it.
+// text describes a link on one line, with the commands that accept or reject it. A link connects
+// the new number of a merchant that has changed acquirers to the case in which it was reported.
 func (j *linkJSON) text() string {
 	subject := inLocale("merchant", "商户")
 	if j.Value != "" {
@@ -81,10 +82,12 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 	})
 }
 
-// shownQuestions is the maximum number of questions that a command prints beside its result.
+// shownQuestions is the maximum number of questions that a command prints beside its result. Each
+// question asks whether a merchant belongs to a reported case.
 const shownQuestions = 20
 
-// questionLines returns a line for each of the first questions, and one that counts the rest.
+// questionLines returns a line for each of the first shownQuestions questions, and a line that
+// counts the rest.
 func questionLines(rows []*linkJSON) (lines []string) {
 	for _, row := range rows[:min(len(rows), shownQuestions)] {
 		lines = append(lines, row.text())
@@ -95,8 +98,9 @@ func questionLines(rows []*linkJSON) (lines []string) {
 	return lines
 }
 
-// noteLinkQuestions prints the open questions after checks for onboarding. An error is only a warning, because the
-// checks were answered, and the inbox has the questions too.
+// noteLinkQuestions prints the open questions after checks with the purpose onboarding. If it
+// cannot fetch them, it only warns, because the checks succeeded and the questions also appear in
+// the inbox.
 func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
 	if purpose != risk.PurposeOnboarding || o.file == "" && (!o.question.NamesKind(risk.KindMerchant) || !o.question.NamesKind(risk.KindCompany)) {

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// One id in ten ends in 0. If a file has at least minIDsForZeroTest ids and none ends in 0, a
-// spreadsheet has stripped the zeros.
+// One listing id in ten ends in 0. If a file has at least minIDsForZeroTest ids and none ends in 0,
+// we assume that a spreadsheet has stripped the trailing zeros.
 const minIDsForZeroTest = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet

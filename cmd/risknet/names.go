@@ -149,7 +149,7 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			}
 			for _, opening := range openings {
 				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
-				if !isKnown { // the admission may still be a draft
+				if !isKnown { // the institution's admission may still await signatures
 					note(cmd, "the ledger has no institution %s yet, which is %s by this file", opening.Reporter, oneLine(opening.Name))
 					continue
 				}

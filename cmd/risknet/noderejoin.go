@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rejoinJSON describes the commands that a node holds but the network has lost.
+// rejoinJSON describes the commands that are in a node's ledger but that the network has lost.
 type rejoinJSON struct {
 	Node        string               `json:"node"`
 	Commands    int                  `json:"commands"` // total for all institutions

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleOpenProducts lists the products, such as App payment, that a suspended institution may
-// still use. If revoke is true, it revokes them. Suspension alone does not, because permits are
-// granted to the institution's code rather than to its reporting id.
+// handleOpenProducts lists the products, such as in-app payment, that a suspended institution still
+// has permits for. If revoke is true, it revokes the permits. Suspension alone does not revoke
+// them, because permits are granted to the institution's code rather than to its reporting id.
 func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)

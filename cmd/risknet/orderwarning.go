@@ -183,7 +183,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	}
 	switch {
 	case len(matches) == 0 && isHoldID(text):
-		return text, nil // the node may still know how it ended
+		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
 		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is neither the id nor an order of a warning that you have received; see risknet warning list", text)
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 // An outcome says how a payment ended, such as approved or charged_back. It concerns either
-// authorization or fraud, and replaces only earlier outcomes of the same kind. Files may be sorted
-// in either direction, so two lines about one payment cannot be ordered if their times are equal or
-// missing. If such lines conflict, neither is recorded.
+// authorization or fraud, and replaces only earlier outcomes of the same kind. A file may be sorted
+// oldest first or newest first. So if two lines about one payment have equal or missing times, we
+// cannot tell which is later. If such lines conflict, neither is recorded.
 
 // fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
 // the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have

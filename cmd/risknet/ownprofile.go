@@ -42,7 +42,7 @@ func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 }
 
 // verifyNetwork returns an error if the author would sign for a different network than the
-// profile's. The name and the CA are not enough to identify a network.
+// profile's. It compares network IDs, because two networks can share a name and a CA.
 func verifyNetwork(c *client.Client, author *client.Author) error {
 	return c.OwnNetwork(author.Network)
 }
