@@ -26,7 +26,7 @@ type faultKey struct {
 	kind   callKind
 }
 
-// callKind is a type of Raft RPC. Faults are tracked per kind, because one kind can fail while
+// callKind is a kind of Raft RPC. Faults are tracked per kind, because one kind can fail while
 // others succeed. For example, a server with a full disk answers heartbeats but refuses entries.
 type callKind string
 
@@ -60,16 +60,17 @@ const (
 	msgRefused     = "another node refuses this node's messages: see the error for the cause"
 )
 
-// These limits keep a log line within 300 bytes, even as JSON. The error is truncated so that the
-// message, address and error fit in maxTextBytes, but never to less than minErrorText. Raft logs
-// the full error at debug level.
+// These limits keep a log line within 300 bytes, even as JSON. The error text is truncated so that
+// the message, address and error together fit in maxTextBytes. However, at least minErrorText bytes
+// of the error are kept. Raft logs the full error at debug level.
 const (
 	maxTextBytes = 165
 	minErrorText = 40
 )
 
-// record tracks the result of a call. It returns a failure wrapped in a loggedError, unless the
-// transport was shut down or does not support pipelining.
+// record tracks the result of a call and returns err wrapped in a loggedError. It returns err
+// unchanged if err is nil, or only says that the transport was shut down or does not support
+// pipelining.
 func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, address raft.ServerAddress, err error) error {
 	if err == nil {
 		f.recordSuccess(log, faultKey{string(id), anyCall}, address)
@@ -126,7 +127,7 @@ func (f *faultLog) recordFailure(log *raftLogger, key faultKey, address raft.Ser
 	case message == msgUntrusted:
 		fault.lastUntrusted = now
 	case now.Sub(fault.lastUntrusted) < time.Minute:
-		message = msgUntrusted // a certificate error often looks like a reset
+		message = msgUntrusted // a certificate error often shows up as a connection reset
 	}
 	if !fault.pacing.allow(now, fault.lastMessage != message) {
 		return

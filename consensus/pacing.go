@@ -20,8 +20,9 @@ const (
 )
 
 // pacing limits how often one message is logged. A new message is logged immediately, and
-// repetitions are logged with exponential backoff. A flapping fault produces a new message every
-// time, so a token bucket of size maxBurst limits all lines as well.
+// repetitions are logged with exponential backoff. Backoff does not help if a fault comes and goes,
+// because each line then differs from the previous one. All lines are therefore also limited by a
+// token bucket of size maxBurst.
 type pacing struct {
 	nextRepeat  time.Time     // earliest time to log a repetition
 	pause       time.Duration // current backoff
@@ -58,7 +59,7 @@ type repeatFilter struct {
 type repeatedLine struct {
 	pacing       pacing
 	last         time.Time
-	remainingNew int // how many more times the line counts as new
+	remainingNew int // occurrences left to log before backoff begins
 	skipped      int // lines that were suppressed since the last logged line
 }
 
@@ -73,8 +74,8 @@ const (
 )
 
 // allow reports whether a line may be logged now. If so, skipped is the number of equal lines
-// suppressed since the line was last logged. The comparison ignores digits, so terms and ports do
-// not matter.
+// suppressed since the line was last logged. The comparison ignores digits, so lines that differ
+// only in a raft term or a port number are equal.
 func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int) {
 	var text strings.Builder
 	text.WriteString(msg)

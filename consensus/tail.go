@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// The log's file format is defined by raft-wal. A file consists of a header followed by appends. An
-// append is the result of a single write. It contains one frame per entry and ends with a commit
-// frame, which holds the CRC-32C of the write. The append that fills the file also contains an
-// index frame, just before the commit frame. The index lists the offsets of all entries in the
-// file.
+// The log's file format is defined by raft-wal. A file consists of a header followed by a series of
+// "appends", each the result of a single write. An append contains one frame per entry and ends
+// with a commit frame, which holds the CRC-32C of the write. The append that fills the file also
+// contains an index frame, just before the commit frame. The index lists the offsets of all entries
+// in the file.
 //
 // A frame consists of a type byte, three reserved bytes, a length, and the payload padded to a
 // multiple of eight bytes. A commit frame stores the CRC-32C in place of the length.
@@ -37,12 +37,13 @@ type segmentScan struct {
 	isValid bool // the checksum of the last complete append matches
 }
 
-// lastIndex returns the raft index of the last entry, given the raft index of the first.
+// lastIndex returns the raft index of the file's last entry. base is the raft index of its first
+// entry.
 func (s *segmentScan) lastIndex(base uint64) uint64 { return base + uint64(len(s.offsets)) - 1 }
 
 // scanSegment reads a log file up to the end of its last complete append. An append is complete if
-// its checksum matches. It is also complete if another append follows, because a write starts only
-// after the previous write is on disk.
+// its checksum matches. Whatever its checksum, it is also complete if another append follows,
+// because a write starts only after the previous write is on disk.
 func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	in := &frameReader{in: bufio.NewReaderSize(io.NewSectionReader(file, 0, math.MaxInt64), 1<<20)}
 	var offsets []uint32
@@ -161,8 +162,8 @@ func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) e
 }
 
 // isIndex reports whether the file contains a plausible index at indexOffset. The index must list
-// the given number of offsets in increasing order, starting right after the file header and ending
-// before the index itself.
+// one offset for each of the given number of entries. The offsets must start right after the file
+// header, increase, and stay below the index itself.
 func isIndex(file io.ReaderAt, indexOffset int64, entries uint64) (bool, error) {
 	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entries)), 1<<16)
 	previous := uint32(0)

@@ -23,7 +23,7 @@ var errPowerOff = errors.New("the power is off")
 // first write that contains an index.
 type tearingFS struct {
 	types.VFS
-	tear map[string]func(*tornWrite) // by directory; zeroes the lost bytes
+	tear map[string]func(*tornWrite) // by directory; the function zeroes the lost bytes
 	t    testing.TB
 
 	mu         sync.Mutex
@@ -255,7 +255,7 @@ func TestTornTruncationLosesNothing(t *testing.T) {
 			fs.restorePower(dir)
 
 			log = openTestLog(t, dir)
-			requireEntries(t, log, 100) // the leader repeats the deletion
+			requireEntries(t, log, 100) // nothing was deleted; a leader would try again
 			if err := errors.Join(log.DeleteRange(98, 100), log.StoreLog(newLongEntry(98))); err != nil {
 				t.Fatal(err)
 			}
@@ -274,7 +274,7 @@ func TestTornTruncationLosesNothing(t *testing.T) {
 func TestFileWithATornIndexIsRepaired(t *testing.T) {
 	useShortFiles(t, 8<<20)
 	fs := useTearingFS(t)
-	for _, test := range tornWriteCases[4:8] { // the index frame's header is on disk
+	for _, test := range tornWriteCases[4:8] { // cases in which the index frame's header is on disk
 		t.Run(test.name, func(t *testing.T) {
 			dir := fs.newDir(t, test.tear)
 			log := openTestLog(t, dir)
@@ -319,7 +319,7 @@ func TestDamageBeforeATornWriteIsRefused(t *testing.T) {
 	fs := useTearingFS(t)
 	for _, test := range []struct {
 		name       string
-		hasOldMark bool // the recorded end of the log is out of date
+		hasOldMark bool // the mark file, which records the log's end, is stale
 	}{{"after a kill", false}, {"after a power failure", true}} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := fs.newDir(t, tornWriteCases[5].tear)
@@ -363,8 +363,8 @@ func flipBit(t *testing.T, dir, text string) {
 	}
 }
 
-// Servers fill their files at about the same entry. So one power failure can tear the same write on
-// several servers.
+// All servers fill a log file at about the same entry, so one power failure can tear the same write
+// on several servers.
 func TestNetworkRecoversWithTornWritesOnTwoOfThreeServers(t *testing.T) {
 	useShortFiles(t, 16<<20)
 	fs := useTearingFS(t)

@@ -166,8 +166,9 @@ func (l locale) formatSums(amounts map[string]int64) (texts []string) {
 	return texts
 }
 
-// alertsAboutListings returns the alerts caused by the given listings. An alert concerns a payment
-// that was checked before the listing was created or changed.
+// alertsAboutListings returns the alerts caused by the given listings. An alert reports that a
+// payment checked earlier would get a different answer now, because a listing has since been
+// created or changed.
 func (h *searchHandlers) alertsAboutListings(v *visit, list []*apiv1.Listing) (groups []*alertGroup, err error) {
 	if h.node.Profile().Role() != roleMember && h.node.Profile().Role() != "" {
 		return nil, nil // nodes keep alerts only for members

@@ -24,8 +24,8 @@ type alertCache struct {
 	lostAlerts uint64 // alerts that the node removed before they were read
 }
 
-// read fetches new alerts from the node and returns all cached alerts. Because a page is waiting,
-// it gives up after pageWait and sets isComplete to false.
+// read fetches new alerts from the node and returns all cached alerts. A page is waiting for the
+// result, so read stops fetching after pageWait, and then returns false for isComplete.
 func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +59,7 @@ func (g *alertGroup) id() string { return groupID(g.newest) }
 
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
-// groupAlerts groups alerts by cause, newest group first. It drops a "payment can go on" alert if a
+// groupAlerts groups alerts by cause, newest group first. It drops a paymentReleased alert if a
 // later alert reports a listing against the same payment.
 func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	type payment struct {
@@ -105,8 +105,9 @@ func wasNotBlocked(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
 
-// state returns "listed" while the listing lasts. Once the newest alert reports its end, state
-// returns the cause, such as "withdrawn", or "lifted" if no cause is given.
+// state returns "listed" while the group's listing is in force. Once the newest alert reports that
+// the listing has ended, state returns the cause, such as "withdrawn", or "lifted" if no cause is
+// given.
 func (g *alertGroup) state() string {
 	switch {
 	case g.newest.What != "lifted":

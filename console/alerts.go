@@ -43,8 +43,8 @@ type alertView struct {
 	AtMS                     int64  // time of the newest alert
 	Payments                 []alertPayment
 	Count                    int
-	Amounts                  []string // totals by currency of passed or released payments
-	CanGoOn                  string   // why a rule change has released the payments
+	Amounts                  []string // by currency: sum of the unblocked or released payments
+	CanGoOn                  string   // how a rule change lets the stopped payments proceed
 	Listing                  string   // URL of the listing's page
 	Subject                  string   // URL of the subject's page
 	Number                   string   // the subject's raw identifier, if still in memory
@@ -266,8 +266,9 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 	return v.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAlertedDecision picks the decision that the group's alerts refer to when several payments
-// share a transaction id. It returns nil if the id is unambiguous.
+// findAlertedDecision handles the case in which several payments share a transaction id. It returns
+// the decision for the payment that the group's alerts refer to. It returns nil if only one payment
+// has the id.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	answers, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.AreOnePayment(answers) {

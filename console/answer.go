@@ -22,15 +22,15 @@ type answerView struct {
 	Rules   []ruleView
 	Exits   []exitView
 	Device  bool   // the check included a device id
-	AtPlace bool   // no device, but a single payment at a terminal or store
+	AtPlace bool   // no device id, but a one-off payment at a terminal or store
 	Braked  string // notice about rules that the node rolled back locally
 	Money   string // what to do with the payee's money, if anything
 	Warning string // the warning to show to the payer, if any
 }
 
-// CanRecordIdentityCheck reports whether the page should offer to record that the payer was
-// identified. The advice must be step_up, and the record needs a device or a single on-site payment
-// to attach to.
+// CanRecordIdentityCheck reports whether the page should offer to record that the payer passed an
+// identity check. The advice must be step_up, which asks for such a check. The record must also be
+// attached to something: either a device or a single on-site payment.
 func (a *answerView) CanRecordIdentityCheck() bool {
 	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
 }
@@ -55,8 +55,8 @@ type ruleView struct {
 	Applied, Shadow               bool
 }
 
-// exitView holds the instructions for appealing against listings. Listings with identical
-// instructions share one exitView.
+// exitView holds an "exit": the instructions for appealing against a listing and getting off the
+// list. Listings with identical instructions share one exitView.
 type exitView struct {
 	Listings []string
 	EN, ZH   apiv1.AnswerExit
@@ -81,7 +81,7 @@ func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subject
 	set := c.cachedRuleSet(v, view.RulesVersion)
 	for _, r := range view.Answer.Reasons {
 		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: v.riskType(r.Code), Text: v.either(r.Text, r.TextZH)}
-		if r.Listing != "" && containsChinese(r.Text) { // prefer a Chinese note to the generic TextZH
+		if r.Listing != "" && containsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
 			reason.Text = r.Text
 		}
 		if r.Subject != nil {

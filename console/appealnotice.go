@@ -29,9 +29,9 @@ type noticeSection struct {
 	Lines    []string
 }
 
-// showNotice renders the appeal notice for a decision, including the receipts of an objection if
-// one was filed. noticeAddress is the URL of this page in the current session. sharedAddress is a
-// permanent URL that colleagues can open too, or empty.
+// showNotice renders the appeal notice for a decision. If an objection was filed, the notice
+// includes the receipts with which the merchant can track it. noticeAddress is the URL of this page
+// in the current session. sharedAddress is a permanent URL that colleagues can open too, or empty.
 func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, noticeAddress, sharedAddress string) error {
 	query := v.URL.Query()
 	noticeLocale := parseLocale(query.Get("in"))

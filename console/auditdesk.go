@@ -89,16 +89,16 @@ func (l locale) explainAuditError(err error) *errorView {
 // auditHandlers holds the state shared by the auditor's pages.
 type auditHandlers struct {
 	*Console
-	// resultsDir stores verification results and is shared with `risknet audit verify --keep`. It
-	// sits next to the profile, which adds no risk: anyone who can write there could change the
-	// profile too. It is empty for member institutions.
+	// resultsDir is the directory for verification results, shared with `risknet audit verify
+	// --keep`. It is next to the profile. Keeping results there adds no risk, because anyone who
+	// could forge them could also change the profile. resultsDir is empty for member institutions.
 	resultsDir string
 
 	mu         sync.Mutex
 	verifyTask int // number of the verification task, or -1 if none
 	pastChecks []pastCheck
 
-	lastRestored pastState     // cached network state of the last historical check
+	lastRestored pastState     // past state of the network that was last rebuilt
 	dailyCounter ledgerCounter // counts the ledger entries of recent days
 
 	newestCache backgroundValue[*newestEntries]

@@ -17,24 +17,25 @@ type auditLedger interface {
 	// Nodes returns the network's nodes as reported by one node.
 	Nodes(ctx context.Context) ([]*apiv1.Node, error)
 	Verify(ctx context.Context, v audit.Verification) (*audit.VerificationResult, error)
-	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the filter. It
-	// stops after maxLines matches or maxLeaves entries, and also returns the unread part of the
-	// span.
+	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the
+	// filter. It stops once it has found maxLines matches or scanned maxLeaves entries. It also
+	// returns the part of the span that it did not read.
 	ReadBackwards(ctx context.Context, signed *audit.Signed, span audit.Span, filter audit.Filter, maxLines, maxLeaves int) ([]*audit.Line, audit.Span, error)
 	SizeAt(ctx context.Context, signed *audit.Signed, at time.Time) (uint64, error)
 	Entry(ctx context.Context, signed *audit.Signed, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
-	// Then rebuilds the network's state at the given ledger size. The result answers checks as of
-	// the given time. keyFile holds retired token keys, and is needed only if a key has been
-	// retired.
+	// Then rebuilds the network's state as it was back when the ledger had the given size. The
+	// result answers checks as of the given time. keyFile holds retired token keys, which were once
+	// used to hash identifiers. It is needed only if a key has been retired.
 	Then(ctx context.Context, signed *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 
 // restoredNetwork is an earlier state of the network, which answers checks.
 type restoredNetwork interface {
-	// CheckQuestion may return both an answer and a [*audit.UnknownAnswerError]. In that case the original
-	// answer cannot be reconstructed, and the returned answer is based on the remaining data.
+	// CheckQuestion may return both an answer and a [*audit.UnknownAnswerError]. In that case the
+	// original answer cannot be reconstructed, and the returned answer is based on the data that
+	// still exists.
 	CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Close() error
 }

@@ -100,7 +100,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 		t.Errorf("VerifyProof = %+v, %v; want a listings command", proven, err)
 	}
 
-	// An entry's number equals the ledger size just before it.
+	// Entries are numbered from zero, so an entry's number is the ledger size before it was added.
 	wantTexts(t, web.checkPastState("size", entry), "Not listed", "allow")
 	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
 

@@ -10,8 +10,8 @@ import (
 type backgroundValue[T any] struct {
 	mu         sync.Mutex
 	last       T
-	readAtMs   int64         // when last was read, in Unix ms; zero if never
-	refreshing chan struct{} // closed when get ends; nil if get is not running
+	readAtMs   int64         // when the field last was set, in Unix ms; zero if never
+	refreshing chan struct{} // closed when the refresh ends; nil if none is running
 }
 
 // value returns the cached result without refreshing it.

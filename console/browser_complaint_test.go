@@ -15,7 +15,7 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 	hub, reporter, acquirer := network.startConsole("hub"), network.startConsole("member-1"), network.startConsole("member-2")
 	openLink(t, hub, "").post(200, "complaints/key")
 	openLink(t, acquirer, "").post(200, "complaints/key")
-	decisions := map[string]string{} // check first: lifting one listing weakens the other
+	decisions := map[string]string{} // stop both payments first; lifting one listing weakens the other
 	for _, language := range []string{"en", "zh-CN"} {
 		decisions[language] = network.stopPayment("0102/M-"+language, "T-"+language)
 	}

@@ -63,8 +63,8 @@ const findBadLayoutScript = `(() => {
 	return [...new Set(found)].slice(0, 8);
 })()`
 
-// closeDays adds each institution's final figures for yesterday and for the last day of last month.
-// The figures are encrypted for the node's profile.
+// closeDays adds each institution's final payment figures for yesterday and for the last day of the
+// previous month. The figures are encrypted for the node's profile.
 func (node *fakeNode) closeDays(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "own.seal")

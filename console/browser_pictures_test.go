@@ -56,8 +56,8 @@ func (phone *phoneBrowser) takePicture(name, page, element string) {
 	}
 }
 
-// reduceColours converts a picture to its 256 most frequent colours, which cuts the file to a
-// third.
+// reduceColours converts a picture to its 256 most frequent colours, which shrinks the file to a
+// third of its size.
 func reduceColours(picture image.Image) image.Image {
 	area := picture.Bounds()
 	colourAt := func(x, y int) color.RGBA {

@@ -16,7 +16,7 @@ type chart struct {
 	Height  int    // height of the tallest column, in pixels
 	Columns []column
 	Scale   bool // draw grid lines and leave room for column labels
-	Below   bool // align with a scaled chart directly above
+	Below   bool // align with a chart directly above that has Scale set
 }
 
 // column covers one period, such as an hour. Its parts are stacked.
@@ -81,8 +81,8 @@ func (c *chart) SVG() template.HTML {
 	return template.HTML(svg.String()) //nolint:gosec // texts are escaped
 }
 
-// write draws a column in the slot that starts at x. In the right half of the chart, a mark's label
-// goes to the left of the marker line so that the label fits.
+// write draws a column in the slot that starts at x. A column with a Mark gets a marker line and a
+// label. In the right half of the chart, the label goes to the left of the line so that it fits.
 func (c *column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit float64) {
 	fmt.Fprintf(svg, `<g><title>%s</title>`, template.HTMLEscapeString(c.Title))
 	y := bottom

@@ -76,8 +76,9 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 	return view
 }
 
-// modeName translates the name of a rule's mode. "shadow" needs a special case: it is also an
-// institution's admission stage, and Chinese uses different words for the two.
+// modeName translates the name of a rule's mode. "shadow" needs a special case, because it is also
+// the name of an institution's admission stage, and Chinese uses different words for the mode and
+// the stage.
 func (l locale) modeName(name string) string {
 	if name == "shadow" {
 		return l.translate("in shadow mode")

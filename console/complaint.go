@@ -222,8 +222,9 @@ func (h *complaintHandlers) possibleAnswers(v *visit, complaint *apiv1.Complaint
 	return append(answers, h.answersWithReceipt(v, complaint, hub)...), nil
 }
 
-// NeedsReceipt reports whether the form must ask for the complainant's receipt. The hub requires
-// the receipt for answers that this institution forwards on the complainant's behalf.
+// NeedsReceipt reports whether the form must ask for the complainant's receipt, the secret code
+// issued when the complaint was filed. The hub requires the receipt for answers that this
+// institution forwards on the complainant's behalf.
 func (p *complaintView) NeedsReceipt() bool {
 	return slices.ContainsFunc(p.PossibleAnswers, func(o option) bool { return needsReceipt(o.Value) })
 }
@@ -272,9 +273,9 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 	return nil
 }
 
-// errorCountText states how many errors the network will count against the reporter. The count is
-// n. It is n-1 if the ground is risk.Cured, because the listing was then correct when it was
-// reported.
+// errorCountText states that the network will count n errors against the reporter. If the
+// complaint's ground is risk.Cured, the listing was correct when it was reported and does not count
+// as an error, so the text states n-1.
 func (l locale) errorCountText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.Cured.String() {
 		n--

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Of the
-// attached files, called papers, only the names and hashes are kept.
+// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Attached
+// files are called papers. Only their names and hashes are kept.
 func (h *complaintHandlers) handleComplaintForm(v *visit) error {
 	form, err := readFormWithPapers(v, h.node.Profile().Institution)
 	if err != nil {
@@ -87,7 +87,7 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 		if err != nil {
 			return err
 		}
-		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // sendAnswer reports this error later
+		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // if this fails, sendAnswer reports the error later
 		page.KeylessReaders = v.readersWithoutKey(sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
@@ -104,8 +104,8 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 	return v.show(status, "complaintact.html", "Confirm your answer", "", page)
 }
 
-// readersWithoutKey returns display names for the given reporter ids, which belong to readers
-// without an encryption key.
+// readersWithoutKey returns display names for the intended readers of a text that have no
+// encryption key. reporters holds their reporter ids.
 func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, filer string) (names []string) {
 	for _, reporter := range reporters {
 		name := l.translate("the reporter of the listing")
@@ -125,8 +125,8 @@ func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, fil
 	return names
 }
 
-// submitComplaintAnswer sends an answer to a complaint, and returns the ledger size that includes
-// it.
+// submitComplaintAnswer sends an answer to a complaint, and returns the size of the ledger once the
+// answer is recorded.
 func (v *visit) submitComplaintAnswer(author *client.Author, answer client.PreparedAct) (size uint64, err error) {
 	results, size, err := client.SendActs(v.Context(), author, answer)
 	if err == nil && len(results) > 0 && results[0].Refusal != "" {
@@ -301,7 +301,8 @@ func (v *visit) sendDraftFile(draft *client.CommandDraft, name string) error {
 	return nil
 }
 
-// countersignView is the page on which an auditor reads and signs a decision of the hub.
+// countersignView is the page on which an auditor reads and signs the hub's decision on a
+// complaint.
 type countersignView struct {
 	Deeds      []effectView
 	Complaints []string

@@ -10,9 +10,9 @@ import (
 )
 
 // lastDeadline returns the deadline that applied when a complaint was closed. Closed complaints do
-// not store a deadline, so it is derived from the times of the steps. If the steps do not show
-// whose turn it was, lastDeadline returns the later of the reporter's and the hub's deadlines and
-// sets isUpperBound. The reporter is the institution that created the disputed listing.
+// not store a deadline, so it is derived from the times of the steps. The reporter, which created
+// the disputed listing, and the hub have different deadlines. If the steps do not show whose turn
+// it was, lastDeadline returns the later of the two and sets isUpperBound.
 func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.AddDays(openedAt, risk.AnswerDays)
@@ -37,8 +37,8 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 }
 
 // closingTime returns the time of the step that closed a complaint, or zero if that step is not
-// recorded yet. A complaint that misses its deadline closes immediately, but the step reaches the
-// ledger later.
+// recorded yet. That can happen when a deadline is missed: the complaint closes immediately, but
+// the closing step reaches the ledger later.
 func closingTime(complaint *apiv1.Complaint) int64 {
 	for i, step := range slices.Backward(complaint.Steps) {
 		switch {

@@ -9,9 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keyNotice warns that the institution lacks a sealing key, which others need to encrypt texts for
-// it. The notice has a button that creates a key. Form is the id of the HTML form that the button
-// submits, so that the user's input is preserved. It is empty on pages without a form.
+// keyNotice warns that the institution lacks a sealing key, the key with which others encrypt texts
+// for the institution. The notice has a button that creates a key. Form is the id of the HTML form
+// that the button submits, so that the user's input is preserved. Form is empty on pages without a
+// form.
 type keyNotice struct{ Text, Address, Form string }
 
 // missingKeyNotice returns a notice if the institution has no registered sealing key, or if the key

@@ -28,11 +28,11 @@ type objection struct {
 
 	mu     sync.Mutex
 	isSent bool
-	node   string // the hub's node that received it; empty at the hub
+	node   string // hub node that received the objection; empty if entered at the hub
 }
 
-// objectionStore holds the most recent objections entered in this console. At the hub, reports
-// holds the results of processing objections forwarded by other institutions.
+// objectionStore holds the most recent objections entered in this console. At the hub, the reports
+// field holds the results of processing the objections that other institutions have forwarded.
 type objectionStore struct {
 	mu               sync.Mutex
 	next             int
@@ -267,8 +267,9 @@ func (h *complaintHandlers) showObjection(v *visit, formErr error) error {
 	return v.show(status, "objected.html", title, "", page)
 }
 
-// sendObjection forwards an objection to the hub, so that no one else learns which institution sent
-// it. When the user works at the hub, the complaint is opened directly.
+// sendObjection forwards an objection to the hub, which files the complaint in its own name. That
+// way no one else learns which institution sent the objection. If the user works at the hub, the
+// complaint is opened directly.
 func (h *complaintHandlers) sendObjection(v *visit) error {
 	obj, err := h.objections.get(v.PathValue("number"))
 	if err != nil {

@@ -10,13 +10,15 @@ import (
 )
 
 // receiptSuffix marks an answer option that must be forwarded through the hub. If the hub filed a
-// complaint on an institution's behalf, the network accepts follow-ups only from the hub. The
-// institution proves its right to follow up by presenting the complainant's receipt.
+// complaint on an institution's behalf, the network accepts follow-ups only from the hub. To show
+// the hub that it may follow up, the institution presents the complainant's receipt, a secret code
+// issued with the complaint.
 const receiptSuffix = " receipt"
 
-// answersWithReceipt returns the answers that must be forwarded through the hub; [client.AllowedActs]
-// returns the rest. Withdrawal is offered only if the user found the complaint by its receipt,
-// because most viewers do not have the receipt.
+// answersWithReceipt returns the answers that must be forwarded through the hub;
+// [client.AllowedActs] returns the rest. Withdrawing the complaint requires the receipt, which most
+// viewers of the page do not have. That answer is therefore offered only if the user found the
+// complaint by entering its receipt.
 func (h *complaintHandlers) answersWithReceipt(v *visit, complaint *apiv1.Complaint, hub string) (answers []option) {
 	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
 		return nil

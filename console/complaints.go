@@ -62,8 +62,8 @@ func (c *Console) complaintPages() pages {
 	}
 }
 
-// Display labels for a complaint's ground, for its state, and for the basis on which the reporter
-// confirms a listing.
+// These tables hold the display labels for a complaint's ground, for its state, and for the basis
+// on which the reporter confirms a listing.
 var (
 	groundTexts = []field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
 		{Name: "wrong_facts", Label: "It did not happen as reported"}, {Name: "cured", Label: "It was true, and is not any more"}, {Name: "no_reason_given", Label: "Nobody told the person why"}}
@@ -92,7 +92,7 @@ func (l locale) lookupLabel(labels []field, name string) string {
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
 	Next                                 string // whose turn it is; empty if the complaint is closed
-	Left                                 string // time left or, if closed, the last answer's delay
+	Left                                 string // time left; once closed, how late the last answer was
 	Due                                  string
 	DueMS                                int64
 	Late                                 bool
@@ -238,7 +238,7 @@ func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPar
 	isMember := h.role() == roleMember
 	switch v.URL.Query().Get("view") {
 	case "":
-		if isMember { // against our listings, or filed by us and awaiting papers
+		if isMember { // complaints against our listings, and our own that await papers
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
 		}
 	case "all":
@@ -317,8 +317,8 @@ func (h *complaintHandlers) complaintsCSV(v *visit) error {
 	return v.sendCSV("complaints", table)
 }
 
-// findByReceipt redirects to the complaint for a receipt. The receipt is secret, so it never
-// appears in a URL.
+// findByReceipt redirects to the complaint that belongs to a receipt, the code given to the
+// complainant. The receipt is secret, so it never appears in a URL.
 func (h *complaintHandlers) findByReceipt(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -336,8 +336,8 @@ func (h *complaintHandlers) findByReceipt(v *visit) error {
 	return v.redirect("complaints/" + id.String() + "?shown=1")
 }
 
-// receiptError explains why a receipt may match no complaint. Temporary errors are returned
-// unchanged.
+// receiptError adds the possible reasons why a receipt matches no complaint. Temporary errors are
+// returned unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
 		return errors.New(l.translate("receipt: no complaint has it. The hub may not have opened the complaint yet, which takes a few days. Or a digit is wrong, or the complaint ended more than half a year ago"))

@@ -1,8 +1,10 @@
 // Package console serves a web interface for staff who do not use the command line.
 //
 // It runs on the user's own machine, listens on loopback and uses the user's profile. Identifiers
-// are hashed into tokens in this process, so nodes learn no more than they do from the command
-// line. Each page is a handler that fills a template. Functions such as riskPages, hubPages and
+// such as phone numbers are replaced with keyed hashes, called tokens, before they leave this
+// process. Nodes therefore learn no more from the console than they do from the command line.
+//
+// Each page is a handler that fills a template. Functions such as riskPages, hubPages and
 // auditPages register the handlers.
 package console
 
@@ -34,8 +36,9 @@ type Console struct {
 	guard *guard
 	pages http.Handler
 
-	// openingsPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
-	// names, with proofs. It is empty for members, which may not learn these names.
+	// openingsPath is the path of openings.txt. Each line of that file, called an opening, proves
+	// which institution is behind a pseudonymous reporter id. The path is empty for members, which
+	// may not learn the institutions' names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
 	isPractice   bool        // see [Console.MarkPractice]
@@ -48,8 +51,8 @@ type Console struct {
 	// keysMu guards the profile's encryption keys.
 	keysMu sync.RWMutex
 
-	language       atomic.Pointer[locale] // nil follows the browser
-	theme          atomic.Pointer[string] // "light" or "dark"; nil follows the browser
+	language       atomic.Pointer[locale] // nil means the browser's preference
+	theme          atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
 	userName       atomic.Pointer[string] // the user's name; nil if unknown
 	labels         fieldLabels
 	checks         recentChecks

@@ -30,8 +30,8 @@ func (c *Console) decisionFromURL(v *visit) (*apiv1.Decision, error) {
 	return c.node.Decision(v.Context(), id)
 }
 
-// factsText lists facts under the names used in rules. It omits zero and false values, which are
-// also the defaults for unknown facts.
+// factsText lists facts under the names used in rules. It omits zero and false values, because
+// rules see the same values when a fact is unknown.
 func factsText(facts *apiv1.Facts) string {
 	var parts []string
 	facts.ProtoReflect().Range(func(descriptor protoreflect.FieldDescriptor, value protoreflect.Value) bool {
@@ -110,8 +110,8 @@ func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID 
 	return decisions, err
 }
 
-// recordIdentityCheck records that the payer passed the identity check requested by a step_up
-// advice.
+// recordIdentityCheck records that the payer passed the identity check that the advice step_up asks
+// for.
 func (c *Console) recordIdentityCheck(v *visit) error {
 	decision, err := c.decisionFromURL(v)
 	if err != nil {

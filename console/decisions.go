@@ -48,7 +48,7 @@ func (p *decisionsView) FilledFields() (n int) {
 
 type decisionRow struct {
 	ID, Advice, Transaction, Amount, Currency, Phase, Why string
-	Authorized, Found                                     string // authorization result; latest outcome after it
+	Authorized, Found                                     string // result of the authorization; latest later outcome
 	AtMS                                                  int64
 }
 
@@ -69,7 +69,7 @@ func newDecisionRow(d *apiv1.Decision) decisionRow {
 // far.
 type decisionResults struct {
 	rows         []decisionRow
-	next         string // cursor
+	next         string // cursor of the next page
 	lastResponse *apiv1.ListDecisionsResponse
 }
 

@@ -39,8 +39,8 @@ var sections = []section{
 	{"then", "Past answers"},
 }
 
-// sectionByPath assigns a section to pages whose path lies outside it. The key is the first path
-// segment.
+// sectionByPath gives the section of pages whose path is not below the section's own path. The key
+// is the first segment of the page's path.
 var sectionByPath = map[string]string{"found": "listings"}
 
 // menuEntry is a top-level menu item. Its pages appear as tabs.

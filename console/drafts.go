@@ -40,7 +40,7 @@ type signerView struct {
 
 type draftsView struct {
 	Rows  []draftRow
-	Done  string // ledger size after the last draft was sent
+	Done  string // ledger size, shown after the user has sent a draft
 	Fault *errorView
 	pager
 }
@@ -90,8 +90,8 @@ func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 	return signer.KeyIDs(), nil
 }
 
-// draftRow describes a draft against the network's current state, which may have changed since the
-// draft was written.
+// draftRow describes what a draft would do in the network's current state, which may have changed
+// since the draft was written.
 func (c *Console) draftRow(v *visit, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
 	if draft.Err != nil {
@@ -163,8 +163,8 @@ func joinKeys(signers []signerView) string {
 	return strings.Join(keys, " ")
 }
 
-// draftView is the page of one draft and its effects. The user can sign only if the effects can be
-// explained.
+// draftView is the page of one draft and its effects. The user can sign only if the console is able
+// to describe those effects.
 type draftView struct {
 	draftRow
 	Deeds []draftEffect
@@ -323,7 +323,7 @@ func (c *Console) handleDraft(v *visit) error {
 	}
 	size, err := c.signDraft(v, draft, subject, action)
 	switch {
-	case err != nil && size > 0: // already sent, so the draft's page may be gone
+	case err != nil && size > 0: // the draft was sent, so its page may be gone
 		return c.showDrafts(v, err)
 	case err != nil:
 		return c.showDraft(v, err, subject)

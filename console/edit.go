@@ -185,7 +185,7 @@ func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	if summary, ok := c.trials.Load(sha256.Sum256(source)); ok { // publishing can mask comments, which changes the hash
+	if summary, ok := c.trials.Load(sha256.Sum256(source)); ok { // the published text may have masked comments, and so another hash
 		published, err := c.node.RuleSource(v.Context(), version)
 		if err != nil {
 			return version, err
@@ -195,7 +195,8 @@ func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
 	return version, nil
 }
 
-// rememberTrial saves a trial's summary, so that it can be shown to the rule set's second signer.
+// rememberTrial saves a trial's summary, so that it can be shown to the second person who has to
+// sign the rule set's activation.
 func (c *Console) rememberTrial(source []byte, text string) {
 	c.trials.Store(sha256.Sum256(source), text)
 }

@@ -26,7 +26,7 @@ type entryKind struct {
 type phrase [2]string
 
 // These patterns match a count followed by an English plural, so that withCount can substitute the
-// singular.
+// singular if the count is 1.
 var (
 	plural    = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)s\b`)
 	pluralIes = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)ies\b`)

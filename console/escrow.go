@@ -24,12 +24,13 @@ type escrowNode interface {
 
 var _ escrowNode = (*client.Client)(nil)
 
-// escrowView is the escrow page. In an escrow, an acquirer keeps the money of a merchant's orders until delivery.
+// escrowView is the escrow page. In an escrow, an acquirer withholds the money of a merchant's
+// orders until delivery. An order whose money is still withheld is called "kept".
 type escrowView struct {
 	*apiv1.Escrow
 	pager
 	Facts              []option   // the label of each fact as Text, and its value as Value
-	SumRows, OrderRows [][]string // the first row has the titles
+	SumRows, OrderRows [][]string // the first row holds the column titles
 	HasExcess          bool
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
@@ -97,8 +98,9 @@ func (c *Console) showEscrow(v *visit, formErr error) error {
 	return v.show(status, "escrow.html", "Escrow", path, page)
 }
 
-// decideEscrow records a person's decision about all kept orders. It refuses if the number of kept orders differs
-// from the number that the page showed, because the decision cannot be undone.
+// decideEscrow records the user's decision about all kept orders: to pay the money out, return it,
+// or keep it longer. Paying and returning cannot be undone, so decideEscrow refuses them if the
+// number of kept orders has changed since the page was shown.
 func (c *Console) decideEscrow(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm

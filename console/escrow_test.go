@@ -31,7 +31,8 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 
 const escrowID = "e74da2302a58f936f1e4b5afb8a99953"
 
-// fakeEscrowData is a running escrow with one kept order, whose decision is due.
+// fakeEscrowData simulates a running escrow that withholds the money of one order. A decision about
+// that order is due.
 type fakeEscrowData struct{ escrowChanges []*apiv1.ChangeEscrowRequest }
 
 func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, error) {

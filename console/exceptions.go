@@ -24,7 +24,7 @@ const (
 	// network's advice about one identifier, on the institution's own nodes only. Exceptions
 	// created by an import are skipped, because they expire with their listings.
 	maxReadExceptions = 10_000
-	// maxComparedExceptions limits how many exceptions a page looks up listings for.
+	// maxComparedExceptions limits how many exceptions a page compares with the current listings.
 	maxComparedExceptions = 200
 )
 
@@ -46,7 +46,7 @@ type exceptionRow struct {
 	Kind, Advice, Comment, Extend, End string
 	ExpiresMS                          int64
 	ClearedMS                          int64 // when the last listing was withdrawn; else 0
-	Ended                              bool  // no effect, because its token key was retired
+	Ended                              bool  // has no effect, because the key for its tokens was retired
 
 	override *apiv1.Override
 }
@@ -98,8 +98,9 @@ func exceptionSubject(exception *apiv1.Override) string {
 	return encodeSubject(s)
 }
 
-// compareWithListings sets ClearedMS in each row whose subject's listings were withdrawn. Such an
-// exception is probably obsolete. isPartial reports that some rows were skipped.
+// compareWithListings sets ClearedMS in each row whose subject is no longer listed because the
+// listings were withdrawn. Such an exception is probably obsolete. isPartial reports that some rows
+// were skipped.
 func (c *Console) compareWithListings(v *visit, rows []exceptionRow) (isPartial bool, err error) {
 	ctx, cancel := context.WithTimeout(v.Context(), pageWait)
 	defer cancel()

@@ -19,7 +19,7 @@ func UseAuditLedger(t *testing.T, ledger AuditLedger) {
 	t.Cleanup(func() { openAuditLedger = original })
 }
 
-// ExplainedAlarms returns the match texts of all alarms that have a Chinese explanation.
+// ExplainedAlarms returns the words that identify each alarm that has a Chinese explanation.
 func ExplainedAlarms() (words []string) {
 	for _, kind := range alarmsInChinese {
 		words = append(words, kind.words)

@@ -26,7 +26,8 @@ func newPageError(chinese, english string, args ...any) error {
 	return pageError{bilingual.Errorf(chinese, english, args...)}
 }
 
-// isPageError reports whether err is a pageError or joins only such errors.
+// isPageError reports whether err is a pageError, or a joined error that consists only of
+// pageErrors.
 func isPageError(err error) bool {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !isPageError(err) })

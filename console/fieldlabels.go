@@ -91,7 +91,7 @@ func (v *visit) replaceFieldNames(page []byte) []byte {
 		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // the English original is left unchanged
+		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // if so, the English part stays unchanged
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)
@@ -102,7 +102,7 @@ func (v *visit) replaceFieldNames(page []byte) []byte {
 			if string(parts[3]) == "：" {
 				return []byte(string(parts[1]) + label + "：")
 			}
-			if len(parts[4]) > 0 { // the name is the subject of the sentence
+			if len(parts[4]) > 0 { // a verb follows, as in "amount: must be …"
 				return []byte(string(parts[1]) + "“" + label + "” " + string(parts[4]))
 			}
 			return []byte(string(parts[1]) + "“" + label + "”: ")

@@ -75,8 +75,9 @@ func parseFilter(query url.Values) (*apiv1.ListDecisionsRequest, []field, error)
 	return request, form, errors.Join(errs...)
 }
 
-// encodeSubject encodes a subject for use in a URL, such as "payee.account~3.00ff…". Each "~" is
-// followed by a key epoch and the token for that epoch.
+// encodeSubject encodes a subject for use in a URL, such as "payee.account~3.00ff…". The role and
+// kind come first. Each "~" is followed by the epoch (generation) of a hashing key, a dot, and the
+// token computed with that key.
 func encodeSubject(s *apiv1.Subject) string {
 	text := (&subjectRow{Role: s.Role, Kind: s.Kind}).fieldName()
 	for _, t := range s.Tokens {

@@ -25,8 +25,8 @@ type guard struct {
 	crossOrigin *http.CrossOriginProtection // rejects cross-site form posts
 
 	mu          sync.Mutex
-	unusedLinks map[string]string // target page by key, for unused links
-	usedLinks   map[string]string // target page by key, for used links
+	unusedLinks map[string]string // maps the key of each unused link to its target page
+	usedLinks   map[string]string // the same for links that have been used
 }
 
 func newGuard(address string) *guard {
@@ -72,7 +72,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	h := w.Header()
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
-	h.Set("Referrer-Policy", "same-origin") // no-referrer would hide the Origin of our own forms
+	h.Set("Referrer-Policy", "same-origin") // with no-referrer, our own forms would not send their Origin
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
@@ -90,7 +90,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 		refuse(w)
 		return false
 	}
-	if rest != papersPath { // file uploads there are limited by maxPapersSize
+	if rest != papersPath { // uploads to papersPath are limited by maxPapersSize instead
 		r.Body = &limitedBody{r.Body, bodyLimit(rest)}
 	}
 	return true

@@ -45,7 +45,7 @@ type holdView struct {
 	Number   string // the merchant's raw identifier, if still in memory
 	Listed   bool   // the merchant was listed when the payment was checked
 
-	GroupPage string // URL of the holds requested with it, or empty
+	GroupPage string // URL of the group of holds requested together with this one, or empty
 }
 
 // partnerStep is one message exchanged about a hold or a warning.
@@ -148,8 +148,8 @@ func (c *Console) newHoldView(v *visit, hold *apiv1.Hold, values url.Values) (pa
 	return page, nil
 }
 
-// addPayment links the order's payment, if this institution checked it. Errors are ignored, because
-// the page works without the link.
+// addPayment adds a link to the order's payment, if this institution checked that payment. Errors
+// are ignored, because the page works without the link.
 func (c *Console) addPayment(v *visit, page *holdView) {
 	answers, err := c.decisionsWithTransactionID(v.Context(), page.Order)
 	if err != nil || len(answers) == 0 {

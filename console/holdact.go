@@ -15,8 +15,8 @@ import (
 )
 
 // holdForm is a form for answering or changing a hold, which is a request to withhold the money of
-// an order. Act names the action. It also prefixes the field names, because a page has several of
-// these forms.
+// an order. Act names the action. A page has several of these forms, so Act is also used as a
+// prefix for the field names.
 type holdForm struct {
 	Act, Title, Explanation, Button string
 	Fields                          []field
@@ -77,8 +77,8 @@ func (l locale) allowForm(hold *apiv1.Hold) holdForm {
 	return f
 }
 
-// heldForm returns the form for confirming that the money is held. Acquirers need it if their
-// settlement system does not confirm automatically.
+// heldForm returns the form for confirming that the money is held. An acquirer needs this form if
+// its settlement system does not send the confirmation automatically.
 func (l locale) heldForm(h *apiv1.Hold, values url.Values) holdForm {
 	return holdForm{Act: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
 		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first, because only money that a customer of %s has paid may be held.", h.Partner),

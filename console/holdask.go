@@ -77,7 +77,7 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if request.Hours = cmp.Or(request.Hours, partner.MaxHours); request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
-	request.Words, request.Reference = mask.Text(request.Words), mask.WholeNumber(request.Reference) // as the node does, so that the preview is accurate
+	request.Words, request.Reference = mask.Text(request.Words), mask.WholeNumber(request.Reference) // the node masks them too; the preview must match
 	return request, fields.ValidHoldRequest(request)
 }
 

@@ -18,8 +18,8 @@ import (
 
 const hour = int64(time.Hour / time.Millisecond)
 
-// holdMessages fills in the sender, recipient and time of the messages of a hold between a wallet
-// and an acquirer. The messages are one second apart.
+// holdMessages fills in the sender, recipient and time of each message. The messages belong to a
+// hold between a wallet and an acquirer, and are one second apart.
 func holdMessages(steps ...*apiv1.PartnerMessage) (list []partner.Message) {
 	for i, m := range steps {
 		m.About, m.AtMs, m.From, m.To = strings.Repeat("a", 32), int64(1+i)*1000, "acquirer", "wallet"
@@ -69,7 +69,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				for _, message := range []*apiv1.PartnerMessage{allow(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
 					h := partner.HoldOf(tc.steps, now)
 					message.From, message.To, message.AtMs = institution, map[string]string{"acquirer": "wallet", "wallet": "acquirer"}[institution], now
-					message.Late = message.What == partner.Returned && partner.WentToMerchant(&h.Hold) // as the node sets it
+					message.Late = message.What == partner.Returned && partner.WentToMerchant(&h.Hold) // a real node would set this
 					if message.What == partner.Extend {
 						message.UntilMs = 200 * hour
 					}

@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdGroupNode answers groups of holds. It is not part of [Node], because that interface is released.
+// holdGroupNode is the part of the node API that answers a group of holds at once. It is separate
+// from [Node], because adding methods to that released interface would break its implementations.
 type holdGroupNode interface {
 	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 }
@@ -23,8 +24,8 @@ type holdGroupView struct {
 	Forms                     []holdGroupForm
 }
 
-// holdGroupForm answers all waiting holds of a group. Count and Amount are the number and the sum of the orders that
-// the page showed.
+// holdGroupForm is the form that answers all waiting holds of a group. Count and Amount are the
+// number and the total amount of the orders that the page showed.
 type holdGroupForm struct {
 	holdForm
 	Count  int

@@ -36,7 +36,7 @@ func (l locale) holdRow(h *apiv1.Hold) holdRow {
 	return row
 }
 
-// openRow is a row that can be selected to show its details beside the list.
+// openRow is a row that the user can select, or "open", to show its details beside the list.
 type openRow struct {
 	holdRow
 	Link string
@@ -78,8 +78,8 @@ func (l locale) wordOptions(words fields.Words, options ...option) []option {
 	return options
 }
 
-// allowedStates converts the "state" filter to a list of states. The default is openStates, and
-// "all" yields nil, which matches every state.
+// allowedStates converts the value of the "state" filter to a list of states. An empty value yields
+// openStates. "all" yields nil, which matches every state.
 func allowedStates(name string, openStates ...string) []string {
 	switch name {
 	case "":
@@ -92,8 +92,8 @@ func allowedStates(name string, openStates ...string) []string {
 
 var errLimitReached = errors.New("enough was read")
 
-// findHolds returns the holds that match the filter, sorted by holdRank. Holds that need action are
-// then sorted by deadline, and the rest by most recent change.
+// findHolds returns the holds that match the filter, sorted by holdRank. Within a rank, holds that
+// need action are sorted by deadline, and the rest by most recent change.
 func (c *Console) findHolds(v *visit) (list []*apiv1.Hold, isPartial bool, err error) {
 	query := v.URL.Query()
 	if err := v.resolvePartner(query); err != nil {
@@ -196,8 +196,8 @@ var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择
 func (c *Console) holdsPage(v *visit) error { return c.showHolds(v, url.Values{}, nil) }
 
 // showHolds renders the list of holds. Holds that were requested together form a group, and can be
-// answered with one form. If that answer failed, groupErr is the error and values holds the user's
-// input.
+// answered with one form. If submitting that form failed, groupErr is the error and values holds
+// the user's input.
 func (c *Console) showHolds(v *visit, values url.Values, groupErr error) error {
 	query := v.URL.Query()
 	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
@@ -221,7 +221,7 @@ func (c *Console) showHolds(v *visit, values url.Values, groupErr error) error {
 	if err == nil {
 		list = list[page.from:page.to]
 	}
-	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page opens no hold by default
+	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // with a group selected, show a hold only on request
 		page.Open, err = c.openHold(v, query.Get("open"), list)
 	}
 	if err == nil {

@@ -178,7 +178,7 @@ func TestChangedDraftIsNotSigned(t *testing.T) {
 
 func TestCommandWithoutExplanationCannotBeSigned(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1}}}
-	draft := newDraft(t, node, &risk.RevokeCertificate{Fingerprint: risk.Hash{1}}, "") // a command that is never drafted
+	draft := newDraft(t, node, &risk.RevokeCertificate{Fingerprint: risk.Hash{1}}, "") // a kind of command that is never signed as a draft
 	web := openConsole(t, node, "drafts")
 	wantTexts(t, web.get(200, "drafts"), "do not sign it")
 	page := web.get(400, "drafts/"+draft.ID().String())

@@ -48,12 +48,13 @@ func (v *visit) largeReportNews(lastDay *newestEntries) []newsPart {
 }
 
 // hubNews returns the headline of the hub's start page, which states whether the last 24 hours were
-// normal. It returns nil if any input is missing or still loading. An institution "closes" a day by
-// reporting its final payment figures.
+// normal. It returns nil if any input is missing or still loading. The headline also mentions
+// institutions that have not "closed" yesterday, that is, have not reported its final payment
+// figures.
 func (v *visit) hubNews(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *newsLine {
 	now := v.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
-	if page.NodesAt == 0 { // the status is slow to arrive when a node is down
+	if page.NodesAt == 0 { // no node status yet; it is slow to arrive when a node is down
 		page.isLoading = page.isLoading || v.console.nodeStatus.isRefreshing()
 		return nil
 	}
@@ -82,7 +83,7 @@ func (v *visit) hubNews(page *todayView, yesterday *dayTotals, lastDay *newestEn
 		}
 	}
 	outageParts, usualParts := v.outageNews(page.nodes, since), v.ruleNews(categories)
-	if len(outageParts) == 0 { // says "now", as earlier outages may be unknown
+	if len(outageParts) == 0 { // the text says "now", because earlier outages may be unknown
 		usualParts = slices.Insert(usualParts, 0, newsPart{Text: v.either("all nodes answer now", "目前所有节点均正常应答"), Link: v.link("network")})
 	}
 	unusualParts := slices.Concat(outageParts, v.largeReportNews(lastDay),

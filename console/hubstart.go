@@ -107,7 +107,7 @@ const restartPeriod = 2 * time.Minute
 func (v *visit) hubRows(tasks *hubTasks) (rows []waitingRow) {
 	if down := tasks.downNodes; len(down) > 0 {
 		row := todo{Kind: v.either("Node", "节点"), Due: v.either("now", "立即"), Link: v.link("network"), Do: v.withCount(lookButton, 0), Details: []string{down[0].Name, v.either("Call its operator", "请联系其运维")}}
-		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means it was only just noticed
+		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
 			row.Details[1] = v.either("It may be restarting", "可能正在重启")
 		}
 		if since := v.downSinceText(&down[0]); since != "" {
@@ -176,8 +176,8 @@ func yesterdaysMonthURL(now time.Time) string {
 // maxNamedInstitutions limits how many institutions a note lists by name.
 const maxNamedInstitutions = 2
 
-// institutionsNotClosed returns the other institutions that run a node and have not closed the day
-// yet.
+// institutionsNotClosed returns the institutions, other than the user's own, that run a node and
+// have not closed the day yet.
 func (v *visit) institutionsNotClosed(closed []string, nodes []nodeView) (missing []string) {
 	for _, n := range nodes {
 		if n.Institution != v.console.node.Profile().Institution && !slices.Contains(closed, n.Institution) && !slices.Contains(missing, n.Institution) {

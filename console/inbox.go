@@ -61,7 +61,7 @@ type inboxView struct {
 	Kinds       []string
 	Done        string
 	Fault       *errorView
-	Again       url.Values // form to resubmit to override a colleague's change
+	Again       url.Values // form that the user can resubmit to override a colleague's change
 	EntryToTake string     // entry to claim once the user has given a name
 	TakeForm    url.Values // form to resubmit with that name
 	Person      string     // the user's name
@@ -73,13 +73,13 @@ type inboxEntry struct {
 	*apiv1.InboxEntry
 	Title, Name, Type, Link string
 	About                   string // the partner, the order and the amount
-	Due                     string // a hold's answer deadline or end
+	Due                     string // when the hold must be answered, or when it ends
 	Ended                   string // how the complaint, request, hold or warning ended
-	TellsOthers             bool   // the action taken is shared with other institutions
+	TellsOthers             bool   // the action that the user records is shared with other institutions
 	CanTakeOver             bool   // a colleague has claimed the entry
-	Waits                   bool   // closes only after an answer or a decision
+	Waits                   bool   // the entry closes only after an answer or a decision
 	Words                   []string
-	LinkChoices             []option // buttons that decide whether a merchant belongs to a case
+	LinkChoices             []option // buttons for deciding whether a merchant is part of a fraud case
 	Undo                    string   // shell command that withdraws the listings
 }
 
@@ -251,8 +251,8 @@ func (c *Console) handleEntry(v *visit) error {
 
 var errInvalidCustomerLines = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
 
-// watchCustomers replaces the list of watched customers of one kind. The inbox reports when a
-// watched customer is listed and when the listing ends.
+// watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
+// reports when a watched customer is listed and when the listing ends.
 func (c *Console) watchCustomers(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm

@@ -30,8 +30,8 @@ func TestCloseInboxEntry(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
 }
 
-// Changing an entry claimed by a colleague needs a confirmation. An entry about a closed complaint
-// shows the outcome and the listing.
+// Changing an entry that a colleague has claimed needs a confirmation. The test also verifies that
+// an entry about a closed complaint shows the outcome and the listing.
 func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
 	node := &fakeNode{}
 	node.claimedBy = "Li"

@@ -53,7 +53,7 @@ func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
 		page.ChosenKind = v.withCount(k.several, len(selected))
 	}
-	if filter == "payments_passed" && len(selected) > 0 { // one payee can have several entries
+	if filter == "payments_passed" && len(selected) > 0 { // count payees, not entries: one payee can have several
 		page.ChosenKind = v.passedPaymentsText(selected)
 	}
 	return choices, selected

@@ -34,8 +34,8 @@ func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
 }
 
-// Each menu entry shows the number of tasks under it. Inbox entries that only need a look are
-// counted under Today and nowhere else.
+// Each menu entry shows the number of tasks under it. Inbox entries that the user only needs to
+// read are counted under the menu entry "Today" and nowhere else.
 func TestMenuCountsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, "rules")

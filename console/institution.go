@@ -28,7 +28,7 @@ type institutionView struct {
 	Steps           []stageStep
 	Moves           []moveView
 	NeedsTest       bool   // the node must pass the conformance test next
-	PrecisionText   string // how its accuracy was computed; empty if no errors
+	PrecisionText   string // how the reporting accuracy was computed; empty if no errors
 	Report          string // path of the saved conformance report, if any
 	TestFault       string // why the conformance report is not sufficient
 	AllowedPurposes string // permitted uses of the network's data
@@ -38,7 +38,7 @@ type institutionView struct {
 	Fault           *errorView
 }
 
-// moveView is a stage that the institution can move to.
+// moveView is a "move": a change to another stage that is open to the institution.
 type moveView struct {
 	To, Title   string
 	IsNextStage bool // the regular next step towards going live
@@ -74,7 +74,7 @@ func (c *Console) showInstitution(v *visit, formErr error) error {
 		page.Missing, page.Steps = "", nil
 	}
 	next := stage.Next()
-	if stage == risk.StageSuspended { // only a return to the previous stage succeeds
+	if stage == risk.StageSuspended { // offer both; the network accepts only the stage before the suspension
 		next = append(next, risk.StageLive, risk.StageQuarantined)
 	}
 	for _, to := range next {
@@ -119,8 +119,8 @@ func (c *Console) conformanceReportPath(reporter string) string {
 	return filepath.Join(filepath.Dir(c.openingsPath), "conformance-"+reporter+".json")
 }
 
-// findOpening returns the line of openings.txt that links a pseudonymous reporter id to an
-// institution's name.
+// findOpening returns an institution's opening: the line of openings.txt that links its
+// pseudonymous reporter id to its name.
 func (c *Console) findOpening(v *visit, reporter string) (client.NamedOpening, error) {
 	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
@@ -150,8 +150,9 @@ func (c *Console) findInstitutionNode(v *visit, reporter string) (*apiv1.Node, e
 	return c.node.ItsNode(v.Context(), opening.Opening, network.Nodes[index].Name)
 }
 
-// conformanceProof returns the hash of the institution's passing conformance report. The move to
-// the shadow stage, a trial in production, requires this hash as proof.
+// conformanceProof returns the hash of the institution's conformance report, which must show a
+// pass. The command that moves an institution to the shadow stage, a trial in production, must
+// include this hash as proof.
 func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, err error) {
 	node, err := c.findInstitutionNode(v, reporter)
 	if err == nil {

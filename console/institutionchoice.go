@@ -29,7 +29,8 @@ const nameSeparator = " · "
 // IsTyped reports whether the field is a text input rather than a drop-down list.
 func (f field) IsTyped() bool { return len(f.Institutions) > maxDropdownSize }
 
-// Typed returns the name of the selected institution, or the raw input if it matches none.
+// Typed returns the text for the input: the name of the selected institution, or what the user
+// typed if that matches none.
 func (f field) Typed() string {
 	if index := slices.IndexFunc(f.Institutions, func(i institutionChoice) bool { return i.Value == f.Value }); index >= 0 {
 		return f.Institutions[index].Name
@@ -117,8 +118,8 @@ func (v *visit) departureText(name string) (string, error) {
 	return "", err
 }
 
-// partnerChoices returns the partners to offer in a form. A drop-down list always includes chosen,
-// even if that partner has left the network.
+// partnerChoices returns the partners to offer in a form. A drop-down list always includes the
+// partner named by chosen, even if that partner has left the network.
 func (v *visit) partnerChoices(chosen string) ([]institutionChoice, error) {
 	partners, err := v.partners()
 	var choices []institutionChoice

@@ -46,7 +46,7 @@ type institutionRow struct {
 var stagesInOrder = []risk.Stage{risk.StageApplied, risk.StageVetted, risk.StageSandbox, risk.StageShadow, risk.StageSigned, risk.StageLive,
 	risk.StageQuarantined, risk.StageSuspended, risk.StageExited}
 
-// stageTitle returns the industry's name for a stage.
+// stageTitle returns the name that the payment industry uses for a stage.
 func (l locale) stageTitle(stage risk.Stage) string {
 	switch stage {
 	case risk.StageApplied:

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// minLargeReport is the number of new listings at which a report counts as large. Only large
-	// reports are compared with earlier ones.
+	// minLargeReport is the minimum number of new listings in a large report. Only large reports
+	// are compared with earlier ones.
 	minLargeReport = 50
 	// maxComparedReports limits how many earlier reports are read for the comparison.
 	maxComparedReports = 100
@@ -34,7 +34,7 @@ func (n *newestEntries) readEarlier(ctx context.Context, ledger auditLedger, che
 	if !slices.ContainsFunc(n.lines, isLargeReport) || unreadSpan.Until == 0 {
 		return
 	}
-	// An error only leaves fewer reports to compare against.
+	// An error is harmless: there are then fewer reports to compare against.
 	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.earlier = append(n.earlier, lines...)
 	}

@@ -156,7 +156,7 @@ func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Sign
 		}
 	}
 	if listing := s.filter.Listing; listing != (risk.ListingID{}) {
-		span.From = max(span.From, listing.Leaf) // the listing was created by that entry
+		span.From = max(span.From, listing.Leaf) // the listing cannot appear before the entry that created it
 	}
 	if s.before != 0 {
 		span.Until = min(span.Until, s.before)
@@ -251,8 +251,8 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 }
 
 // entriesByDay returns a chart of ledger entries per day. since is the result of startCountingDays.
-// isComplete is false while counting is still under way. The rows matter more than the chart, so
-// entriesByDay does not wait while a long ledger is counted for the first time.
+// isComplete is false while counting is still under way. The first count of a long ledger is slow,
+// and entriesByDay does not wait for it, because the page's table matters more than the chart.
 func (h *auditHandlers) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
 	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
 	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {

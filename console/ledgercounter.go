@@ -25,8 +25,8 @@ const (
 	bundleLeaves = 256
 	// maxBundles limits the bundles read in one step. New counts become visible after each step.
 	maxBundles = 8
-	// maxBusyTime is the target duration of one step. A single bundle can take longer, because a
-	// large import records the outcomes of a hundred thousand listings.
+	// maxBusyTime is the target duration of one step. A single bundle can take longer, because the
+	// leaves of a large import can hold the outcomes of a hundred thousand listings.
 	maxBusyTime = 100 * time.Millisecond
 	// maxListedEvents limits each event list in [ledgerCounts]. Further events are only counted.
 	maxListedEvents = 1000
@@ -40,7 +40,7 @@ type ledgerCounter struct {
 	since                    int64
 	firstCounted, endCounted uint64 // half-open range of the counted leaves
 	size                     uint64 // size of the ledger when last read; 0 until it is known
-	isComplete               bool   // the backward scan has reached since
+	isComplete               bool   // the backward scan has reached the start time
 	counts                   ledgerCounts
 	err                      error         // result of the last read
 	reading                  chan struct{} // closed when the current read ends; nil if idle
@@ -296,14 +296,15 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(time.Since(start)): // leave the node and the CPU to other pages
+		case <-time.After(time.Since(start)): // pause, so that other pages can use the node and the CPU
 		}
 	}
 	return nil
 }
 
-// countRange counts a range of leaves and reports whether any is older than c.since. Only the
-// reading goroutine writes c.firstCounted and c.endCounted, so it may read them without the lock.
+// countRange counts a range of leaves and reports whether any is older than c.since. It runs on the
+// goroutine that reads the ledger. No other goroutine writes c.firstCounted and c.endCounted, so
+// that goroutine may read them without the lock.
 func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to uint64) (hasOlder bool, err error) {
 	var counts ledgerCounts
 	err = log.Leaves(ctx, from, to, func(first uint64, leaves [][]byte) error {

@@ -85,8 +85,8 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 	return kinds
 }
 
-// commandsInEnglish overrides descriptions from package risk that only make sense after an
-// institution's name.
+// commandsInEnglish holds replacements for some command descriptions of package risk. The originals
+// make sense only when they follow an institution's name.
 var commandsInEnglish = map[string]string{
 	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace lost keys of the hub", risk.KindFindings.String(): "say what was found out about listings",
 }

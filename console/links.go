@@ -12,8 +12,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// linkNode has the methods for merchants that have moved to another acquirer. It is not part of [Node], so that
-// implementations of Node from earlier releases stay valid.
+// linkNode is the part of the node API for links. When a merchant that was reported in a fraud case
+// moves to another acquirer, it gets a new merchant number. A link ties that number to the case.
+// The new acquirer confirms that the merchant is the same, and the hub then enters the link.
+//
+// linkNode is not part of [Node], so that implementations of Node from earlier releases stay valid.
 type linkNode interface {
 	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
 	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
@@ -44,7 +47,7 @@ func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 	return choices
 }
 
-// decideLink handles a button of [locale.linkChoices].
+// decideLink handles a click on one of the buttons from [locale.linkChoices].
 func (c *Console) decideLink(v *visit) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {
@@ -68,8 +71,9 @@ func (c *Console) decideLink(v *visit) error {
 	return v.redirect(pageURL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
 }
 
-// watchCreditCodes sends the credit codes from the submitted form of watched merchants to the node, and shows the
-// inbox. The form was already parsed for its merchants, so unreadable lines are ignored here.
+// watchCreditCodes sends the credit codes (company registration numbers) of the watched merchants
+// to the node, and shows the inbox. The codes come from the submitted form. The caller has already
+// parsed the same form and dealt with unreadable lines, so they are ignored here.
 func (c *Console) watchCreditCodes(v *visit, page *inboxView) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {

@@ -24,7 +24,7 @@ type listingView struct {
 	Why           string  // reason for the last change of state
 	Said          []field // texts of the report, such as the note
 	Current       bool
-	Taken         []string // actions that institutions took because of it
+	Taken         []string // actions that institutions took because of the listing
 	Exits         []exitView
 	Done          string // confirmation after a withdrawal
 	Undo          string // shell command that undoes the withdrawal
@@ -125,7 +125,8 @@ func (c *Console) withdrawalMessage(v *visit, listing *apiv1.Listing) string {
 }
 
 // reportWeight returns the weight that the network gives to this institution's reports, such as
-// "83.3%", and the weight after one more erroneous report. Unknown values are empty.
+// "83.3%". It also returns what the weight would be after one more erroneous report. Unknown values
+// are empty.
 func (c *Console) reportWeight(v *visit) (current, afterError string) {
 	institutions, err := c.node.Institutions(v.Context())
 	ownReporter := c.node.Profile().Reporter

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// pageWait is how long a page waits for slow data such as listings. Nodes have no index of
-	// listings by institution, so a search may scan millions of keys between two matches.
+	// pageWait is how long a page waits for slow data such as listings. Listings are slow because
+	// nodes do not index them by institution, so a search may scan millions of keys between two
+	// matches.
 	pageWait = 150 * time.Millisecond
 	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
 	endingSoonPeriod = 7 * 24 * time.Hour
@@ -160,7 +161,7 @@ func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, max
 		if next != "" && timeLeft <= 0 {
 			return errTimeBudgetExceeded
 		}
-		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // the next search repeats the cancelled request
+		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // the next search will resume at the cancelled request
 		return nil
 	})
 	if errors.Is(err, errTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), errTimeBudgetExceeded) {
@@ -226,8 +227,8 @@ func (c *Console) otherReporter(v *visit, request *apiv1.FindListingsRequest) st
 	return reporterNames.displayName(request.Reporter)
 }
 
-// countCurrent returns a label with the number of current listings that match request, ignoring its
-// expiry filter. It returns "" if there are none.
+// countCurrent returns a label with the number of current listings that match request, ignoring the
+// request's expiry filter. It returns "" if there are none.
 func (c *Console) countCurrent(v *visit, request *apiv1.FindListingsRequest) string {
 	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentStates, Limit: maxCSVRows}
 	listings, next, _, err := c.findListings(v, allRequest, pageWait)
@@ -306,8 +307,8 @@ func (c *Console) searchListings(v *visit) error {
 	return v.redirect(pageURL("listings", url.Values{"subject": {encodeSubject(s)}}))
 }
 
-// listingsCSV exports the listings of one identifier, or those matching the filter. A filter
-// search stops after pageWait, so the file may be incomplete.
+// listingsCSV exports the listings of one identifier, or those matching the filter. A search by
+// filter stops after pageWait, so the file may be incomplete.
 func (c *Console) listingsCSV(v *visit) error {
 	if text := v.URL.Query().Get("subject"); text != "" {
 		s, err := parseSubject(text)

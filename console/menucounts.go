@@ -17,8 +17,8 @@ const (
 )
 
 // menuCounts caches the task counts shown in the menu, keyed by the path of the menu entry. The
-// first entry counts all tasks. Each other entry counts the tasks that require action on its pages.
-// Informational notices are never counted; see [Console.isNotice].
+// first menu entry shows the total. Each other entry shows the number of tasks that require action
+// on its pages. Informational notices are never counted; see [Console.isNotice].
 type menuCounts struct {
 	mu        sync.Mutex
 	numbers   map[string]int
@@ -38,8 +38,8 @@ func (m *menuCounts) expire() {
 	m.countedAt = time.Time{}
 }
 
-// read returns the cached counts. isStale tells the caller to recount. Only one of several
-// concurrent callers sees it set, so that they do not all recount.
+// read returns the cached counts. isStale tells the caller to recount. If there are several
+// concurrent callers, isStale is true for only one of them, so that they do not all recount.
 func (m *menuCounts) read() (numbers map[string]int, isStale bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -52,7 +52,8 @@ func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
 		}
 		emptyMonth = m
 	}
-	// One request for all closed days is faster than reading each of the older months.
+	// Neither recent month has figures. List the older days in one request, which is faster than
+	// reading month by month.
 	_, until, err := figures.Span(months[2])
 	if err != nil {
 		return nil, err
@@ -97,9 +98,9 @@ func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
 const networkCountsMaxAge = 5 * time.Minute
 
 // startNetworkCounts starts counting a month's checks, listings and other network records in the
-// background, because that can take seconds. The returned function waits for the counts up to a
-// timeout. It also returns the time of counting, which is zero while the first count is running.
-// After an error the counts are empty.
+// background, because that can take seconds. The returned function waits up to a timeout, then
+// returns the counts and the time at which they were taken. That time is zero while the first count
+// is running. After an error the counts are empty.
 func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {

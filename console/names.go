@@ -12,7 +12,8 @@ import (
 type nameMap map[string]string
 
 // loadNames returns a display name for every institution. The hub and auditors get real names from
-// openings.txt. Members see other institutions only as stable letters, such as "institution B".
+// openings.txt. Members see each other institution only under a letter that does not change, such
+// as "institution B".
 func (c *Console) loadNames(v *visit) (nameMap, error) {
 	institutions, err := c.node.Institutions(v.Context())
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// staleAfter is the data age at which the console flags a node as stale. The node's own limit,
-	// stale.max_age, may differ.
+	// staleAfter is how old a node's data may be before the console flags the node as stale. The
+	// node's own limit, the setting stale.max_age, may differ.
 	staleAfter = 30 * time.Second
 	// renewWithin is how long before expiry a certificate should be replaced.
 	renewWithin = 30 * 24 * time.Hour
@@ -39,7 +39,7 @@ type nodeView struct {
 	InForce       string // listings in force, or an upper bound such as "≤ 41"
 	SilentMS      int64  // when the outage began; 0 if unknown
 	Earlier       bool   // the outage may have begun before SilentMS
-	HasLastAnswer bool   // it is down, and the row shows its last status
+	HasLastAnswer bool   // the node is down, and the row shows its last known status
 }
 
 func newNodeViews(rows []*apiv1.StatusRow, now time.Time) (nodes []nodeView) {

@@ -14,7 +14,7 @@ import (
 type admissionView struct {
 	Name    string
 	Role    field
-	Missing int // further signatures needed to admit it at once
+	Missing int // further signatures needed to admit an institution directly
 	Keys    []cosignerChoice
 	Fault   *errorView
 }
@@ -77,7 +77,7 @@ func (c *Console) writeApplicationOrAdmit(v *visit, name, fileName string, text 
 				return err
 			}
 			if openingErr := client.AddOpening(c.openingsPath, client.NamedOpening{Opening: opening, Name: name}); openingErr != nil {
-				return openingErr // losing the opening would make the name unprovable
+				return openingErr // only the opening can prove which name belongs to the reporter id
 			}
 			return err
 		})

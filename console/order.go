@@ -23,7 +23,8 @@ import (
 // sendTimeout is how long a page keeps trying to send a command.
 const sendTimeout = 20 * time.Second
 
-// author returns a signer for the profile that gives up sending after sendTimeout.
+// author returns a signer that uses the profile's keys. The signer gives up sending a command after
+// sendTimeout.
 func (v *visit) author() (*client.Author, error) {
 	author, err := v.console.node.Author(v.Context())
 	if err == nil {
@@ -122,13 +123,13 @@ func (c *Console) explainer(v *visit, subjects ...*explain.Subject) (*explain.Ex
 }
 
 type hubCommandView struct {
-	Deed   effectView // Head is empty until the user has filled in the fields
+	Deed   effectView // the command's effects; Head is empty until Fields are filled in
 	Action string
 	Read   string  // see valuesHash
 	Fields []field // editable fields
 	Fixed  []field // read-only fields
-	// Missing is the number of further signatures needed. Keys lists the candidates for them, and
-	// is empty if every key must sign.
+	// Missing is the number of further signatures needed. Keys lists the keys that the user can
+	// choose as cosigners, and is empty if every key must sign.
 	Missing int
 	Keys    []cosignerChoice
 	Fault   *errorView
@@ -219,7 +220,7 @@ type cosignerChoice struct {
 }
 
 // choices returns the keys that the user can select as cosigners. It returns nil if there is no
-// choice to make, because all or none of them must sign.
+// choice to make, because either every key must sign or no further signature is needed.
 func (k cosignerSet) choices() (signers []cosignerChoice) {
 	if k.missingCount <= 0 || len(k.inUse) <= k.missingCount {
 		return nil
@@ -286,7 +287,7 @@ func (c *Console) cosigners(v *visit, author *client.Author) ([]risk.ID, error) 
 }
 
 // signHubCommand signs a command and sends it. If others must sign too, the node stores the command
-// as a draft until they have.
+// as a draft until they have signed.
 func (c *Console) signHubCommand(v *visit, cmd *hubCommand) error {
 	if postedHash := v.PostForm.Get("read"); cmd.params == nil || len(cmd.fields) > 0 && postedHash != cmd.valuesHash() {
 		if postedHash == "" && cmd.err == nil { // the user asked for a fresh preview
@@ -338,6 +339,7 @@ func (c *Console) draftComment(v *visit, draft *client.CommandDraft) string {
 }
 
 // saveOpenings copies the openings in a draft's comment to openings.txt, if they match the ledger.
+// An opening is a line that proves which name belongs to a reporter id; see draftComment.
 func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
 	draftOpenings, _ := client.ParseOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || c.openingsPath == "" {

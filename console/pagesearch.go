@@ -16,8 +16,8 @@ var pageTopics = []struct {
 	{"certificates keys expiry 证书到期 密钥到期", phrase{"Certificates and keys: what ends next", "证书和密钥：即将到期"}, "network#ends"},
 }
 
-// minWordLength is the minimum length of an ASCII search text. Chinese words are shorter, so two
-// characters are enough for them.
+// minWordLength is the minimum length of a search text that is all ASCII. Chinese words are
+// shorter, so a Chinese search text needs only two characters.
 const minWordLength = 3
 
 // findPages searches the titles of the pages in the user's menu, and pageTopics.

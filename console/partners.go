@@ -63,8 +63,8 @@ func (c *Console) partnerPages() pages {
 // canWrite reports whether the user may send and answer requests.
 func (c *Console) canWrite() bool { return c.node.Profile().Role() != roleOperator }
 
-// partnersView shows each partner's track record, and whose hold requests are approved
-// automatically.
+// partnersView shows each partner's track record. It also shows which partners have their hold
+// requests approved automatically.
 type partnersView struct {
 	Tables      []partnerTable
 	Acceptances []acceptanceRow

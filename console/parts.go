@@ -52,8 +52,9 @@ type timelineEvent struct {
 	Words string // a note written by a user
 }
 
-// link returns the absolute path of a page. Component templates need absolute paths, because they
-// cannot access the console's secret path prefix.
+// link returns the absolute path of a page, including the console's secret path prefix. The
+// templates of the components in this file cannot access that prefix, so their links must already
+// contain it.
 func (v *visit) link(page string) string { return "/" + v.console.guard.secret + "/" + page }
 
 // takenByText returns the label for a task assigned to the named colleague.

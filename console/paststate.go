@@ -223,8 +223,8 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 	return answer, state.size, err
 }
 
-// retiredKeysPath returns the path of the file of retired token keys, next to the profile. It
-// returns "" for members, which have no such file.
+// retiredKeysPath returns the path of the file of retired token keys, next to the profile. These
+// keys were once used to hash identifiers. It returns "" for members, which have no such file.
 func (h *auditHandlers) retiredKeysPath() string {
 	if h.resultsDir == "" {
 		return ""

@@ -56,8 +56,8 @@ type callerInfo struct {
 	Objects   bool // the customer can object to a listing
 }
 
-// reasonRow is one reason for the answer: a listing or a rule. Rules that are no stricter than the
-// listings share a single row.
+// reasonRow is one reason for the answer: a listing or a rule. Rules whose advice is no stricter
+// than that of the listings share a single row.
 type reasonRow struct {
 	Advice      string
 	SharedRules int // number of rules in a shared row; otherwise zero
@@ -228,8 +228,9 @@ func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict
 	return result
 }
 
-// mainReasonSentence describes the strictest reason. On a tie, a listing wins over a rule. If the
-// advice concerns the payer, stricter reasons about the payee's money are ignored.
+// mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
+// a rule. If the answer's advice is step_up or limit, it concerns the payer. Reasons with that same
+// advice are then preferred to stricter ones, which concern the payee's money.
 func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
 	result := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
@@ -294,8 +295,8 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 	return text + "."
 }
 
-// weightText explains the strictest advice that the reports about a subject can justify. A single
-// report justifies only mild advice.
+// weightText explains how strict the advice can be, given the number of independent reports about a
+// subject. A single report justifies only mild advice.
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	text := fmt.Sprintf(l.either("%d independent reports are enough for: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.word(w.AtMost))
 	if w.Origins == 1 {
@@ -359,8 +360,8 @@ func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decis
 	return events
 }
 
-// checkOrigin names the institution that made the check, and the client program if its name
-// differs.
+// checkOrigin names the institution that made the check. It adds the name of the client program, if
+// that differs from the institution's name.
 func checkOrigin(decision *apiv1.Decision) string {
 	if decision.Program == decision.Institution || decision.Program == "" {
 		return decision.Institution

@@ -24,7 +24,7 @@ type permitNode interface {
 }
 
 // permitsView is the page that shows which acquirer may use which product. It also lists the
-// requests that the hub has not answered yet.
+// requests for permits that the hub has not answered yet.
 type permitsView struct {
 	Hub          bool
 	CanAsk       bool   // the user may request a product from the hub
@@ -34,7 +34,7 @@ type permitsView struct {
 	WaitingFault *errorView // set if Waiting could not be read
 	Products     []permittedProduct
 	Choice       []field // fields for a product and an acquirer
-	Asked        string  // the node that accepted the request just sent
+	Asked        string  // name of the node that accepted the user's request
 	Fault        *errorView
 }
 
@@ -282,8 +282,8 @@ func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 }
 
 // lastDayField returns the form field for a permission's last day and, if the value is valid, sets
-// change.Until. For an existing permission the field defaults to the current last day, so that it
-// is not shortened by accident.
+// change.Until. For an existing permission the field defaults to the current last day, so that the
+// permission is not shortened by accident.
 func (v *visit) lastDayField(cmd *hubCommand, change *risk.PermitChange, text string, currentEnd int64) field {
 	input := field{Name: "until", Label: "Last day", Type: "date", Value: text}
 	switch {

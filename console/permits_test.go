@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nodeWithProducts returns a node with two products. Acquirer 0102 is granted App payment and
-// refused Palm payment.
+// nodeWithProducts returns a node with two products. Acquirer 0102 was granted the product "App
+// payment" and was refused "Palm payment".
 func nodeWithProducts(t *testing.T, role string) *fakeNode {
 	node := withRole(t, &fakeNode{}, role)
 	node.profile.Institution, node.receipt = "member-1", &apiv1.Receipt{Result: "accepted"}

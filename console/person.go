@@ -17,7 +17,7 @@ func (c *Console) SetUserName(name string) {
 }
 
 // resolveUserName returns the name to record when the user claims an inbox entry, or "" if none is
-// known. A non-empty entered name replaces the stored one.
+// known. If entered is not empty, it replaces the stored name.
 func (c *Console) resolveUserName(entered string) string {
 	c.SetUserName(entered)
 	if name := c.userName.Load(); name != nil {

@@ -14,8 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub revokes a purpose while a member's client has an open stream. The client must get an
-// error. It must neither fail over to the hub's node nor fall back to its default advice.
+// The hub revokes one of a member's permitted uses of the data while the member's client has an
+// open stream. The client must get an error. It must neither fail over to the hub's node nor fall
+// back to its default advice.
 func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	office := newOffice(t)
 	member, err := office.network.Client("member-1", "")

@@ -68,7 +68,7 @@ func (n *testNetwork) awaitSync() {
 	}
 }
 
-// hookListener accepts connections that call onRead after each read that returns data.
+// hookListener is a listener whose connections call onRead after each read that returns data.
 type hookListener struct {
 	net.Listener
 	onRead func()

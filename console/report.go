@@ -16,8 +16,9 @@ import (
 // uploaded files and rejected lines with raw identifiers.
 const maxReports = 10
 
-// report is a submitted form that lists one identifier or a file of them. It first goes through a
-// trial, which is a dry run that sends nothing. The user can then start the real import.
+// report is a submitted form that asks to put one identifier, or a file of identifiers, on the
+// shared blacklist. It first goes through a trial, which is a dry run that sends nothing. The user
+// can then start the real import.
 type report struct {
 	submittedReport
 	trialTaskID  int // task number of the trial
@@ -67,7 +68,7 @@ func (s *reportStore) closeFiles() {
 type reportView struct {
 	Usual, Others []field
 	Value         string // the identifier that the user typed
-	File, Again   string // name and report number of an earlier upload
+	File, Again   string // name of the file uploaded earlier, and the number of its report
 	Unknown       bool   // only the subject's hash is known, not its identifier
 	Fault         *errorView
 	MostMiB       int

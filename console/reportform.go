@@ -121,7 +121,7 @@ func (f field) Groups() (groups []optionGroup) {
 	return slices.DeleteFunc(allGroups, func(g optionGroup) bool { return len(g.Options) == 0 })
 }
 
-// withoutPersonTypes removes the risk types for individuals from a form.
+// withoutPersonTypes removes from a form the risk types that apply to individuals.
 func (l locale) withoutPersonTypes(form []field) []field {
 	for i := range form {
 		if form[i].Name == "code" {
@@ -131,8 +131,8 @@ func (l locale) withoutPersonTypes(form []field) []field {
 	return form
 }
 
-// suspectRiskTypes returns the risk types that can justify a hold request or a warning. Those
-// concern suspects, so the types for victims are omitted.
+// suspectRiskTypes returns the risk types that can justify a hold request or a warning. Holds and
+// warnings concern suspects, so the types for victims are omitted.
 func (l locale) suspectRiskTypes() []option {
 	return slices.DeleteFunc(l.riskTypeOptions(), func(o option) bool {
 		code, err := strconv.ParseUint(o.Value, 10, 16)
@@ -177,7 +177,7 @@ func (r *submittedReport) template(now time.Time) (client.Report, client.RowOpti
 		}
 	}
 	template := client.NewReport(kind, now)
-	template.CodeTable = risk.MerchantTable // the user picked the type by name, so it is unambiguous
+	template.CodeTable = risk.MerchantTable // the form offers types by name, so their codes are unambiguous
 	errs := []error{err}
 	mainFields, otherFields := locale{}.reportForm(now)
 	for _, f := range slices.Concat(mainFields, otherFields) {
@@ -187,7 +187,7 @@ func (r *submittedReport) template(now time.Time) (client.Report, client.RowOpti
 			continue
 		case "role":
 			if value == f.Value {
-				continue // leave unset, so a victim risk type can imply the role
+				continue // leave the default role unset, so that a risk type for victims can set it
 			}
 		case "sheet":
 			if options.Sheet = value; r.file == nil {

@@ -80,7 +80,7 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 }
 
 // rememberReported caches a reported identifier in memory, so that the listings page can show it.
-// If that fails, the page shows only the identifier's kind.
+// If caching fails, the page shows only the identifier's kind.
 func (c *Console) rememberReported(ctx context.Context, kind risk.Kind, value string) {
 	if s, err := c.node.ListedSubject(ctx, kind, value); err == nil {
 		(&searchHandlers{Console: c}).rememberIdentifier(s, value)
@@ -128,7 +128,8 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 		return nil, nil, err
 	}
 	// The importer calls AskCodeTable if it cannot tell whether risk codes refer to merchants or to
-	// individuals. The console cannot prompt, so it fails and the user sets the form field.
+	// individuals. The console cannot prompt, so the import fails, and the user answers in the
+	// form.
 	importer := &client.Importer{Template: template, Source: source, Exact: r.values.Get("exact") != "",
 		AskCodeTable: func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }}
 	if name := r.values.Get("here"); name != "" {
@@ -145,7 +146,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 		return nil, nil, err
 	}
 	if rows.HasDelistingDates() {
-		importer.Standing = importer.Past // needed to end listings that the file marks as ended
+		importer.Standing = importer.Past // lets the importer lift listings that the file marks as ended
 	}
 	return importer, rows, nil
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The risk type tables for individuals and for merchants use overlapping numbers. If a file is
-// ambiguous, the form asks which table applies.
+// Individuals and merchants have separate tables of risk types, whose numbers overlap. If the
+// numbers in a file are ambiguous, the form asks which table applies.
 func TestFormAsksWhichRiskTypesAreMeant(t *testing.T) {
 	const cards = "card,code\n6222021234567890128,04\n"
 	node := &acceptingNode{fakeNode: &fakeNode{}}

@@ -37,8 +37,8 @@ func TestAlertsAreGroupedByListing(t *testing.T) {
 	wantTexts(t, web.get(400, "alerts/77.7"), "no alert about it any more")
 }
 
-// A suspended listing can be reinstated, but released money cannot be recovered. So the page must
-// not present the subject as cleared.
+// A suspended listing can be reinstated, but money that was paid out in the meantime cannot be
+// recovered. So the page must not present the subject as cleared.
 func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-1", "lifted", "suspended")}}}
 	web := openConsole(t, node, "")
@@ -50,8 +50,8 @@ func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 	wantTexts(t, web.get(200, "alerts"), "Not listed any more", "lifted error")
 }
 
-// The hub turned a rule off, which releases the payments that the rule refused. T-3 has since
-// matched a listing, so the page must omit it.
+// The hub turned a rule off, which releases the payments that the rule refused. Payment T-3 has
+// since matched a listing, so the page must omit that payment.
 func TestPaymentsThatCanGoOnAreOneGroup(t *testing.T) {
 	releasedAlert := func(cursor uint64, transaction, adviceNow string) *apiv1.Alert {
 		return &apiv1.Alert{Cursor: cursor, AtMs: 1_790_000_000_000, What: "can_go_on", Cause: "rule_off", TransactionId: transaction, CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY",

@@ -31,7 +31,7 @@ type rulesView struct {
 	WasActive      bool  // active earlier, but not now
 	Since          int64 // activation time in Unix ms; 0 if unknown
 	Rules          []ruleRow
-	Counted        bool // Rules includes hit counts
+	Counted        bool // the Rules field includes hit counts
 	Notices        []string
 	History        []historyRow
 	Sheet          string // URL of the CSV export
@@ -45,7 +45,7 @@ type rulesView struct {
 // historyRow is a published rule set.
 type historyRow struct {
 	*apiv1.RuleSet
-	WasInForce bool   // is or was active, so one signature can restore it
+	WasInForce bool   // the set is or was active, so one signature can restore it
 	Stage      string // rollout stage, such as shadow; empty if not staged
 	Since      int64  // activation time in Unix ms; 0 if inactive or unknown
 }

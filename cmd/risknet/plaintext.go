@@ -20,11 +20,11 @@ type escapingWriter struct {
 }
 
 // colourMark is a random suffix that this program appends to its colour codes. escapingWriter
-// strips the mark and passes the code through. Others cannot guess the mark, so their colour codes
-// are escaped.
+// strips the mark and passes the code through. The authors of other text cannot guess the mark, so
+// any colour codes in their text are escaped.
 var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
-// colourBytes is the length of a colour with its mark, such as ESC [ 32 ;123456789 m.
+// colourBytes is the length of a colour code with its mark, such as ESC [ 32 ;123456789 m.
 const colourBytes = 4 + 11
 
 // Write escapes and writes text. A trailing incomplete character or colour code is buffered until

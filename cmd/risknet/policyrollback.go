@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithPolicyRollback is the first protocol that retains the previous sharing policy.
+// firstProtocolWithPolicyRollback is the first protocol version in which the network retains the
+// previous sharing policy.
 const firstProtocolWithPolicyRollback = 8
 
 type policyRollbackJSON struct {
@@ -63,8 +64,8 @@ JSON: {"version","taken_back","like","size"}: like is the earlier policy that ha
 	return cmd
 }
 
-// validateRollback returns an error if the network would refuse the rollback. It also requires
-// --from for a second consecutive rollback, which would undo the first.
+// validateRollback returns an error if the network would refuse the rollback. A second rollback in
+// a row would undo the first, so validateRollback also refuses that unless --from is given.
 func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uint32, hasFromFlag bool) error {
 	switch {
 	case hasFromFlag && from != active.Version:

@@ -13,10 +13,11 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refusalsJSON counts the payments refused by one rule or listing code, along with their outcomes.
+// refusalsJSON counts the payments that were refused because of one rule, or because of listings
+// with one risk code. It also counts how those payments turned out.
 type refusalsJSON struct {
 	Rule string `json:"rule,omitempty"`
-	Code uint32 `json:"code,omitempty"` // listing code
+	Code uint32 `json:"code,omitempty"` // risk code of the listings
 	countJSON
 	Fraud countJSON `json:"fraud"`
 	Good  countJSON `json:"good"`
@@ -62,8 +63,8 @@ func newNetworkRefusalsJSON(r *apiv1.RefusalsResult) *networkRefusalsJSON {
 	return &networkRefusalsJSON{newCoverageJSON(r.Reach), newRefusalsList(r.Refusals), r}
 }
 
-// countRefusalsTimeout limits how long `decision show` waits for the count. On a node with millions
-// of refusals, the first count is slow and later counts are faster.
+// countRefusalsTimeout limits how long `decision show` waits for the count of similar refusals. On
+// a node with millions of refusals, the first count is slow and later counts are faster.
 const countRefusalsTimeout = 3 * time.Second
 
 // countSimilarRefusals counts the refusals with the same cause as d. It returns nil if d is not a
@@ -114,8 +115,9 @@ func (h *hitsJSON) printRefusals(w io.Writer) {
 	}
 }
 
-// refusalsAnswerText summarizes a reply to the hub: how many rules and listing codes got a count,
-// and how many only "few".
+// refusalsAnswerText summarizes the refusal counts that a member sent to the hub. Small counts are
+// reported only as "few". The summary says how many rules and risk codes were reported with a
+// number, and how many as "few".
 func refusalsAnswerText(list []refusalsJSON) string {
 	withCount := 0
 	for _, r := range list {

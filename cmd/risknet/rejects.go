@@ -21,7 +21,8 @@ import (
 
 // rejectsTitles holds the first three column titles of a rejects file. The file collects the lines
 // that an import rejected, and can be corrected and imported in turn. If the original list was a
-// table, a fourth, otherwise empty column stores its header line as the title.
+// table, the file has a fourth column. Its title is the table's header line, and its cells are
+// empty.
 var rejectsTitles = []string{"line", "reason", "input"}
 
 // rejectsFile writes rejected lines. The file is created on the first rejection. It contains raw
@@ -31,7 +32,7 @@ type rejectsFile struct {
 	header       string // header line of the list, if it is a table
 	file         *os.File
 	out          *csv.Writer
-	firstRejects []client.Reject // also printed to the user
+	firstRejects []client.Reject // the first rejected lines, which are also printed
 }
 
 const maxShownRejects = 3
@@ -97,8 +98,8 @@ func (r *rejectsFile) close() error {
 // rejectsHeaderPattern matches the start of a rejects file, even after a spreadsheet has saved it.
 var rejectsHeaderPattern = regexp.MustCompile(`^(?:\x{FEFF})?"?line"?([,;\t])"?reason"?[,;\t]"?input"?(?:[,;\t\r\n]|$)`)
 
-// openRejects wraps an import's input. If the input is a rejects file, the result yields the
-// original lines, as if they were the whole list. Other input passes through unchanged.
+// openRejects wraps an import's input. If the input is a rejects file, the returned reader yields
+// the original lines, as if they were the whole list. Other input passes through unchanged.
 func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.ReadCloser) (io.ReadCloser, error) {
 	if err := verifyRejectsPath(cmd, paths, o.rejects); err != nil || len(paths) > 1 {
 		return file, err
@@ -152,8 +153,8 @@ type openedRejects struct {
 	io.Closer
 }
 
-// rejectsReader extracts the original lines from a rejects file. It pads with newlines so that line
-// numbers match the rejects file.
+// rejectsReader extracts the original lines from a rejects file. It inserts blank lines where
+// needed, so that each extracted line keeps the line number that it has in the rejects file.
 type rejectsReader struct {
 	in   *csv.Reader
 	line int // number of the next line

@@ -128,7 +128,7 @@ func listCommands(cmd *cobra.Command) []string {
 	return list
 }
 
-// findIncompatibilities describes the released commands and flags that no longer work.
+// findIncompatibilities describes the commands and flags of an earlier release that no longer work.
 func findIncompatibilities(root *cobra.Command, released []string) (problems []string) {
 	wasRequired := map[string]bool{} // flags that were required in the release
 	var missingPath string
@@ -162,8 +162,9 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 	return problems
 }
 
-// flagIncompatibility compares a flag with its released description, NAME [-SHORTHAND] TYPE
-// [required]. It describes any change that would break scripts, or returns "".
+// flagIncompatibility compares a flag with its description in an earlier release. The description
+// is given in words, in the form "NAME [-SHORTHAND] TYPE [required]". flagIncompatibility describes
+// any change that would break scripts, or returns "".
 func flagIncompatibility(f *pflag.Flag, words []string) string {
 	if f == nil {
 		return "is gone and scripts use it: keep it beside its successor, with MarkDeprecated or MarkHidden"
@@ -239,7 +240,7 @@ func publicNames(t *testing.T) map[string][]string {
 	return map[string][]string{
 		"routes.txt":  routeNames(),
 		"metrics.txt": findInSource(t, `"(risknet_[a-z0-9_]+)"`),
-		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // includes unexported types and package fields
+		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // struct tags, and the names declared in package fields
 	}
 }
 

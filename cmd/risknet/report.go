@@ -146,7 +146,8 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 	})
 }
 
-// canonicalizeWalletNames replaces wallet names with the names that reports use.
+// canonicalizeWalletNames replaces the wallet names in days with the standard names used in
+// reports.
 func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figures.Day) error {
 	if !slices.ContainsFunc(days, func(d figures.Day) bool { return d.HasWallets() }) {
 		return nil
@@ -190,8 +191,8 @@ func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day)
 	return out
 }
 
-// newSigner returns the author that writes the hashes of closed days to the ledger. It returns nil if
-// the protocol of the network is too old for that.
+// newSigner returns a signer for the command that records the hashes of closed days in the ledger.
+// It returns nil if the network's protocol is too old for that command.
 func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.Author, error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
@@ -212,7 +213,7 @@ func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.
 	return signer, err
 }
 
-// addEmptyDays inserts the days given with --none.
+// addEmptyDays adds the days without payments, which the user names with --none.
 func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	for _, date := range o.emptyDays {
 		if _, err := time.Parse(time.DateOnly, date); err != nil {

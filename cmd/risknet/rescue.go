@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rescueOptions holds the flags of `risknet key rescue`. If the hub loses too many keys, a rescue
-// lets the node operators approve new keys for it.
+// rescueOptions holds the flags of `risknet key rescue`. If the hub loses too many of its keys, a
+// rescue lets the node operators approve new keys for the hub.
 type rescueOptions struct {
 	keys           []string
 	request, agree string
@@ -218,7 +218,8 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 	})
 }
 
-// writeDraft saves the rescue as a draft for the holders of the other new keys to sign.
+// writeDraft saves the rescue command as a draft, so that the holders of the remaining new keys can
+// add their signatures.
 func (o *rescueOptions) writeDraft(cmd *cobra.Command, c *client.Client, rescue *client.Rescue, keys []ed25519.PrivateKey) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {

@@ -95,8 +95,9 @@ func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, s
 	return trial
 }
 
-// chooseVersion resolves the argument, a version number or a previously published file, to a
-// version. Without an argument, it returns the newest version.
+// chooseVersion returns the rule set version that the argument names. The argument is either a
+// version number or a file that was published earlier. Without an argument, chooseVersion returns
+// the newest version.
 func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32, err error) {
 	var hash string
 	if len(args) > 0 {

@@ -26,12 +26,12 @@ type hubQuestionJSON struct {
 	AnsweredBy string             `json:"answered_by"`
 	From       string             `json:"from"`
 	To         string             `json:"to"`
-	Hash       string             `json:"hash,omitempty"` // of the rule set or policy under trial
+	Hash       string             `json:"hash,omitempty"` // hash of the rule set or policy under trial
 	Source     string             `json:"source,omitempty"`
 	Policy     *client.PolicyText `json:"policy,omitempty"`
 	Trial      *trialJSON         `json:"trial,omitempty"` // answer to a trial of a rule set or policy
 	Hits       *hitsJSON          `json:"hits,omitempty"`
-	Refusals   []refusalsJSON     `json:"refusals,omitempty"` // the answer to the hub's daily question
+	Refusals   []refusalsJSON     `json:"refusals,omitempty"` // answer to the hub's daily query about refused payments
 }
 
 func newRulesAskedCommand() *cobra.Command {
@@ -95,8 +95,8 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 	return out
 }
 
-// noQuestionsText returns the text for an empty list. For the hub, it explains that only members
-// get questions.
+// noQuestionsText returns the text to print if there are no queries to list. If the user works at
+// the hub, the text explains that only members receive queries.
 func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	if network, err := c.Network(cmd.Context()); err == nil && network.Hub != "" && c.Profile().Reporter == network.Hub {
 		return "the hub's nodes get no questions; each member reads its questions with a profile of its own"

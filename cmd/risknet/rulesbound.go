@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithStages is the first protocol that supports a staged rollout of rule sets. It
-// also introduces the stop limit: the share of all payments that a set may stop beyond those
-// stopped by its predecessor.
+// firstProtocolWithStages is the first protocol version that supports a staged rollout of rule
+// sets. That version also introduces the stop limit, which caps how many more payments a set may
+// stop than its predecessor. The limit is a share of all payments.
 const firstProtocolWithStages = 8
 
 // percentage is a share of all payments, stored in millionths. As a flag value, it is written like
@@ -64,7 +64,7 @@ func formatRoundedPercent(millionths uint32) string {
 }
 
 // warnAboveStopLimit warns if a rule set exceeded its stop limit in the trial. If the set were
-// activated, nodes would revert the offending rules.
+// activated, nodes would revert the rules that stop too many payments.
 func warnAboveStopLimit(cmd *cobra.Command, stopLimit percentage, previousVersion uint32, trial *client.DraftTrial) {
 	if previousVersion == 0 || trial.Stopped == nil || *trial.Stopped <= uint32(stopLimit) {
 		return

@@ -13,9 +13,10 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// brakeJSON is the state of a node's brake. For a day after a rule set is activated, each node
-// counts the payers that only the new set stops. If there are too many, the brake reverts the
-// responsible rules to their previous version.
+// brakeJSON is the state of a node's brake, a safeguard against faulty rules. For a day after a
+// rule set is activated, each node counts the payers that the new set stops but the previous set
+// would not. If there are too many, the brake reverts the responsible rules to their previous
+// version.
 type brakeJSON struct {
 	RulesVersion  uint32           `json:"rules_version"`
 	State         string           `json:"state"`

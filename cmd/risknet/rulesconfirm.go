@@ -11,8 +11,8 @@ import (
 )
 
 // confirmRules asks the user to confirm a change to the active or staged rule set, unless yes is
-// true. It then rereads both sets, and fails if another operator changed either while the prompt
-// was open.
+// true. It then rereads both sets, and fails if another operator changed one of them while the
+// prompt was open.
 func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsResponse, yes bool, question string) error {
 	if yes {
 		return nil

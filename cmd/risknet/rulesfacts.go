@@ -67,7 +67,8 @@ func printFacts(w io.Writer, facts []factJSON) {
 }
 
 // printFactGroups prints the facts in groups. A fact is a value that rules can test, such as
-// payee.count_1h. Facts that several subjects share are printed once.
+// payee.count_1h. A fact that exists for several subjects, such as the payer and the payee, is
+// printed once.
 func printFactGroups(w io.Writer, factCount int) {
 	groups := rules.FactGroups()
 	for len(groups) > 0 {

@@ -136,8 +136,9 @@ func (h *hitsJSON) print(w io.Writer) {
 	h.printRefusals(w)
 }
 
-// printStaged prints the payment counts for each rule that the staged set adds or changes. For a
-// changed rule, the active version's counts come first for comparison.
+// printStaged prints the payment counts for each rule that the staged set adds or changes. The
+// staged set is the rule set that is being rolled out. For a changed rule, the active version's
+// counts come first for comparison.
 func (h *hitsJSON) printStaged(w io.Writer) {
 	var lines []table.Row
 	for _, r := range h.Staged {

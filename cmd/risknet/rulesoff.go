@@ -99,8 +99,8 @@ func turnRuleOff(cmd *cobra.Command, id string, duration time.Duration, yes bool
 	})
 }
 
-// noteRulesOff lists the rules that are off in a newly activated set. They were turned off when the
-// same set was last active.
+// noteRulesOff lists the rules that are off in a newly activated set. Such rules exist if the set
+// was active before, and they were turned off at that time.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
 		note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, timeText(rule.UntilMs), rule.Rule)

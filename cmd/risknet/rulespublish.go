@@ -78,8 +78,8 @@ add.`,
 	return cmd
 }
 
-// validateDraftFlag rejects --draft without --activate, because only activation needs a second
-// signature.
+// validateDraftFlag rejects --draft without --activate. A draft serves to collect a second
+// signature, which only activation needs.
 func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 	if writesDraft(cmd) && !activate {
 		return usagef("draft: to publish needs one key and puts nothing in force; leave out --draft, or add --activate to draft the activation")
@@ -99,8 +99,8 @@ func activationText(cmd *cobra.Command, activate bool) string {
 	return ", and put it in force at once"
 }
 
-// publishRuleSet publishes a set immediately, even with --draft. The draft covers only the
-// activation, which requires a published set.
+// publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
+// draft, and a set must be published before it can be activated.
 func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
 	version, err := c.PublishRules(cmd.Context(), signer.Sending(), source)
 	if err == nil && writesDraft(cmd) {
@@ -113,7 +113,8 @@ func (p publicationJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "rule set %d is %s (%s)\n", p.Version, p.State, countText(p.Rules, "rule"))
 }
 
-// activeRulesTimeout limits the wait for the active rule set before the prompt is shown.
+// activeRulesTimeout limits how long the command waits to read the active rule set before it shows
+// the prompt.
 const activeRulesTimeout = 10 * time.Second
 
 // noteReplacement prints how source differs from the active set. It returns the active version and

@@ -19,8 +19,8 @@ import (
 // set. It also lets the hub restore any earlier set and turn off individual rules.
 const firstProtocolWithApproval = 5
 
-// For rollbackCooldown after a rollback, another rollback must specify a version. Otherwise two
-// operators reacting to the same fault could go back two sets.
+// rollbackCooldown is the period after a rollback during which another rollback must specify a
+// version. Without it, two operators reacting to the same fault could each go back one set.
 const rollbackCooldown = 10 * time.Minute
 
 func newRulesRollbackCommand() *cobra.Command {
@@ -87,7 +87,7 @@ func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVers
 }
 
 // rollbackQuestion returns the confirmation prompt. If a target version was specified, it first
-// prints the changes.
+// prints what the rollback would change.
 func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) string {
 	if toVersion == 0 {
 		return fmt.Sprintf("Take back rule set %d, and bring back the one that was in force before it, on every node?", fromVersion)
@@ -100,9 +100,9 @@ func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersi
 	return fmt.Sprintf("Bring back rule set %d in place of %d, on every node?", toVersion, fromVersion)
 }
 
-// rollBack replaces fromVersion with toVersion, or with its predecessor if toVersion is zero. The
-// network refuses the command if fromVersion is no longer active, so concurrent rollbacks take
-// effect only once.
+// rollBack replaces the rule set fromVersion with toVersion. If toVersion is zero, it restores the
+// set that preceded fromVersion. The network refuses the command if fromVersion is no longer
+// active, so concurrent rollbacks take effect only once.
 func rollBack(cmd *cobra.Command, c *client.Client, signer *client.Author, fromVersion, toVersion uint32) error {
 	if toVersion == 0 {
 		_, err := signer.Do(cmd.Context(), &risk.RollbackRules{From: fromVersion}, nil, nil)
@@ -127,7 +127,7 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 }
 
 // requireProtocol returns an error if the network's protocol is older than minProtocol. The error
-// suggests the alternative.
+// includes alternative, which tells the user what to do instead.
 func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, alternative string) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil || network.Protocol >= minProtocol {

@@ -120,8 +120,8 @@ func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Autho
 	return emit(cmd, out, out.print)
 }
 
-// verifyInstitutions returns an error if any of the institutions has no node. The name is then
-// probably a misspelled institution or stage.
+// verifyInstitutions returns an error if any of the named institutions has no node. Such a name is
+// probably a typo, either for an institution or for a stage such as "shadow".
 func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []string) error {
 	missing, err := explain.InstitutionsWithoutNodes(cmd.Context(), c, institutions)
 	if err != nil || len(missing) == 0 {
@@ -139,8 +139,8 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 		strings.Join(missing, ", "), rules.Suggest(strings.ToLower(missing[0]), validNames))
 }
 
-// stageQuestion returns the confirmation prompt for a stage change. If the set becomes active
-// anywhere, it first prints the changes.
+// stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
+// set at any institution, stageQuestion first prints what would change.
 func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.StageRules) (string, error) {
 	stopLimit, warning := percentage(params.StopLimit), displacementWarning(sets, params.Version)
 	switch {
@@ -174,8 +174,8 @@ func (s ruleStageJSON) print(w io.Writer) {
 	printDisplaced(w, s.Ended)
 }
 
-// displacedVersion returns the staged rule set whose rollout would end if version next were staged
-// or activated, or zero if there is none. Only one set can be staged at a time.
+// displacedVersion returns the version whose rollout would end if the rule set next were staged or
+// activated, or zero if there is none. Only one set can be staged at a time.
 func displacedVersion(sets *apiv1.RuleSetsResponse, next uint32) uint32 {
 	if staged := sets.Staged.GetVersion(); staged != next && next != sets.Active {
 		return staged

@@ -18,7 +18,7 @@ import (
 // A trial replays past payments against a rule set. These constants apply to the short trial that
 // runs before a confirmation prompt.
 const (
-	// nodeTrialSeconds is the time budget that nodes get.
+	// nodeTrialSeconds limits how long a node spends on the trial.
 	nodeTrialSeconds = 5
 	// After previewTrialTimeout, the prompt is shown without a result.
 	previewTrialTimeout = 8 * time.Second

@@ -60,9 +60,10 @@ payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
 	return cmd
 }
 
-// readTrialSource returns the source of the rule set to try. Bare rules are merged into the active
-// set. It also prints the differences from the active set, because omitted rules would let more
-// payments through.
+// readTrialSource returns the source of the rule set to try. If the input holds only individual
+// rules rather than a whole set, they are merged into the active set. readTrialSource also prints
+// the differences from the active set, because a rule omitted by accident would let more payments
+// through.
 func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
 	read := readAnySource
 	if name == "-" {

@@ -15,8 +15,9 @@ func TestShadowGuide(t *testing.T) {
 	runWholeGuideWithSetup(t, admissionCommands(t), shadowPage, 6)
 }
 
-// admissionCommands extracts from docs/operations.md the commands that advance acme to the "shadow"
-// stage. It changes the ports so that they do not clash with other pages.
+// admissionCommands extracts from docs/operations.md the commands that advance the sample
+// institution acme to the "shadow" stage. It changes the ports so that they do not clash with those
+// in the tests of other pages.
 func admissionCommands(t *testing.T) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operations.md")

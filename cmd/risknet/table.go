@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tableFlags holds the flags common to all commands that read a table. Each command supplies its
-// fields through an openTable function.
+// tableFlags holds the flags common to all commands that read a table. Each command specifies the
+// fields that it expects in the table through an openTable function.
 type tableFlags struct {
 	columns             []string
 	format, sheet, zone string
@@ -44,7 +44,8 @@ func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 	return f
 }
 
-// refuseUnusedZone rejects --zone without a file, because it does not affect times given in flags.
+// refuseUnusedZone rejects --zone if no file is given. The flag applies only to times in a file,
+// not to times given in other flags.
 func (f *tableFlags) refuseUnusedZone(path string) error {
 	if path == "" && f.zone != "" {
 		return bilingualUsage("--zone 仅用于文件中的时间；请将时区写在时间后面，如 2026-12-31T10:00:00+08:00", "zone: works only with a --file; write the zone after the time, such as 2026-12-31T10:00:00+08:00")
@@ -156,8 +157,8 @@ func noteRows(cmd *cobra.Command, rows *client.RowReader) {
 	}
 }
 
-// noteUndated warns about results without a date. They are stamped with the current time, so
-// sending an older file later would overwrite newer results.
+// noteUndated warns about results in the table that have no date. Such results get the current
+// time, so an older file that is sent later would overwrite newer results.
 func noteUndated(cmd *cobra.Command, count int, column string) {
 	if count > 0 {
 		note(cmd, "results without a date (%s) get the present time; send files in the order in which they were written, or add a column %s", formatCount(count), column)
@@ -168,8 +169,8 @@ func noteUndated(cmd *cobra.Command, count int, column string) {
 const previewRowCount = 3
 
 // identifierColumnsHint lists the --column flags for the identifier columns that were detected
-// automatically. The user needs them, because specifying one identifier column turns off detection
-// of the others.
+// automatically. Specifying one identifier column turns off detection of the others, so a user who
+// adds a column must pass these flags too.
 func identifierColumnsHint(rows *client.RowReader) string {
 	var flags []string
 	for _, c := range rows.ReplaceableColumns() {

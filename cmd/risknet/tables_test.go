@@ -56,7 +56,7 @@ var tableReaders = func() map[string]tableReader {
 func TestTableReadersIsComplete(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
-		// replay reads only a single research data format.
+		// The replay command is exempt, because it reads only one research data format.
 		if path := cmd.CommandPath(); cmd.Flags().Lookup("column") != nil && path != "risknet replay" {
 			if _, isListed := tableReaders[path]; !isListed {
 				t.Errorf("%s reads tables and is not in tableReaders", path)
@@ -134,8 +134,8 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 }
 
 // If a spreadsheet is filtered, the user may have meant only the visible rows, so some commands
-// refuse it. A table of payments must be complete, so the other commands read the hidden rows and
-// say so.
+// refuse the file. A table of payments must be complete, however, so the other commands read the
+// hidden rows too and print a note.
 func TestHiddenRowsAreReported(t *testing.T) {
 	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet decision outcome"}
 	for path, command := range tableReaders {

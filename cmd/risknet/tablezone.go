@@ -9,11 +9,12 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// noteZone reports the time zone assumed for a table's times. A nil zone means that no assumption
-// was needed.
+// noteZone tells the user which time zone was assumed for a table's times. A nil zone means that no
+// assumption was needed.
 //
-// The assumed zone is usually the local zone, but the table may come from elsewhere. If the active
-// rules use a different zone, the note becomes a warning.
+// The assumed zone is usually the local zone, which is wrong if the table comes from elsewhere. If
+// the active rules use a different zone, such a mistake is more likely, so the note becomes a
+// warning.
 func noteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 	if zone == nil {
 		return

@@ -54,9 +54,9 @@ their profile is in DIR/profiles. Start a running console again, so that it foll
 	return cmd
 }
 
-// followTestClock adopts the clock of the profile's network, if it is a test network whose clock
-// was set ahead. Commands that start networks or nodes are exempt, because a profile from the
-// environment does not apply to them.
+// followTestClock makes this process use the clock of the profile's network, if that is a test
+// network whose clock was set ahead. It does nothing for commands that start networks or nodes.
+// They may inherit a profile from the environment, but that profile does not apply to them.
 func followTestClock(cmd *cobra.Command) error {
 	profile, _ := cmd.Flags().GetString("profile")
 	path := cmd.CommandPath()

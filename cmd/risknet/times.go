@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// parsePastPeriod parses the start and end of a past period into Unix milliseconds. From 23:00 to
-// 01:00 means one night, and from 10:02 to 10:02 means one minute. If the end is a date, the period
-// includes that day.
+// parsePastPeriod parses the start and end of a past period into Unix milliseconds. The period from
+// 23:00 to 01:00 spans midnight, and the period from 10:02 to 10:02 lasts one minute. If the end is
+// a date, the period includes that day.
 func parsePastPeriod(from, to string, now time.Time) (start, end int64, err error) {
 	return parsePeriodFlags("to", from, to, now)
 }
@@ -97,20 +97,21 @@ func resolveFutureTime(text string, now time.Time) string {
 }
 
 // resolveReportTime resolves the value of a `list import` time flag as a past or future time,
-// depending on the flag. Other flags' values are returned unchanged.
+// depending on the flag. For any other flag, it returns text unchanged.
 func resolveReportTime(flag, text string, now time.Time) string {
 	_, isTimeOfDay := parseTimeOfDay(text, now)
 	switch {
 	case slices.Contains([]string{"occurred-from", "occurred-to", "found", "source-date"}, flag):
 		return resolvePastTime(text, now)
-	case flag == "effective", flag == "review", flag == "expires" && isTimeOfDay: // the importer parses durations itself
+	case flag == "effective", flag == "review", flag == "expires" && isTimeOfDay: // the importer parses a duration in --expires itself
 		return resolveFutureTime(text, now)
 	}
 	return text
 }
 
-// millisText formats t as Unix milliseconds. Numbers with fewer than 12 digits would not be parsed
-// back as milliseconds, so earlier times are clamped to March 1973.
+// millisText formats t as Unix milliseconds. A number is parsed back as milliseconds only if it has
+// at least 12 digits. The smallest such number is in March 1973, so earlier times are clamped to
+// it.
 func millisText(t time.Time) string {
 	return strconv.FormatInt(max(t.UnixMilli(), 100_000_000_000), 10)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// coverageJSON describes the past payments behind a trial or a count of rule hits. A trial replays
-// past payments against a rule set.
+// coverageJSON describes which past payments were examined in a trial or in a count of rule hits. A
+// trial replays past payments against a rule set.
 type coverageJSON struct {
 	From         string        `json:"from"`
 	To           string        `json:"to"`
@@ -82,7 +82,7 @@ type trialJSON struct {
 	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
 	Stopped  changeJSON         `json:"stopped"`           // passing payments that the new set would stop
 	Released changeJSON         `json:"released"`          // payments that only the active set stops
-	Blind    []tallyJSON        `json:"blind"`             // payments that predate a counter the rule needs, by rule
+	Blind    []tallyJSON        `json:"blind"`             // by rule: payments for which a counter it reads was not yet kept
 	Unknown  *countJSON         `json:"unknown,omitempty"` // payments that a policy trial could not evaluate
 	Examples []trialExampleJSON `json:"examples"`
 
@@ -129,7 +129,7 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 	return out
 }
 
-// String returns the number, or "few" if nothing else is known.
+// String returns the number, or "few" if members reported only small counts.
 func (c countJSON) String() string {
 	return explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few}).String()
 }
@@ -173,8 +173,8 @@ func (t *trialJSON) print(w io.Writer) {
 	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, lines)
 }
 
-// printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows without a
-// numeric count.
+// printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
+// count is zero or known only as "few".
 func (c *changeJSON) printBreakdown(w io.Writer, title string) {
 	var lines []table.Row
 	for _, group := range []struct {

@@ -13,7 +13,7 @@ import (
 type undoHintsJSON struct {
 	Imports         []undoneImportJSON `json:"imports"`
 	UndoFirst       []string           `json:"first"`       // ledger ranges to undo first, newest first
-	RepeatedReports int                `json:"named_again"` // listings that another import reported again unchanged
+	RepeatedReports int                `json:"named_again"` // listings that another import also reported, unchanged
 }
 
 type undoneImportJSON struct {
@@ -85,7 +85,8 @@ func shortDuration(d time.Duration) string {
 	return fmt.Sprintf(inLocale("%d days", "%d 天"), int(d.Hours()/24))
 }
 
-// unansweredText describes the changes that were sent but not acknowledged before an interruption.
+// unansweredText describes n changes that were sent, but were still unacknowledged when the command
+// was interrupted.
 func unansweredText(n int) string {
 	if n == 0 {
 		return ""

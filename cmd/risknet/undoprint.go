@@ -18,7 +18,7 @@ import (
 type undoJSON struct {
 	Reporter  string         `json:"reporter"`
 	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // with --suspend or --resume, all changed listings
+	Ended     int            `json:"ended"`     // new listings ended; with --suspend or --resume, all changed
 	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
 	Returned  int            `json:"returned"`  // lifted listings that are back in force
 	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
@@ -142,7 +142,8 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	}
 }
 
-// undoRefusals explains, in English and Chinese, why the network refused to undo a listing.
+// undoRefusals explains, in English and Chinese, why the network refused to undo the change to a
+// listing.
 var undoRefusals = map[risk.Refusal][2]string{
 	risk.Ended:         {"a complaint, the hub or an erasure has ended them", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
 	risk.NotFound:      {"their records have expired and are gone", "记录已过期删除"},

@@ -28,8 +28,8 @@ func version() string {
 	return fmt.Sprintf("%s %s, protocol %d", sourceVersion(), runtime.Version(), risk.ProtocolVersion)
 }
 
-// sourceVersion returns the module version. Go records it when building from a clone or a
-// downloaded module. For a source archive, it comes from version.txt.
+// sourceVersion returns the module version. Go records the version when it builds from a clone or a
+// downloaded module. In a build from a source archive, the version comes from version.txt.
 func sourceVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
