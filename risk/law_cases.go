@@ -4,20 +4,21 @@ import "slices"
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
 // listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
-// and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as one report.
+// and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as
+// one report.
 //
-// A report continues a current case if the identifiers of either are a subset of the other's. New
-// identifiers then join the case, even if they were listed separately before. If the report omits
-// an identifier and is newer than the case, that identifier's listing is withdrawn. If the report
-// is not newer, the listing stays, because one source file can have two rows for a merchant with
-// different identifiers. If a report merges several cases, one listing per identifier remains. A
-// report with a single identifier withdraws nothing, but still changes the whole case; see
-// [step.updateOthers].
+// A report continues a current case if the case has all of the report's identifiers, or the report
+// has all of the case's. New identifiers then join the case, even if they were listed separately
+// before. If the report omits an identifier and is newer than the case, that identifier's listing
+// is withdrawn. If the report is not newer, the listing stays, because one imported file can
+// describe a merchant in two rows, each with different identifiers. If a report merges several
+// cases, one listing per identifier remains. A report with a single identifier withdraws nothing,
+// but still changes the whole case; see [step.updateOthers].
 //
 // Reports that only partly overlap are separate cases, and a shared identifier is listed once per
 // case. So the cases of two merchants with the same owner end independently. If too many cases
-// share an identifier, such as an agency's phone, newer cases do not list it again, and its outcome
-// is [Shared].
+// share an identifier, such as an agency's phone, newer cases do not list it again, and the outcome
+// for that identifier is [Shared].
 
 // reportPart is one identifier of a report.
 type reportPart struct {
@@ -104,7 +105,7 @@ func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	for i := range parts {
 		p := &parts[i]
 		if p.body.Erased() {
-			continue // only in a replay
+			continue // only a replay of the ledger can lack a body
 		}
 		var err error
 		if p.key, err = s.readKey(&p.item, p.body); err != nil {
@@ -165,7 +166,7 @@ func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error
 // current listing.
 func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
 	var caseListings []CaseMember   // all listings of the cases that the report continues
-	caseCount, ownCaseCount := 0, 0 // own means that the origin is OriginOwn
+	caseCount, ownCaseCount := 0, 0 // ownCaseCount counts those with OriginOwn
 	for i := range parts {
 		if previous := parts[i].current; previous != nil {
 			s.recordSuspended(previous, parts[i].id)
@@ -319,8 +320,9 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 	return nil
 }
 
-// restoreLink adds a listing to the index if it is missing there. This happens only in a replay: an
-// earlier command may have lacked the body with the listing's token.
+// restoreLink adds a listing to the index if it is missing there. This happens only in a replay of
+// the ledger. The index is keyed by the token in the listing's body, and that body may have been
+// missing when the listing was created.
 func (s *step) restoreLink(l *Listing, token Token) error {
 	key := l.indexKey(token)
 	if id, found, err := s.Find(key); err != nil || found && id == l.ID {
@@ -329,8 +331,9 @@ func (s *step) restoreLink(l *Listing, token Token) error {
 	return s.Link(key, l.ID)
 }
 
-// saveOmitted updates the listings of the case that the report omits. If withdraw is true, they
-// end. Otherwise they stay, and the body of overrideID overrides their content; see [Case.Says].
+// saveOmitted updates those listings of the case whose identifiers the report omits. If withdraw is
+// true, they end. Otherwise they stay, and the body of overrideID overrides their content; see
+// [Case.Says].
 func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraw bool, overrideID ItemID) error {
 	for _, m := range omitted {
 		l, raw, err := s.loadMember(m.Listing)

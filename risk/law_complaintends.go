@@ -20,7 +20,7 @@ func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) 
 	}
 	endState := Void
 	if s.cmd.Params.Kind() == KindUndo {
-		endState = Conceded // countUndone counts the complaint
+		endState = Conceded // countUndone charges the reporter for it
 	} else if l.Reporter == s.cmd.Author {
 		endState = Conceded
 		s.countConcession(l, countComplaintErrors(Conceded, c.Ground, l.isUnansweredAt(s.now)), reason)
@@ -36,9 +36,10 @@ func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) 
 	return s.loadTarget(l.ID)
 }
 
-// reserveChangesTwice is like [step.reserveChanges], but for an item that changes the case twice.
-// It requires capacity for both changes and reserves only the first. The second change reserves its
-// share later.
+// reserveChangesTwice is like [step.reserveChanges], but for an item that changes the case twice. A
+// command may change only a limited number of listings. reserveChangesTwice checks that both
+// changes fit within that limit, but counts only the first, because the second is counted when it
+// is made.
 func (s *step) reserveChangesTwice(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {

@@ -9,7 +9,7 @@ type complaintParty uint8
 const (
 	byReporter complaintParty = 1 + iota // the institution that reported the listing
 	byFiler                              // the institution that opened the complaint
-	byHub                                // needs an auditor's signature on the hub's own listings
+	byHub                                // needs an auditor's signature to rule on its own listings
 )
 
 // complaintTransitions defines, for each action, who may take it, in which states, and the
@@ -31,8 +31,8 @@ var complaintTransitions = map[ComplaintAct]struct {
 
 // countComplaintErrors returns the number of errors charged to the reporter when a complaint ends
 // in the given state. Conceding early is cheapest, so that ignoring a complaint or insisting on a
-// wrong listing does not pay. If the report was true until the subject fixed the problem, one error
-// fewer is charged.
+// wrong listing does not pay. The charge is one error lower if the ground is [Cured], which means
+// that the report was true but the subject has since fixed the problem.
 func countComplaintErrors(endState ComplaintState, ground Ground, isLate bool) uint64 {
 	errorCount := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[endState]
 	if endState == Conceded && isLate {
@@ -45,7 +45,7 @@ func countComplaintErrors(endState ComplaintState, ground Ground, isLate bool) u
 }
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
-// each. Only the length of the texts can be validated.
+// each. Because the texts are encrypted, only their length can be validated.
 func (s *step) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
 		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
@@ -153,8 +153,9 @@ func MayComplain(st State, author ID, listing ListingID, now int64) error {
 }
 
 // countFiled adds delta to an institution's number of open complaints. The number is limited,
-// because a flood of complaints would go unanswered and so end correct listings. The hub is exempt,
-// because it reviews complaints before filing them.
+// because a listing ends if a complaint about it goes unanswered. A flood of complaints could
+// otherwise end correct listings. The hub is exempt, because it reviews complaints before filing
+// them.
 func (s *step) countFiled(filer ID, delta int) error {
 	if filer == s.net.Hub {
 		return nil
@@ -341,8 +342,9 @@ func (s *step) requireAuditor() error {
 	return refuse(NeedsCosigner, "signers", "the listing is the hub's own, so an auditor's key must sign the decision too")
 }
 
-// moveDeadlines postpones the deadlines by the time that the filer has to send papers. When the
-// papers arrive, it takes back the unused part of that time.
+// moveDeadlines postpones a complaint's deadlines when the filer is asked for more papers
+// (documents), by the time allowed for sending them. When the papers arrive, it moves the deadlines
+// back by the unused part of that time.
 func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
@@ -380,7 +382,7 @@ func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState Compla
 			return err
 		}
 		if raw == nil {
-			continue // it was erased
+			continue // the text was erased
 		}
 		oldUntil := text.Until
 		text.Until = endedAt + SealedTextDays*dayMillis
@@ -421,8 +423,8 @@ func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw [
 	return Outcome{Status: Erased, Target: l.ID, Left: remains}, err
 }
 
-// endDisputed ends the listing after a successful complaint. If the ground is not_me, only this
-// identifier is wrong, so the other listings of the case stay.
+// endDisputed ends the listing after a successful complaint. If the ground is not_me (mistaken
+// identity), only this identifier is wrong, so the other listings of the case stay.
 func (s *step) endDisputed(c *Complaint, id ListingID) error {
 	l, raw, err := s.loadTarget(id)
 	if err != nil {
@@ -449,7 +451,8 @@ func (s *step) endDisputed(c *Complaint, id ListingID) error {
 	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// clearFreed resets [Dispute.Freed] on a listing that stays while another listing of its case ends.
+// clearFreed resets [Dispute.Freed], the flag that says that a complaint ended the listing. It is
+// called for a listing that stays while another listing of its case ends.
 func (s *step) clearFreed(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {

@@ -24,12 +24,12 @@ func (s *step) loadCurrent(id ListingID) (storedListing, bool, error) {
 	return storedListing{l, raw}, err == nil && raw != nil && !l.StateAt(s.now).Terminal(), err
 }
 
-// findCases finds the current listings that a report continues, and sets the outcome of the
-// identifiers that have none.
+// findCases finds the current listings that a report continues, and sets the outcome of each
+// identifier that has no such listing.
 //
 // The local slices are indexed like parts. candidates holds an identifier's current listings.
 // isIndexed is true if the index has any listing for it. refusals is non-nil if the identifier
-// repeats an earlier mistake.
+// repeats a report that turned out to be wrong.
 func (s *step) findCases(parts []reportPart) error {
 	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
 	for i := range parts {
@@ -55,7 +55,7 @@ func (s *step) findCases(parts []reportPart) error {
 			}
 		}
 	}
-	// The first identifier is the subject of the case, so repeating a mistake about it refuses the
+	// The first identifier is the subject of the case, so a repeated mistake about it refuses the
 	// whole report. Any other identifier can belong to several cases, and may have been wrong in
 	// only one of them.
 	if refusals[0] != nil || !slices.Contains(refusals, nil) {
@@ -179,8 +179,8 @@ func continueWith(parts []reportPart, candidates [][]storedListing, members []Ca
 }
 
 // readRecordedParts is the replay counterpart of findCases. It takes the continued listings from
-// the recorded outcomes, because a replay's index lacks the listings whose body was destroyed. It
-// still validates the public fields of the items.
+// the recorded outcomes, because during a replay of the ledger the index lacks the listings whose
+// body was destroyed. It still validates the public fields of the items.
 func (s *step) readRecordedParts(parts []reportPart) error {
 	for i := range parts {
 		p := &parts[i]

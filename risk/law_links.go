@@ -6,9 +6,11 @@ import (
 	"slices"
 )
 
-// Many commands change the source of a link: lifts, complaints, undos, renewals and erasures. So
-// [step.Put] records each change of a source or a link, and [step.updateLinks] changes the links at the
-// end of the command. It reads no bodies, so a replay has the same result.
+// A link is a listing that must stay in step with another listing, its source; see link.go. Many
+// commands can change a source: lifts, complaints, undos, renewals and erasures. Instead of
+// handling links in each of them, [step.Put] records every change to a source or a link, and
+// [step.updateLinks] updates the links at the end of the command. updateLinks reads no bodies, so
+// it has the same result in a replay that lacks them.
 
 // Offsets of further fields in a listing's record; see [Listing].
 const (
@@ -16,7 +18,7 @@ const (
 	listingOriginAt = listingExpiryOffset - len(ID{}) - 1
 )
 
-// sourceChange has the changes of one source and its links by the present command.
+// sourceChange records what the current command did to one source and its links.
 type sourceChange struct {
 	wasSuspended bool // the source was suspended at some time during the command
 	newLinks     []ListingID
@@ -121,7 +123,7 @@ func (s *step) validateLink(item *Item) error {
 	return err
 }
 
-// updateLinks makes the links of all changed sources follow these sources.
+// updateLinks brings the links of every changed source up to date with that source.
 func (s *step) updateLinks() error {
 	changes := s.changedSources
 	s.changedSources = nil
@@ -183,7 +185,7 @@ func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspe
 			link.State, link.EndedAt = source.State, s.now
 		case source.State == Suspended && link.State != Suspended:
 			link.State, link.Cause = Suspended, ItemID{}
-		case source.State != Suspended && wasSuspended && link.State == Suspended && link.Cause == (ItemID{}): // a cause is from the link's own suspension
+		case source.State != Suspended && wasSuspended && link.State == Suspended && link.Cause == (ItemID{}): // a link with a Cause was suspended in its own right
 			link.State = Active
 		}
 		link.Item.Level, link.Item.SourceDate = source.Item.Level, source.Item.SourceDate
@@ -220,9 +222,10 @@ func (s *step) voidComplaint(link *Listing) error {
 	return s.closeComplaint(c, previous, Void, s.now, ItemID{})
 }
 
-// eraseLink destroys the text and the token of a link after the text of its source was erased. No import can repeat
-// the link, so it needs no mark that leads to the merchant. A part of its salted commitment is stored in place of the
-// mark.
+// eraseLink destroys the text and the token of a link after the text of its source was erased. An
+// ordinary listing would keep a [Mark], so that an import cannot repeat it. Imports never create
+// links, and a mark could reveal the merchant, so eraseLink stores part of the link's salted
+// commitment instead.
 func (s *step) eraseLink(link *Listing, raw []byte) error {
 	if err := s.destroyEarlierVersions(link); err != nil {
 		return err

@@ -1,15 +1,15 @@
 package risk
 
-// From this protocol on, a listing that was lifted as an error can be reported again only with new
-// evidence. Otherwise the next import of the same faulty list would bring it back.
+// From this protocol version on, a listing that was lifted as an error can be reported again only
+// with new evidence. Otherwise the next import of the same faulty list would bring it back.
 
 const firstProtocolNeedingNewEvidence = 3
 
 // refuseRepeated refuses a report that repeats l, if l was lifted as an error or ended by a
-// complaint. The report is accepted if nothing is left of l to compare it with; see cleared.go.
+// complaint. The report is accepted if too little of l remains for a comparison; see cleared.go.
 //
-// A replay never refuses a report that the ledger accepted. Its index omits listings whose body is
-// missing, so l may be an older listing than the original run found.
+// A replay never refuses a report that the ledger accepted. The replay's index omits listings whose
+// body is missing, so l may not be the listing that the report was originally compared with.
 func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
 	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
 	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {

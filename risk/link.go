@@ -1,12 +1,14 @@
 package risk
 
-// A merchant that moves to another acquirer gets a new number, but keeps its credit code. A link is
-// a listing of the new number that belongs to the case with this credit code. The hub is its
-// reporter, so that no member's reporting id is in a listing with the new acquirer's code. Its origin
-// has the kind [OriginLink], and names the listing of the credit code, which is the link's source.
+// A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
+// (its company registration number). If the credit code is listed, a link extends that listing to
+// the new number. A link is itself a listing. Its origin has the kind [OriginLink] and names the
+// listing of the credit code, which is called the link's source. The reporter of a link is always
+// the hub. A merchant number includes its acquirer's code, so a link reported by the acquirer would
+// reveal who is behind the acquirer's pseudonymous reporting id.
 //
-// A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends with its source
-// (see law_links.go). It does not affect any reporter's precision.
+// A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends
+// with its source (see law_links.go). It does not affect any reporter's reputation.
 
 // LinkProtocol is the first protocol with links.
 const LinkProtocol = 8
@@ -21,11 +23,11 @@ func LinkOrigin(source ListingID) Origin {
 // IsLink reports whether the listing is a link.
 func (l *Listing) IsLink() bool { return l.Item.Origin.Kind == OriginLink }
 
-// LinkSource returns the id of the source that the origin of a link names.
+// LinkSource returns the id of a link's source. o must be the origin of a link.
 func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }
 
-// SetSource attaches the source to a link. The link's advice is then capped at the source's advice and at step_up. It
-// may be used only for the purposes of its source.
+// SetSource attaches the source to a link. The link's advice is then capped at the source's advice
+// and at step_up. The link may be used only for the purposes of its source.
 func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
@@ -41,8 +43,8 @@ func (s *ListingDetail) Report() *ListingDetail {
 	return s
 }
 
-// linkList is the record with the links of one source. A link stays in it until the link's token is
-// destroyed.
+// linkList is the record that lists the links of one source. A link stays in the list until its
+// token is destroyed. The record's byte layout is:
 //
 //	key L u64 leaf u16 item of the source | u16 n { u64 leaf | u16 item }
 type linkList struct {

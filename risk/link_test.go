@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// linkNetwork has a case of the acquirer, with a merchant's number and its credit code.
+// linkNetwork is a network in which the acquirer has reported a merchant's number and credit code
+// as one case.
 type linkNetwork struct {
 	*testNetwork
 	number, source ListingID
@@ -42,7 +43,8 @@ func (network *linkNetwork) changeSuspension(op ItemOp, id ListingID) {
 	network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body})
 }
 
-// verifyReplays replays the ledger with all bodies, with none, and with the bodies that are left.
+// verifyReplays replays the ledger three times: with all bodies, with none, and with those that
+// have not been destroyed.
 func (network *linkNetwork) verifyReplays() {
 	network.t.Helper()
 	if again := network.replay(network.t, false, func(int, ItemID) bool { return true }); !reflect.DeepEqual(again.bodies, network.state.bodies) {
@@ -142,7 +144,7 @@ func TestWrongLinkCostsNobodyPrecision(t *testing.T) {
 		t.Errorf("wrong links count as %d errors", errors)
 	}
 	network.fileComplaint(hub, disputed, "open", NotMe)
-	for range 2 { // the second time, only the mark of the link is left
+	for range 2 { // in the second round, the link's token has been destroyed
 		if got := resultOf(network.publish(hub, 1, network.linkReport(2))); got != Cleared.String() {
 			t.Errorf("the same link again is %s", got)
 		}

@@ -10,8 +10,9 @@ func MarkOf(token Token, reporter ID, origin Origin) Mark {
 	return Mark(computeMark(token, reporter, origin))
 }
 
-// Marks returns the marks of the listings whose text this outcome's item destroyed. Several marks
-// belong to one case and follow the order of [Case.Members], except after an undo.
+// Marks returns the marks of the listings whose text this outcome's item destroyed. If there are
+// several marks, they belong to one case. Unless the item is an undo, they are in the order of
+// [Case.Members].
 func (o *Outcome) Marks() []Mark {
 	marks := make([]Mark, len(o.Left)/remainsBytes)
 	for i := range marks {

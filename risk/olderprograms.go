@@ -3,7 +3,7 @@ package risk
 import "bytes"
 
 // stopOlderProgramsCode is a dummy institution code that [StopOlderPrograms] adds and removes
-// again. It is displayed like any other code, so its text explains the change.
+// again. Users see it like any other code, so it is worded as an explanation.
 const stopOlderProgramsCode = "programs older than protocol 3 stop"
 
 // StopOlderPrograms returns a command that creates an empty directory of institution codes, by

@@ -4,7 +4,7 @@ import "slices"
 
 // Permit is an acquirer's permission to use a product for its merchants. All institutions can read
 // it, so it must reveal neither merchants nor the pseudonym under which the acquirer reports. It
-// identifies the acquirer by its public code; see [InstitutionCodes].
+// identifies the acquirer by its public code; see [InstitutionCodes]. The record's byte layout is:
 //
 //	key A text product | code | u8 state | i64 since | i64 until | u8 reason
 type Permit struct {
@@ -12,7 +12,7 @@ type Permit struct {
 	Acquirer string
 	State    PermitState // as stored; use [Permit.StateAt] to see if it has expired
 	Since    int64       // time of the last change
-	Until    int64       // end of a granted permission
+	Until    int64       // when a granted permission expires
 	Reason   PermitReason
 }
 
@@ -44,8 +44,8 @@ type PermitAct uint8
 
 // The actions.
 const (
-	// AskPermit never appears in the ledger, because the signed command would link the acquirer's
-	// code to its pseudonym. Nodes forward the request to the hub instead.
+	// AskPermit never appears in the ledger, because a command that names the acquirer and is
+	// signed under its pseudonym would link the two. Nodes forward the request to the hub instead.
 	AskPermit      PermitAct = 1
 	GrantPermit    PermitAct = 2
 	RefusePermit   PermitAct = 3
@@ -64,8 +64,9 @@ func ParsePermitAct(name string) (PermitAct, error) {
 }
 
 // permitTransitions defines, for each action, the role that may take it and the next state for each
-// current state. Zero means that the action is not possible in that state. Refusing a granted
-// permission only refuses its extension, so it stays valid until Permit.Until.
+// current state. Zero means that the action is not possible in that state. If the permission is
+// already granted, a refusal applies only to its extension, and the permission stays valid until
+// Permit.Until.
 var permitTransitions = [permitActCount]struct {
 	role InstitutionRole
 	next [permitStateCount]PermitState
@@ -89,7 +90,8 @@ func (a PermitAct) NextState(state PermitState, role InstitutionRole) (PermitSta
 	return next, next != 0
 }
 
-// Permits changes permissions. Either all changes are accepted, or none.
+// Permits changes permissions. Either all changes are accepted, or none. The command's byte layout
+// is:
 //
 //	u16 n { text product | text acquirer | u8 act | i64 until | u8 reason }
 type Permits struct{ Changes []PermitChange }

@@ -43,8 +43,8 @@ func (network *testNetwork) permitState(code string) PermitState {
 
 // This test tries every action by every role in every state. The columns hub and members list the
 // states after ask, grant, refuse and revoke, in that order. A "-" means that the action is not
-// allowed. Members may ask, but their requests go directly to the hub, so the ledger refuses them
-// too.
+// allowed. Members may ask, but they send such requests directly to the hub, so the ledger refuses
+// even that action.
 func TestPermitActsInEachStateByEachRole(t *testing.T) {
 	table := []struct {
 		state        PermitState

@@ -21,7 +21,7 @@ const ProtocolOfPersonTypes = 8
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
 // IsVictimType reports whether a risk code describes a victim. A listing with such a code must have
-// the role victim, so the subject is warned but its payments are never refused.
+// the role victim, so that the subject is warned but its payments are never refused.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 
 // victimTypes affects whether a listing is accepted, so it must be identical on all nodes. Changing

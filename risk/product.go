@@ -21,13 +21,14 @@ var builtInProducts = []Product{
 	{"palm", "Palm payment", "刷掌支付"},
 }
 
-// Products holds the products that the hub added, sorted by id.
+// Products holds the products that the hub added, sorted by id. The record's byte layout is:
 //
 //	key G | as in [SetProducts]
 type Products struct{ Entered []Product }
 
 // SetProducts adds products, or renames products that were added earlier. Products cannot be
-// removed, because a later product with the same id would inherit their permissions.
+// removed, because a later product with the same id would inherit their permissions. The command's
+// byte layout is:
 //
 //	u16 n { text id | text name | text chinese }
 type SetProducts struct{ Products []Product }

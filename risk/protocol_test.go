@@ -35,8 +35,8 @@ func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
 	}
 }
 
-// addedByProtocol8 lists everything that protocol 8 added. New commands, fields and tables belong
-// here, because deployed protocol 7 nodes would refuse or misread them.
+// addedByProtocol8 lists everything that protocol 8 added. Add new commands, fields and tables to
+// protocol 8, not to protocol 7, whose deployed nodes would refuse or misread them.
 var addedByProtocol8 = struct {
 	commands, operations, refusals, outcomes, reasons []string
 	tables                                            string // sorted by byte value

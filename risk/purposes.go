@@ -1,13 +1,13 @@
 package risk
 
 // SetPurposes replaces the purposes for which an institution may use the shared data (数据应用规则). The
-// initial purposes are set at admission.
+// initial purposes are set at admission. The command's byte layout is:
 //
 //	reporter 16 | u8 from | u8 to | text comment
 type SetPurposes struct {
 	Reporter ID
-	// From must equal the current purposes, or the command is refused. Otherwise a draft that is
-	// signed late could restore a purpose that was revoked in the meantime.
+	// From must equal the current purposes, or the command is refused. Otherwise a drafted command
+	// that gets its last signature late could restore a purpose that was revoked in the meantime.
 	From    Purpose
 	To      Purpose
 	Comment string

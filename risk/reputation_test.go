@@ -16,7 +16,7 @@ func (network *testNetwork) reputation(reporter actor) Reputation {
 	return r
 }
 
-// reportWeight returns the weight of a tier 2 report by this reporter.
+// reportWeight returns the weight of a report with evidence of tier 2 by this reporter.
 func (network *testNetwork) reportWeight(reporter actor) int {
 	p := PolicyOf(ProtocolVersion)
 	return int(p.Tiers[2]) * int(p.Precision(network.reputation(reporter))) / 1000
@@ -131,8 +131,8 @@ func TestSingleLostComplaintExpiresAfterAYear(t *testing.T) {
 	}
 }
 
-// Nobody complains about a subject that does not exist. So if reports needed no confirmation, all
-// reports of made-up subjects would count as good.
+// Nobody complains about a subject that does not exist. If unconfirmed reports counted as good, a
+// reporter could therefore raise its weight by reporting made-up subjects.
 func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 	honest, liar := newNetworkAtNewestProtocol(t), newNetworkAtNewestProtocol(t)
 	precision := func(network *testNetwork) uint16 {
@@ -157,8 +157,8 @@ func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 	}
 }
 
-// liftAll lifts the listings of whole commands as errors. firstIDs holds the first listing of each
-// command, and perCommand is the number of listings per command.
+// liftAll lifts, as errors, all listings that some commands created. firstIDs holds the first
+// listing of each command, and perCommand is the number of listings per command.
 func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...ListingID) {
 	network.t.Helper()
 	for _, id := range firstIDs {
@@ -179,7 +179,7 @@ func TestLiftedImportCountsAsOneError(t *testing.T) {
 	network.confirmAll(wallet, wrongIDs[0]) // somebody has confirmed one of the wrong reports
 	network.now += 60 * hour
 	network.liftAll(acquirer, MaxItems, wrongIDs[0], wrongIDs[2])
-	network.now += 30 * hour // the lifting is interrupted
+	network.now += 30 * hour // a pause before the remaining lifts
 	network.liftAll(acquirer, MaxItems, wrongIDs[1], wrongIDs[3])
 	if r := network.reputation(acquirer); r.Reported != 10 || r.Errors != 1 || r.GoodReports() != 9 {
 		t.Errorf("got %+v with %d good reports, want 10 reports, 1 error and 9 good", r, r.GoodReports())
@@ -246,8 +246,8 @@ func testWeeklyReportAndLift(t *testing.T, reason LiftReason) {
 	}
 }
 
-// undoAll undoes the listings of whole commands, with one Undo per command. perCommand and firstIDs
-// are as in liftAll.
+// undoAll undoes all listings that some commands created, with one Undo per command. perCommand and
+// firstIDs are as in liftAll.
 func (network *testNetwork) undoAll(author actor, keyCount, perCommand int, abuse bool, firstIDs ...ListingID) {
 	network.t.Helper()
 	for _, id := range firstIDs {

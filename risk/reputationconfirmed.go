@@ -2,7 +2,8 @@ package risk
 
 // When another institution or the hub confirms a report, the reporter's number of good reports
 // grows. A special [FindingRecord] ensures that each report is confirmed only once. Its Reporter is
-// zero, and its Result is the number of reports that the confirmation turned into good reports.
+// zero, and its Result is the number of good reports that the reporter gained; see
+// [GoodReportsPerConfirmation].
 
 // confirmationRecord returns that special record for l, with only its key set. All listings of a
 // case share one record.

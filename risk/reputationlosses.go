@@ -7,24 +7,25 @@ package risk
 const (
 	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another
 	// institution or the hub confirms one of them. It is greater than one because few reports are
-	// ever reviewed. Without confirmations no report counts as good. Otherwise a reporter could
-	// build up a reputation with invented subjects, who never complain.
+	// ever reviewed. The mere absence of complaints does not make a report good, or a reporter
+	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
 	// SecondUndoDays is the probation period after an import is undone. If another import is undone
 	// in this period, each of its reports counts as an error.
 	SecondUndoDays = 90
 
-	// EarlyLiftDays is the grace period after a report. Many reports that their reporter lifts
-	// within this period can count as a single error.
+	// EarlyLiftDays is the grace period after a report. If a reporter lifts many reports within
+	// their grace period, they can together count as a single error.
 	EarlyLiftDays = 7
 
-	// A nightly import often drops a few recent records, so all withdrawals within
-	// withdrawalPeriodMillis count as at most one error. If there was no such period in the
-	// preceding SecondUndoDays, even that error needs minCountedWithdrawals withdrawals.
+	// A nightly import often drops a few recent records, which withdraws their reports. So a
+	// withdrawal starts a period of withdrawalPeriodMillis, and all withdrawals in the period
+	// together cost at most one error. If no other period began in the preceding SecondUndoDays,
+	// the error is charged only after minCountedWithdrawals withdrawals.
 	//
-	// The period is shorter than a week. Otherwise an institution could list a competitor every
-	// Friday and withdraw the listing again, at the total cost of one error.
+	// The period is shorter than a week, so that an institution that lists a competitor every
+	// Friday and then withdraws the listing cannot do so at the total cost of one error.
 	withdrawalPeriodMillis = 6 * dayMillis
 	minCountedWithdrawals  = 20
 
@@ -34,7 +35,7 @@ const (
 	maxFirstLossErrors, minTwoLossErrors = 2, 5
 
 	yearMillis         = 365 * dayMillis
-	importWindowMillis = dayMillis // reports this close to the first are one import
+	importWindowMillis = dayMillis // reports at most this far from the first belong to its import
 	lossWindowMillis   = dayMillis // losses this close together can be merged
 )
 
@@ -53,9 +54,9 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
 // TakenBackImport describes the last import whose reports were retracted, by the reporter or by the
-// hub. [Reputation] tracks undone imports and reports lifted as errors in two separate values.
-// Institutions correct single reports all year, and that must not make undoing an import more
-// expensive.
+// hub. [Reputation] tracks undone imports and reports lifted as errors in two separate
+// TakenBackImport values, because institutions lift single reports all year, and that must not
+// raise the number of errors charged for an undo.
 type TakenBackImport struct {
 	ReportedAt          int64  // when the first retracted report was made
 	TakenBackAt         int64  // time of the first retraction; zero if none
@@ -95,8 +96,8 @@ func (t *TakenBackImport) read(r *reader) {
 	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&takenBackEach != 0, flags&takenBackDisputed != 0, flags&takenBackSeveral != 0
 }
 
-// isSameImport reports whether a report made at reportedAt belongs to this import. The report may
-// be newer than the import's undo, because the corrected list can be wrong again.
+// isSameImport reports whether a report made at reportedAt belongs to this import. That includes a
+// report made shortly after the import was undone, because the corrected list can be wrong again.
 func (t *TakenBackImport) isSameImport(reportedAt int64) bool {
 	return t.TakenBackAt != 0 && max(reportedAt-t.ReportedAt, t.ReportedAt-reportedAt) <= importWindowMillis
 }
@@ -115,7 +116,7 @@ func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64)
 		}
 	case t.TakenBackAt != 0 && now-t.TakenBackAt < importWindowMillis: // a different import, undone at about the same time
 		t.ReportedAt = reportedAt
-	default: // a single retracted report starts no probation
+	default: // probation (see SecondUndoDays) follows only an import of several reports
 		isSecondImport := (t.HasSeveralReports || t.CountsEachReport) && now-t.TakenBackAt < SecondUndoDays*dayMillis
 		*t = TakenBackImport{ReportedAt: reportedAt, TakenBackAt: now, CountsEachReport: isSecondImport}
 	}
@@ -126,7 +127,7 @@ func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64)
 // withdrawals cost at most one error.
 type Withdrawals struct {
 	Since int64 // time of the first withdrawal
-	Left  uint8 // withdrawals until the error is charged; zero afterwards
+	Left  uint8 // withdrawals left before the error is charged; zero afterwards
 }
 
 // add counts a withdrawal and returns the number of new errors.
@@ -171,14 +172,14 @@ func (l LossReason) String() string { return nameOf(lossReasonNames[:], uint8(l)
 type WeightLoss struct {
 	Leaf        uint64 // ledger index of the first command involved
 	At          int64
-	Reason      LossReason // zero if there was none since protocol 8
+	Reason      LossReason // zero if there has been no loss since protocol 8
 	GoodReports uint64     // number of good reports before the loss
 	Errors      uint64     // number of errors before the loss
 }
 
 // isSameLoss reports whether a loss with the given reason can be merged into l. The three reasons
-// that concern undone imports count as one, because an undo in progress can turn out to be a second
-// undo or an abuse.
+// that concern undone imports count as the same reason, because an undo in progress can turn out to
+// be a second undo or an abuse.
 func (l *WeightLoss) isSameLoss(reason LossReason) bool {
 	isUndo := func(r LossReason) bool { return r >= LostByUndo && r <= LostByAbuse }
 	return l.Reason == reason || isUndo(l.Reason) && isUndo(reason)

@@ -31,7 +31,7 @@ func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount
 	switch {
 	case l.IsLink():
 	case endState == Upheld:
-		s.countLostComplaint(l, errorCount) // zero errors, but older protocols write a record
+		s.countLostComplaint(l, errorCount) // errorCount is zero, but older protocols still write the record
 		return s.countConfirmed(l)
 	case endState == Milder && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // the listing stays, so the complaint is not lost
 		s.recordLoss(l.Reporter, LostByComplaint).Errors += errorCount
@@ -53,8 +53,8 @@ func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason)
 }
 
 // countLostComplaint charges a lost complaint. The first two lost complaints of a year together
-// cost at least minTwoLossErrors. If a year ended with only one lost complaint, its errors are
-// forgiven when the next complaint is lost.
+// cost at least minTwoLossErrors. If the reporter lost only one complaint in a year, the errors for
+// that complaint are forgiven when the next lost complaint starts a new year.
 func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	complaints := &r.Complaints
 	if complaints.Count == 0 || now-complaints.Since >= yearMillis {

@@ -25,7 +25,7 @@ const (
 
 // CleanCount is the number of institutions that reported [FoundClean] for a listing. It is stored
 // in the listing's record, so a payment check needs no extra read. In the record it comes before
-// the [Case]:
+// the [Case], with this byte layout:
 //
 //	u8 0x80 | i64 since | u8 institutions
 type CleanCount struct {
@@ -33,8 +33,8 @@ type CleanCount struct {
 	Institutions uint8
 }
 
-// cleanMark introduces a [CleanCount] in a listing's record. It is larger than any flags byte of a
-// [Case], so the two cannot be confused.
+// cleanMark is the byte that starts a [CleanCount] in a listing's record. It is larger than any
+// flags byte of a [Case], so the two cannot be confused.
 const cleanMark = 0x80
 
 func (c *CleanCount) appendTo(dst []byte) []byte {
@@ -62,8 +62,8 @@ func (p *Policy) isAtRest(l *Listing) bool {
 
 // limitPlaces returns the strictest advice that the reports can justify together. total is their
 // combined weight. Reports about places where cards are skimmed or stolen cards are used justify at
-// most step_up, because most payments there are good. Stricter advice must be justified by the
-// other reports alone.
+// most step_up, because most payments there are good. Stricter advice is returned only if the
+// remaining reports justify it on their own.
 func (p *Policy) limitPlaces(total *Weight, reports []reportWeight) Advice {
 	if p.Rest == 0 || total.AtMost <= StepUp || total.Authority {
 		return total.AtMost
@@ -81,8 +81,8 @@ func (p *Policy) limitPlaces(total *Weight, reports []reportWeight) Advice {
 	return max(StepUp, p.atMost(&othersWeight))
 }
 
-// validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It uses BadField, like
-// older nodes that do not know this result.
+// validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It refuses with
+// BadField, as do older nodes that do not know FoundClean.
 func (s *step) validateCleanFinding(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeOfRestingCases {
 		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeOfRestingCases, firstProtocolWithRest)

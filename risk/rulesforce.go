@@ -10,37 +10,39 @@ import (
 const firstProtocolWithApproval = 5
 
 // RulesActivation records when the active rule set was activated, and which rules are turned off.
+// The record's byte layout is:
 //
 //	key R | i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
 type RulesActivation struct {
-	Since    int64     // zero if it became active before protocol 5
+	Since    int64     // zero if the set became active before protocol 5
 	TookBack uint32    // the version that a rollback replaced; zero if none
 	Off      []RuleOff // most recently changed last
 }
 
-// RuleOff is a rule that is or was turned off. It is tied to the text of a rule set rather than to
-// its version. If a set with a different text is activated, all of its rules are on, even a rule
-// with the same id. If the original text is reactivated before Until, the rule is off again.
+// RuleOff records that a rule is or was turned off. The record is tied to the text of a rule set
+// rather than to its version. If a set with a different text is activated, all of its rules are on,
+// even a rule with the same id. If the original text is reactivated before Until, the rule is off
+// again.
 type RuleOff struct {
 	Hash  Hash // of the rule set's text
 	Rule  string
-	First int64 // start of the [RuleOffAgainMillis] period; a quorum resets it
+	First int64 // when the rule was first turned off; a quorum resets it; see [RuleOffAgainMillis]
 	Until int64 // when the rule turns on again automatically
 }
 
 // SwitchRule turns a rule of the active set off for a while, or on again. Nodes skip a rule that is
 // off, even a shadow rule. The state machine does not parse rule sets, so an unknown rule id is
-// accepted and has no effect.
+// accepted and has no effect. The command's byte layout is:
 //
 //	u32 version | text rule | i64 millis
 type SwitchRule struct {
-	Version uint32 // must be the active set; guards against late commands
+	Version uint32 // must be the active set, so that an outdated command is refused
 	Rule    string
 	Millis  int64 // how long the rule is off; zero turns it on
 }
 
 // RestoreRules reactivates the earlier rule set To. From must be the active set, so the second of
-// two concurrent commands is refused.
+// two concurrent commands is refused. The command's byte layout is:
 //
 //	u32 from | u32 to
 type RestoreRules struct{ From, To uint32 }
@@ -99,8 +101,8 @@ func LoadRulesActivation(st State) (RulesActivation, error) {
 	return force, err
 }
 
-// loadRulesForce returns the [RulesActivation] and its stored bytes. It omits rules whose
-// [RuleOffAgainMillis] period is over.
+// loadRulesForce returns the [RulesActivation] and its stored bytes. It omits each [RuleOff] whose
+// First is at least [RuleOffAgainMillis] old, or is in the future.
 func (s *step) loadRulesForce(now int64) (*RulesActivation, []byte, error) {
 	force := &RulesActivation{}
 	raw, err := s.load(force.key(), force.read)
@@ -191,8 +193,8 @@ func (p *RestoreRules) apply(s *step) error {
 	return s.activateEarlier(&head, set)
 }
 
-// activateEarlier replaces the active rule set with an earlier set. The earlier set keeps its
-// predecessor, so that another rollback can follow.
+// activateEarlier replaces the active rule set with an earlier set. It does not change which set is
+// recorded as the earlier set's predecessor, so another rollback goes further back.
 func (s *step) activateEarlier(head *RulesHead, target *RuleSet) error {
 	replaced := head.Active
 	if err := s.moveRules(replaced, RulesRolledBack, 0); err != nil {

@@ -7,8 +7,8 @@ import "slices"
 const firstProtocolWithStages = 8
 
 // DefaultStopLimit applies if the activating command specifies no stop limit. A stop limit is the
-// share of all payments, in parts per million, that a rule set may stop beyond what its predecessor
-// stopped. The default is 1%. A higher limit needs a quorum of hub keys.
+// share of all payments, in parts per million, that a new rule set may stop in addition to those
+// that the previous set stopped. The default is 1%. A higher limit needs a quorum of hub keys.
 const DefaultStopLimit uint32 = 10_000
 
 // maxStopLimit is the highest possible stop limit: 100% of all payments.
@@ -31,7 +31,7 @@ var rulesStageNames = [rulesStageCount]string{"off", "shadow", "some", "everywhe
 func (s RulesStage) String() string { return nameOf(rulesStageNames[:], uint8(s), "stage") }
 
 // StageRules moves a rule set forwards or backwards to a stage. If the set is already active, only
-// its StopLimit changes.
+// its StopLimit changes. The command's byte layout is:
 //
 //	u32 version | u8 stage | u32 may_stop | u16 n { text institution }
 type StageRules struct {
@@ -47,7 +47,7 @@ type StageRules struct {
 }
 
 // StagedRules records the active rule set's stop limit and the rollout in progress. Only one
-// rollout can be in progress at a time.
+// rollout can be in progress at a time. The record's byte layout is:
 //
 //	key T | u32 bound | u32 version | u8 stage | u32 may_stop | i64 since | u16 n { text institution }
 type StagedRules struct {

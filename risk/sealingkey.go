@@ -2,6 +2,7 @@ package risk
 
 // SealingKey is the public key with which others encrypt ("seal") texts for an institution. The
 // network stores only the newest key. Each sealed text includes the id of the key that decrypts it.
+// The record's byte layout is:
 //
 //	key E reporter 16 | u8 algorithm | i64 since | u16 bytes { public }
 type SealingKey struct {
@@ -26,7 +27,8 @@ func (k *SealingKey) ID() ID {
 	return ID(sum[:16])
 }
 
-// SetSealingKey replaces the sealing key of its author.
+// SetSealingKey replaces the sealing key of the institution that sends the command. The command's
+// byte layout is:
 //
 //	u8 algorithm | u16 bytes { public }
 type SetSealingKey struct {

@@ -3,7 +3,7 @@ package risk
 import (
 	"flag"
 
-	_ "pgregory.net/rapid" // defines the flag
+	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 )
 
 // Property tests draw the same values in each run; -rapid.seed=0 draws others.

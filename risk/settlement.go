@@ -2,15 +2,17 @@ package risk
 
 import "time"
 
-// FirstProtocolWithSettlement is the first protocol in which one report can delay a settlement, and in
-// which the advice for the payer comes before the advice for the payee's money; see [Measures].
+// FirstProtocolWithSettlement is the first protocol in which one report can delay a settlement, and
+// in which the advice for the payer can take precedence over the advice for the payee's money; see
+// [Measures].
 const FirstProtocolWithSettlement = 8
 
-// FirstDelayMillis is the longest time for which the reports of one origin delay a settlement.
+// FirstDelayMillis is the longest time for which a settlement is delayed if all reports about the
+// payee have the same origin.
 const FirstDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
-// The warning for the payer of a merchant that is reported for endangering prepaid money. The report
-// may be false, so the sentence accuses nobody.
+// The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
+// delivering. The report may be false, so the sentence accuses nobody.
 const (
 	PayerWarning   = "Before you pay in advance, please make sure that this merchant can deliver the goods or services."
 	PayerWarningZH = "预付款项前，请先确认该商户能够正常提供商品或服务。"
@@ -19,7 +21,7 @@ const (
 // IsAboutMoney reports whether the advice says what to do with the payee's money.
 func (a Advice) IsAboutMoney() bool { return a == DelaySettlement || a == HoldFunds }
 
-// payeeKinds has the kinds of identifiers that only the side of the payee has.
+// payeeKinds is a bit set of the kinds of identifiers that can belong only to a payee.
 const payeeKinds = 1<<KindMerchant | 1<<KindCompany | 1<<KindStore | 1<<KindTerminal | 1<<KindMiniProgram | 1<<KindAgent
 
 // IsOnPayeesSide reports whether a subject of a payment belongs to the payee. A merchant belongs to the payee even if
@@ -28,23 +30,25 @@ func IsOnPayeesSide(kind Kind, role Role) bool {
 	return role == RolePayee || role == RoleOther && payeeKinds>>kind&1 == 1
 }
 
-// Prepayments is the result of a payee's listings whose codes endanger prepaid money; see
-// [EndangersPrepayments].
+// Prepayments is the combined effect of those listings of a payee that warn of a risk to prepaid
+// money; see [EndangersPrepayments].
 type Prepayments struct {
 	WarnsPayer bool
 	Delays     bool  // the settlement is delayed
 	Until      int64 // end of the delay, in Unix milliseconds; zero if the reports are confirmed
 }
 
-// DelayEnd returns the time until which a listing delays a settlement without a second origin. It returns zero if no
-// delay has started by now. others contains the listings of all the payee's identifiers, in any state. Among the
-// listings that may share l's source, the earliest start applies.
+// DelayEnd returns the time at which the settlement delay caused by l ends, unless a report from a
+// second origin confirms l. It returns zero if the delay has not started by now. others contains
+// the listings of all the payee's identifiers, in any state. If some of them may have the same
+// origin as l, the delay is counted from the earliest start among them, so that repeating a report
+// does not prolong it.
 func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	from := l.DelayFrom
 	if from == 0 || from > now {
 		return 0
 	}
-	report := l // a link is a report of its source's reporter
+	report := l // for a link, this becomes the link's source listing
 	for _, s := range others {
 		if s.Source != nil && s.Listing.ID == l.ID {
 			report = &s.Source.Listing
@@ -58,15 +62,15 @@ func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	return from + FirstDelayMillis
 }
 
-// mayRepeat reports whether a listing may have the same source as another one. A copied list may be a
-// copy of any report.
+// mayRepeat reports whether l may be based on the same information as other. A listing copied from
+// another list may repeat any report.
 func (l *Listing) mayRepeat(other *Listing) bool {
 	origin := l.Item.Origin
 	return l.Reporter == other.Reporter || origin.Kind == OriginCopy || origin.Kind == OriginAuthority && origin == other.Item.Origin
 }
 
-// Measures divides the reasons of an answer into the advice for the payer and the advice for the payee's
-// money. The zero value has no reasons.
+// Measures combines the reasons in the answer to a payment check. It keeps the advice about the
+// payer separate from the advice about the payee's money. The zero value has no reasons.
 type Measures struct {
 	strictest, payer, money Advice
 	prepayments             Prepayments
@@ -83,7 +87,8 @@ func (m *Measures) AddReason(advice Advice, ofPayer bool) {
 	}
 }
 
-// AddPrepayments adds the result for one identifier of the payee. The latest end counts.
+// AddPrepayments adds the result for one identifier of the payee. Of several delays, the one that
+// ends last applies.
 func (m *Measures) AddPrepayments(p Prepayments) {
 	all := &m.prepayments
 	all.WarnsPayer = all.WarnsPayer || p.WarnsPayer
@@ -92,9 +97,10 @@ func (m *Measures) AddPrepayments(p Prepayments) {
 	}
 }
 
-// Advice returns the strictest advice of the reasons, with one exception. With delay_settlement and hold_funds the
-// payment goes on. So if the payer needs step_up or limit for a reason that concerns the payer, Advice returns that
-// advice, and only [Measures.Settlement] returns the advice for the money.
+// Advice returns the strictest advice of the reasons, with one exception. The advice
+// delay_settlement or hold_funds lets the payment proceed, so it must not hide a step_up or limit
+// that concerns the payer. In that case Advice returns the payer's advice, and only
+// [Measures.Settlement] returns the advice for the money.
 func (m *Measures) Advice() Advice {
 	if m.strictest.IsAboutMoney() && (m.payer == StepUp || m.payer == Limit) {
 		return m.payer
@@ -102,7 +108,8 @@ func (m *Measures) Advice() Advice {
 	return max(Allow, m.strictest)
 }
 
-// Settlement returns the advice for the payee's money, or zero. Until is zero if it has no fixed end.
+// Settlement returns the advice for the payee's money, or zero. The result until is zero if the
+// advice has no fixed end.
 func (m *Measures) Settlement() (advice Advice, until int64) {
 	if m.money == 0 && m.prepayments.Delays {
 		return DelaySettlement, m.prepayments.Until

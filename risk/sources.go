@@ -18,8 +18,8 @@ func (s *step) sameSource(l *Listing, item *Item) bool {
 }
 
 // takesOver reports whether item may continue l although their sources differ. Older programs left
-// [Origin.Ref] empty for a reporter's own sources. The first report from a named own source adopts
-// such a listing, unless the listing is part of a [Case].
+// [Origin.Ref] empty if the source was one of the reporter's own lists. Such a listing is adopted
+// by the first report that names one of those lists, unless the listing is part of a [Case].
 func (s *step) takesOver(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
@@ -56,8 +56,8 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 		}
 	} else if item.Origin.Kind != OriginAuthority {
 		// The primary listing may have been removed while a listing beside it is still current.
-		// That is likely only with authorities' lists. For other sources the search is skipped,
-		// because it would take longer than all other work for a new listing.
+		// That is likely only with authorities' lists. Other sources skip the search for such a
+		// listing, because it would take longer than all other work for a new listing.
 		return nil, out, s.refuseRepeatedMistake(key, item, body)
 	}
 	otherListings, besideCount, err := s.loadBeside(key)

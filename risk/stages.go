@@ -2,8 +2,9 @@ package risk
 
 import "slices"
 
-// Next returns the admission stages to which an institution can move from s. It omits the way back
-// from a suspension, which protocol 4 and later allow for a day.
+// Next returns the admission stages to which an institution can move from s. From protocol 4 on, a
+// suspended institution can also return to its former stage within a day. Next does not include
+// that stage.
 func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
 // NeedsThreshold reports whether moving to this stage needs a quorum of hub keys.

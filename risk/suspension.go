@@ -3,11 +3,12 @@ package risk
 // firstProtocolWithSuspensionUndo is the first protocol in which a suspension can be undone.
 const firstProtocolWithSuspensionUndo = 4
 
-// UndoMillis is how long a suspension can be undone.
+// UndoMillis is the time within which a suspension can be undone.
 const UndoMillis = MaxNotAfterMillis
 
 // Suspension records when an institution was suspended, and its admission stage before that. The
-// record is removed when the suspension is undone or the institution exits.
+// record is removed when the suspension is undone or the institution leaves the network. Its byte
+// layout is:
 //
 //	key S reporter 16 | u8 stage | i64 at
 type Suspension struct {

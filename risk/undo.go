@@ -3,17 +3,20 @@ package risk
 import "slices"
 
 // Undo reverts a reporter's changes to listings, such as a bad import. It covers the commands in
-// the ledger range [From, To). A large undo is split into several commands with the same range.
+// the ledger range [From, To). A large undo is split into several commands with the same range. The
+// command's byte layout is:
 //
 //	reporter 16 | u64 from | u64 to | u8 abuse | u16 n { u64 leaf | u16 item }
 //
 // A listing created in the range ends, and its text is destroyed. An older listing is restored to
-// its version before the range, unless it was only extended. Undoing one listing undoes its [Case].
+// its version before the range, unless only its expiry was extended. Undoing one listing undoes its
+// whole [Case].
 type Undo struct {
 	Reporter ID     // must be the author, unless a hub quorum signs
 	From, To uint64 // ledger indexes ("leaves"); To is exclusive
 	// IsAbuse flags the reports as abuse. Their listings end as lifted_error, so each report counts
-	// as an error and cannot be repeated. Only the hub may set it, for another institution.
+	// as an error and cannot be repeated. Only the hub may set it, and only for another
+	// institution's reports.
 	IsAbuse  bool
 	Listings []ListingID
 }
@@ -336,7 +339,7 @@ func (u *listingUndo) hasListingOfSource(key ListingKey, member *undoneListing) 
 
 // countReport charges an undone report to its reporter, and closes any complaint about it.
 func (u *listingUndo) countReport(target *undoneListing) error {
-	countedListing := *target.Listing // copied before the complaint is closed
+	countedListing := *target.Listing // a copy, because closing the complaint changes the listing
 	if countedListing.Disputed() {
 		if err := u.concedeComplaint(target); err != nil {
 			return err
@@ -363,8 +366,9 @@ func (u *listingUndo) concedeComplaint(target *undoneListing) error {
 	return nil
 }
 
-// endNewListings ends the new listings and returns their remains for the outcome; see cleared.go.
-// If leaveCase is true, they are first split off from the older listings of the case.
+// endNewListings ends the new listings and destroys their text. It returns the few values that
+// remain of each, which go into the outcome; see cleared.go. If leaveCase is true, the new listings
+// are first split off from the older listings of the case.
 func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err error) {
 	var members []CaseMember
 	for _, member := range u.caseListings {

@@ -11,7 +11,7 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 		}
 	}
 	if len(olderListings) > 0 && current == nil && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < EarlyLiftDays*dayMillis {
-		u.countReports(u.Reporter, 1, 0) // countLift subtracted the withdrawn report
+		u.countReports(u.Reporter, 1, 0) // add back the report that countLift subtracted on withdrawal
 	}
 	for _, member := range olderListings {
 		next := *member.previous
@@ -45,7 +45,7 @@ func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error
 	if err != nil {
 		return err
 	}
-	if body.Erased() { // only in a replay
+	if body.Erased() { // only a replay of the ledger can lack a body
 		if err := u.unlink(member.Listing); err != nil {
 			return err
 		}

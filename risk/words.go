@@ -10,8 +10,8 @@ import (
 // it, so a new release can add words.
 type Vocabulary struct {
 	words     []string
-	hashTable [64]string  // fast path; a word that lost a collision is only in words
-	codes     *codeSet    // set if the words are codes of capital letters
+	hashTable [64]string  // fast path; after a hash collision, one word is only in words
+	codes     *codeSet    // non-nil if the words are codes of capital letters
 	synonyms  [][2]string // pairs of synonym and documented word
 }
 
@@ -35,8 +35,8 @@ var (
 // years.
 const endedCurrencies = " ANG BGN BYR CUC HRK MRO SLL STD VEF ZWL"
 
-// currencies begins with the most common currencies, because a misspelt code probably means one of
-// them.
+// currencies begins with the most common currencies, so that they are preferred when a correction
+// for a misspelt code is suggested.
 const currencies = "CNY USD EUR HKD JPY GBP KRW THB SGD MYR TWD MOP AUD CAD " +
 	"AED AFN ALL AMD AOA ARS AWG AZN BAM BBD BDT BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CDF " +
 	"CHE CHF CHW CLF CLP COP COU CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB FJD FKP GEL GHS GIP GMD " +

@@ -14,8 +14,8 @@ import (
 type FactGroup struct {
 	Name     string   // without the subject; for payment facts, the whole name
 	Type     string   // bool, int, string or list(int)
-	Doc      string   // "the subject" stands for each of the subjects
-	Chinese  string   // without the name of the subject
+	Doc      string   // English text, in which "the subject" stands for any of Subjects
+	Chinese  string   // Chinese text, without the name of the subject
 	Subjects []string // such as payee; nil for payment facts and constants
 }
 

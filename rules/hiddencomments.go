@@ -30,7 +30,7 @@ func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 const useBlockScalarHint = `; write "when: |" and put the condition on the next line, with more spaces before it`
 
 // findYAMLChange returns an error message if YAML has silently removed or hidden part of a
-// condition. A condition that still compiles is reported only if the rule is new.
+// condition. If the condition still compiles, it is reported only for a new rule; see [CompileNew].
 func (s *sheet) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
 	if compiles && (!s.isNew || slices.ContainsFunc(s.known, isKnown)) {

@@ -221,8 +221,8 @@ func ruleLineRange(lines []string, list *yaml.Node, id string) (from, to int) {
 			to++
 		}
 	}
-	// Blank lines and comments above the next rule or field belong to it, so keep them. At the end of
-	// the file, a new rule goes after the trailing comments.
+	// Blank lines and comments above the next rule or field belong to that rule or field, so keep
+	// them. At the end of the file, a new rule goes after the trailing comments.
 	isAtFileEnd := to == len(lines) && index < 0
 	for to > list.Line && (strings.TrimSpace(lines[to-1]) == "" || !isAtFileEnd && isBlankOrComment(strings.TrimSpace(lines[to-1]))) {
 		to--

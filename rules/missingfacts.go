@@ -20,9 +20,9 @@ type ruleWithMissingFacts struct {
 	knownConditions []flagFunc
 }
 
-// FindRulesWithMissingFacts returns the rules of p that read facts which were not collected for an
-// earlier program. The argument earlier describes the facts that were collected. Rules that never
-// stop a payment are omitted.
+// FindRulesWithMissingFacts returns the rules of p that read facts which the node did not collect
+// while an earlier rule set was active. The argument earlier describes the facts that it did
+// collect. Rules that never stop a payment are omitted.
 func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {

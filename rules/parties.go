@@ -11,7 +11,8 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 	p.set |= subjectAny | roleBit(role) | kindBit(kind)
 }
 
-// Grounds records the subjects whose facts made a rule fire.
+// Grounds records the subjects whose facts made a rule fire. A subject's velocity is its payment
+// counters.
 type Grounds struct {
 	listed subjects // listed subjects whose listings the rule tests
 	moves  subjects // subjects whose velocity the rule reads
@@ -25,11 +26,14 @@ func (r *compiled) grounds(listed subjects) Grounds {
 	return g
 }
 
-// AreOnlyThePayment reports whether the rule has read neither a listing nor velocity.
+// AreOnlyThePayment reports whether the rule fired because of the payment's own fields alone,
+// without reading a listing or a velocity.
 func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule fired because of a party. It did if it read one of the party's listings, or
-// only the party's velocity. The argument listed contains the subjects of the party that have listings.
+// AreAbout reports whether the rule fired because of party. That is the case if the rule read one
+// of the party's listings. It is also the case if the rule read velocity but no listings, and all
+// of that velocity is the party's. The argument listed contains the subjects of the party that have
+// listings.
 func (g Grounds) AreAbout(party, listed Party) bool {
 	return g.listed&listed.set != 0 || g.listed == 0 && g.moves != 0 && g.moves&^party.set == 0
 }

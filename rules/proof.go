@@ -53,7 +53,8 @@ func isPossible(goals ...goal) bool {
 }
 
 // prover searches by backtracking for payment data that meets all goals. It treats an expression
-// that it does not understand as an unknown boolean, with the same value in all rules.
+// that it does not understand as a boolean variable, which must have the same value wherever the
+// expression occurs.
 type prover struct{ steps int }
 
 func (p *prover) isPossible(goals []goal, values *possibleValues) bool {

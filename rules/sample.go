@@ -20,8 +20,8 @@ const (
 	// tried on at least minPayments.
 	sampleRuns  = 1_000_000
 	minPayments = 400
-	// Two kinds of evaluation are slow, and so use only one in slowCaseRatio payments: rules that
-	// need the cel-go interpreter, and payments with a blank field.
+	// Two kinds of trial are slow: those of rules that need the cel-go interpreter, and those with
+	// a blank payment field. They use only one in slowCaseRatio of the sample payments.
 	slowCaseRatio = 8
 )
 
@@ -113,7 +113,7 @@ var effects = [...]string{
 func (v *review) reportShare(r *reviewedRule) {
 	limit := largeShare
 	if r.Advice == risk.Observe {
-		limit = 99 // observing many payments is useful, observing all is not
+		limit = 99 // a rule may observe many payments, but should not observe all
 	}
 	if share := r.ordinary.percent(r.ordinary.fired); share >= limit {
 		r.stopsMany = true
@@ -208,8 +208,8 @@ func (p *paymentGenerator) hour() int {
 	return 12
 }
 
-// medianFen is the median amount, 60 yuan. A few amounts are 0, as in account verifications, and a
-// few are very large.
+// medianFen is the median amount in fen (hundredths of a yuan), or 60 yuan. A few amounts are 0, as
+// in account verifications, and a few are very large.
 const medianFen = 6_000
 
 func (p *paymentGenerator) amount() int64 {

@@ -20,8 +20,8 @@ type spelling struct {
 	standardWords [len(wordFields)]string // documented spelling, or else the given word
 }
 
-// MentionsWord reports whether any rule of p mentions the word u, which another rule set reported as
-// unknown.
+// MentionsWord reports whether any rule of p mentions the word u. The word was reported as unknown
+// by another rule set.
 func (p *Program) MentionsWord(u UnknownWord) bool {
 	index := slices.IndexFunc(wordFields[:], func(w wordField) bool { return w.name == u.Field })
 	return index >= 0 && (p.words[index].knows(u.Word) || p.words[index].foldedWords[risk.FoldWord(u.Word)])
@@ -141,9 +141,10 @@ func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool
 // the rule would fire.
 const maxTries = 4096
 
-// RuleMissedBySpelling returns a rule that did not fire, but would fire or fail if the words in d.Unknown were
-// replaced. The rule may have been meant for this payment but use a different spelling. RuleMissedBySpelling
-// returns nil if there is no such rule. f and d must come from the same call of [Program.Decide].
+// RuleMissedBySpelling returns a rule that did not fire, but would fire or fail if the words in
+// d.Unknown were replaced by other words. Such a rule may have been meant for this payment, and
+// missed it only because of a different spelling. RuleMissedBySpelling returns nil if there is no
+// such rule. f and d must come from the same call of [Program.Decide].
 func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
 	var unknown wordSet
 	for i := range wordFields {

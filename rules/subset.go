@@ -7,8 +7,8 @@ import (
 )
 
 // Without returns a program that behaves as if the rules with these ids were not in the set. A
-// field value that only those rules mention therefore becomes [UnknownWord]. Ids that are not in the
-// set are ignored. The version and hash stay the same.
+// field value that only those rules mention therefore becomes an [UnknownWord]. Ids that are not in
+// the set are ignored. The version and hash stay the same.
 func (p *Program) Without(ids ...string) *Program {
 	return p.removeRules(func(r *Rule) bool { return slices.Contains(ids, r.ID) })
 }

@@ -2,10 +2,10 @@ package rules
 
 import "github.com/risknet/risknet/risk"
 
-// RulesWithUncollectedFacts returns the rules that read data which the node did not collect for an earlier program:
-// payment counters, signs of a stolen card, or the products of the payee's acquirer. The argument
-// earlier describes the data that was collected. For payments from that time, these rules read
-// zeros, so their results may be wrong.
+// RulesWithUncollectedFacts returns the rules that read data which the node did not collect while
+// an earlier rule set was active: payment counters, signs of a stolen card, or the products of the
+// payee's acquirer. The argument earlier describes the data that was collected. For payments from
+// that time, these rules read zeros, so their results may be wrong.
 func (p *Program) RulesWithUncollectedFacts(earlier *NeededFacts) (list []*Rule) {
 	for _, r := range p.rules {
 		if r.readsUncounted(earlier) {

@@ -83,7 +83,7 @@ func (v *vocabulary) knows(word string) bool {
 func (v *vocabulary) suggest(word string) string {
 	folded := foldWord(word)
 	correction := v.corrections[folded]
-	limit := 1 // short codes resemble many other codes
+	limit := 1 // maximum edit distance; low, because short codes resemble each other
 	if v.description == "" {
 		limit = max(2, len(folded)/4)
 	}

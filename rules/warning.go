@@ -26,7 +26,7 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 //   - stop many payments although nothing is listed
 //   - can never be true
 //   - are redundant, because another rule always gives the same or stricter advice
-//   - compare a field with an impossible value, or an amount in fen with yuan
+//   - compare a field with an impossible value, or an amount in fen (1/100 yuan) with one in yuan
 //   - read payment counters but run only in phase post, where payments are not counted
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
@@ -150,8 +150,9 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 }
 
 // canAdviseAsMuch reports whether the cap on other's advice is at least as high as r's. A rule's
-// advice is capped by the listings of the subjects that it reads (see [Program.Decide]). So each
-// set of subjects that other reads must include a set that r reads.
+// advice is capped by the listings of the subjects that it reads (see [Program.Decide]). The field
+// asks holds one set of subjects for each condition that needs a listing. Each of other's sets must
+// therefore include one of r's sets.
 func canAdviseAsMuch(other, r *reviewedRule) bool {
 	for _, wide := range other.asks {
 		if !slices.ContainsFunc(r.asks, func(narrow subjects) bool { return wide&subjectAny != 0 || narrow&^wide == 0 }) {
@@ -182,9 +183,9 @@ func (v *review) implies(r, other *reviewedRule) bool {
 	return holds
 }
 
-// allowsMore reports whether both rules compare the same input with constants, and k's rule accepts
-// a value that o's rule does not. If so, the first rule does not imply the second. This shortcut
-// avoids a proof for most pairs in a large set.
+// allowsMore reports whether the rules with the keys k and o compare the same input with constants,
+// and k's rule accepts a value that o's rule does not. If so, k's rule does not imply o's rule.
+// This shortcut avoids a proof for most pairs in a large set.
 func (k *key) allowsMore(o *key) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]

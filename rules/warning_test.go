@@ -203,7 +203,7 @@ func TestHiddenRuleHasAWarning(t *testing.T) {
 		{[]string{"pre: deny payee.listed", "in: deny payee.listed"}, ""},
 		{[]string{"limit payment.amount > 5000000", "limit payment.amount >= 1000000 && payee.present"}, ""},
 		{[]string{"deny payee.listed && ip.listed", "deny ip.listed && payee.black"}, `"r1": changes no advice`},
-		{[]string{"deny payee.listed", "deny !(!payee.listed || payment.amount < 5)"}, ""}, // only r0 is limited by the payee's listings
+		{[]string{"deny payee.listed", "deny !(!payee.listed || payment.amount < 5)"}, ""}, // the payee's listings cap the advice of r0, but not of r1
 	} {
 		got := warnings(t, c.rules...)
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) || strings.Count(got, "\n") > 0 {

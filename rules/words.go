@@ -139,7 +139,7 @@ func (c *closer) fieldUsages() (usages [len(wordFields)]*usage) {
 			continue
 		}
 		if u.hasOtherUse() {
-			u.words = append(u.words, texts...) // the rule may compare the field with any of them
+			u.words = append(u.words, texts...) // the rule may compare the field with any of these texts
 		}
 		u.prepareSpellings(&wordFields[i])
 	}

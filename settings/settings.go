@@ -3,8 +3,8 @@
 //
 // It accepts a value only if it is unambiguous. For example, 5 is not a valid duration and 2.5 is
 // not a valid count, but "256" in quotes is a valid count. Unknown keys, repeated keys and values
-// of the wrong type are refused. Errors include the line, the key and a suggested fix. Aliases are
-// not expanded, so no input can make parsing slow.
+// of the wrong type are refused. Errors include the line, the key and a suggested fix. YAML aliases
+// are not expanded in advance, so no input can make parsing slow.
 package settings
 
 import (

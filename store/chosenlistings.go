@@ -21,8 +21,8 @@ import (
 // Making this choice requires reading all of the subject's listings. The choice is therefore cached
 // until one of the listings changes, takes effect or ends.
 
-// chosenListings is the cached choice for one token. A token is the keyed hash of a subject's
-// identifier. A link is an index entry that points from a token to a listing.
+// chosenListings is the cached choice of listings for one token. A token is the keyed hash of a
+// subject's identifier. A link is an index entry that points from a token to a listing.
 type chosenListings struct {
 	linksSum uint64 // checksum of all of the token's links
 	from     int64  // start of the validity period
@@ -164,7 +164,7 @@ func mostSerious(list []risk.ListingDetail, now int64) []int {
 	return indexes
 }
 
-// firstDelay returns the index of the listing with the earliest settlement delay, or -1. This
+// firstDelay returns the index of the listing whose settlement delay starts first, or -1. This
 // listing is always chosen. Otherwise its reporter could hide it behind other listings and start a
 // new delay.
 func firstDelay(list []risk.ListingDetail) int {

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// When an institution closes a day, it publishes a hash of the day's payment totals. The hash must
+// An institution "closes" a day by publishing a hash of the day's payment totals. The hash must
 // survive a restart and be included in backups.
 func TestClosedDaysAreKept(t *testing.T) {
 	log := newTestLog()

@@ -11,7 +11,7 @@ import (
 //
 // It reads through a write transaction that it never commits. Unlike a plain reader, a transaction
 // also finds listings whose key has [risk.ListingKey.Beside] set, and it prefetches listings, which
-// speeds up a list that was reported before.
+// speeds up the comparison if the same list was reported before.
 func (s *Store) CompareReports(comparison *risk.Comparison, at int64) (result risk.Compared, err error) {
 	err = s.newest(func(m *meta, _ *badger.Txn) error {
 		scratch := &Store{opts: s.opts} // shares no mutable state with Apply

@@ -15,8 +15,9 @@ func (s *Store) Listings(ctx context.Context, visit func(*risk.ListingDetail) er
 	return s.Export(ctx, func(*risk.Listing) bool { return true }, visit)
 }
 
-// Export calls visit for each linked listing in the newest state that isWanted accepts, in the
-// order in which the listings were first reported. The listing passed to isWanted has no body.
+// Export calls visit for each listing in the newest state that is linked (see below) and that
+// isWanted accepts, in the order in which the listings were first reported. The listing passed to
+// isWanted has no body.
 //
 // A link is an index entry that points from a [risk.ListingKey] to the newest listing with that
 // key. Older listings with the same key are unlinked.

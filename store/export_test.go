@@ -87,7 +87,7 @@ func TestExportOfADamagedStateFails(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
 			mustApply(t, s, log.entries[:firstEntries])
-			mustApply(t, s, log.entries[firstEntries:]) // advances the version beyond the link's
+			mustApply(t, s, log.entries[firstEntries:]) // the state is now newer than the listing's link
 			damage(t, s, risk.ListingRecordKey(id))
 			if err := s.Listings(ctx, func(*risk.ListingDetail) error { return nil }); !errors.Is(err, ErrDamaged) {
 				t.Errorf("got %v, want ErrDamaged", err)

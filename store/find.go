@@ -69,8 +69,8 @@ func (p *ListingCursor) close() {
 func (p *ListingCursor) Listing() (*risk.ListingDetail, error) { return standingAt(p.txn, p.item) }
 
 // Subject returns the listings that a payment check would use for this listing's subject. The
-// argument standing must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the same
-// result, but is three times as expensive.
+// argument standing must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the
+// same result, but is three times as expensive as Subject.
 func (p *ListingCursor) Subject(standing *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
 	prefix := subjectPrefix(p.Key.Kind, p.Key.Token)
 	if p.subjectLinks == nil {

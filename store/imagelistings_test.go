@@ -73,7 +73,8 @@ func TestImageOfProtocol8WithWrongBodyIsRefused(t *testing.T) {
 	}
 }
 
-// Programs of protocol 7 need each body as a part of its own, wherever the sender stores it.
+// Programs of protocol 7 expect each body as a separate part of the state's image, even if the
+// sender stores the body in its listing's record.
 func TestImageOfProtocol7HasEachBodyApart(t *testing.T) {
 	log := newTestLogOf(7)
 	log.publish(log.acquirer, "", 1, 2)

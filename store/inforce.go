@@ -23,8 +23,8 @@ type inForce struct {
 // inForceCount records that n listings are in force at a given time, in Unix milliseconds.
 type inForceCount struct{ at, n int64 }
 
-// recountMillis returns the maximum age of a count in milliseconds, given the number of listings in
-// the state.
+// recountMillis returns how old a count may get before a recount is due, in milliseconds, given the
+// number of listings in the state.
 func recountMillis(listings uint64) int64 { return int64(listings / 10) }
 
 // inForceChange holds a listing's [risk.InForceUntil] time before and after a change.

@@ -11,9 +11,10 @@ import (
 // errNoBody reports a listing without a body. That indicates damage, except in a replay.
 var errNoBody = errors.New("has no body")
 
-// addSource attaches the source to a listing that links a merchant's new number to a case; see [risk.LinkOrigin]. The
-// source of a listing that has ended long ago may have been removed. If a replay lacks the body of the source, the
-// content of the link replaces it.
+// addSource loads the source of s and attaches it. s must be a link: a listing that extends another
+// listing, its source, to a merchant's new number; see [risk.LinkOrigin]. If the link ended long
+// ago, its source may have been removed, and nothing is attached. If a replay lacks the source's
+// body, the link's body is used in its place.
 func addSource(txn *badger.Txn, s *risk.ListingDetail) error {
 	id := s.Listing.Item.Origin.LinkSource()
 	raw, err := get(txn, risk.ListingRecordKey(id))

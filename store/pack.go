@@ -17,7 +17,7 @@ import (
 //
 // A tile is a group of 256 consecutive leaves. Once two complete tiles follow it, a tile is
 // compressed into a single record, called a pack. Tree hashes that can be recomputed from the pack
-// are deleted.
+// are deleted. The key and value of a pack are:
 //
 //	P | u64 tile  ->  zstd(ledger.EncodeEntries of its 256 leaves)
 //
@@ -243,7 +243,7 @@ func (g *generation) hashes(txn *badger.Txn) ledger.HashReader {
 
 // packedHash recomputes a hash that was deleted by packing. It returns nil for any other hash.
 func (g *generation) packedHash(txn *badger.Txn, index uint64) ([]byte, error) {
-	tile := index / (2 * ledger.TileWidth) // may be one too low: n leaves have < 2n hashes
+	tile := index / (2 * ledger.TileWidth) // may be one too low, because n leaves have fewer than 2n hashes
 	if index >= ledger.StoredCount((tile+1)*ledger.TileWidth) {
 		tile++
 	}

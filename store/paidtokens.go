@@ -76,7 +76,7 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	if at := j.Stats().Oldest; at != 0 {
 		return at, nil
 	}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats has no time right after opening
+	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats().Oldest is unset just after the journal is opened
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixNote}})
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {

@@ -106,9 +106,9 @@ func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err e
 // join merges old into n. The result contains the subjects of both notes, and the listings already
 // reported to the institution for each subject. It returns false if the result would be too large.
 func (n *Note) join(old *Note) bool {
-	// Start from the note with the larger ledger size, because it reflects the latest information
-	// sent to the institution. That can be the older note, if an alert updated it while the newer
-	// check was running.
+	// Start from the note that saw more of the ledger (the larger Size), because it reflects the
+	// latest information sent to the institution. That can be the older note, if an alert updated
+	// it while the newer check was running.
 	latest, other := n, old
 	if old.Size > n.Size {
 		latest, other = old, n
@@ -134,7 +134,7 @@ func (n *Note) join(old *Note) bool {
 	}
 	n.Since = min(n.Size, old.Size)
 	if len(listings) > len(latest.Told) {
-		n.Since = 0 // two listings may belong to one case, so search again
+		n.Since = 0 // two listings may belong to one case, so recheck all ledger changes
 	}
 	n.Subjects, n.Asked, n.Told, n.Size = subjects, lookups, listings, latest.Size
 	return true

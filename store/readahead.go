@@ -8,7 +8,7 @@ import (
 
 // readAheadState speeds up transactions that change listings in storage order. This is typical when
 // an institution reports the same list every night. Reading the next record from an iterator costs
-// a fifth of a lookup in badger's tables.
+// a fifth as much as a lookup in badger's tables.
 //
 // When a transaction reads two nearby listings, a sequential run begins, and the following listing
 // is prefetched. The prefetched listing is used only if package risk requests it. Any other listing
@@ -23,8 +23,9 @@ type readAheadState struct {
 	changed     map[risk.ListingID]bool // listings changed by this transaction
 }
 
-// maxSkipped is the largest gap that a run tolerates, and also the number of unrelated reads that
-// it tolerates. A list may differ slightly from the previous night's list.
+// maxSkipped is the largest gap between listings that a run tolerates, and also the number of
+// unrelated reads that it tolerates. The tolerance is needed because a list may differ slightly
+// from the previous night's list.
 const maxSkipped = 8
 
 // recordSearch updates the run after a listing had to be looked up.
@@ -103,7 +104,7 @@ func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 // linkTo returns the link for k if it provably points to the listing r. Two conditions prove this
 // without reading the link. First, r has not ended, so no other listing can have replaced it.
 // Second, the checksum of all links of k's token (see linkSum) equals the checksum of this link
-// alone.
+// alone, so the token has no other link.
 func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 	if !r.isCurrentAt(c.meta.lastAt) || r.key != k {
 		return link{}, false

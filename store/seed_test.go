@@ -3,7 +3,7 @@ package store
 import (
 	"flag"
 
-	_ "pgregory.net/rapid" // defines the flag
+	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 )
 
 // Fix the seed so that property tests are repeatable. Use -rapid.seed=0 for a random seed.

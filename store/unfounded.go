@@ -15,8 +15,8 @@ import (
 // is called unfounded. The log still contains the rejected commands, so a newer release can apply
 // them again.
 //
-// The current release never creates an unfounded state. It stops at the founding command instead;
-// see checkFounding.
+// The current release never creates an unfounded state. If it does not support the protocol
+// version, it stops at the founding command instead; see checkFounding.
 
 // IgnoredAllCommands reports whether the state is empty even though commands were read from the log.
 func (s *Store) IgnoredAllCommands() bool {

@@ -78,7 +78,7 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 
 // ProtectionsWithoutBody returns the protections that are in force at the given time but whose
 // bodies were destroyed. A protection shields a subject from being blocked by reports alone, and
-// only its body identifies the subject. This happens only after a replay of the ledger.
+// only its body identifies the subject. Such bodies are missing only after a replay of the ledger.
 func (s *Store) ProtectionsWithoutBody(at int64) (list []*risk.Protection, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list = nil

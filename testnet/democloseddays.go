@@ -11,8 +11,8 @@ import (
 )
 
 // closePastDays submits the daily payment totals ("closes the days") since the start of last month,
-// so that last month's report is complete. It leaves yesterday open for the wallet, as a task for
-// the user.
+// so that last month's report is complete. It does not submit the wallet provider's totals for
+// yesterday, so that the demo's user has a task to do.
 func (sim *simulation) closePastDays(ctx context.Context) error {
 	now := time.Now()
 	group, groupCtx := errgroup.WithContext(ctx)

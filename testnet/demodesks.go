@@ -19,7 +19,7 @@ const (
 	// acquirer not to pay out an order, and lapses after two hours without an answer.
 	firstHoldAge = 80 * time.Minute
 	// trialPayments is the number of payments for trying out a rule set. It must be large, because
-	// institutions do not disclose small counts.
+	// institutions do not tell the hub about a rule that matched only a few payments.
 	trialPayments = 2000
 	// colleague is an employee of the acquirer.
 	colleague = "Li Wei"
@@ -146,8 +146,9 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 	return c.PutDraft(ctx, drafted.Draft)
 }
 
-// makeManyPayments makes a batch of payments and reports the outcomes of most. It makes two rules
-// match at many merchants, because institutions disclose only large counts to the hub.
+// makeManyPayments makes a batch of payments and reports the outcomes of most. It shapes some
+// payments so that two of the rules match at many merchants, because institutions disclose only
+// large counts to the hub.
 func (sim *simulation) makeManyPayments(ctx context.Context) error {
 	orders, outcomes := make([]order, trialPayments), []*apiv1.PaymentOutcome{}
 	for i := range orders {

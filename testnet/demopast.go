@@ -20,19 +20,20 @@ import (
 )
 
 // The web console compares days and shows overdue tasks, so a demo that keeps running needs a
-// history. The nodes' clocks start pastDays ago and jump forward one day at a time. The narrated
-// part of the demo (the story) then takes place a few hours before the present.
+// history. The nodes' clocks start pastDays days in the past and jump forward one day at a time.
+// The narrated part of the demo (the story) then takes place a few hours before the present.
 
 const (
 	pastDays = 56
-	// One merchant received a burst of nightPayments payments, nightAgo before the demo. For a demo
-	// at 9:00, the burst is at 2:00.
+	// One merchant receives a burst of nightPayments payments. nightAgo is how long before the demo
+	// that happens: for a demo at 9:00, the burst is at 2:00.
 	nightAgo      = 7 * time.Hour
 	nightPayments = 400
 	// maxFreshAge is how old a node's data may be and still count as fresh.
 	maxFreshAge = 5 * time.Second
-	// maxClockTries limits the retries of a command that is refused for its timestamp. A node that
-	// compares clocks during a jump distrusts its own clock until the next comparison.
+	// maxClockTries limits the retries of a command that is refused for its timestamp. If a node
+	// compares its clock with the others' while the clocks jump forward, it distrusts its own clock
+	// until the next comparison.
 	maxClockTries = 50
 	// paymentsPerHour is the simulated payment rate of one institution.
 	paymentsPerHour = 9000
@@ -222,7 +223,7 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 	}
 	reports, groupCtx := errgroup.WithContext(ctx)
 	var results [2]client.ImportResult
-	for i, name := range []string{p.acquirer, p.wallet} { // the wallet reports more
+	for i, name := range []string{p.acquirer, p.wallet} { // the wallet reports more merchants than the acquirer
 		template := client.NewReport(risk.KindMerchant, p.now())
 		code := []string{"12", "12", "13", "46", "2"}[p.random.IntN(5)]
 		if err := errors.Join(template.Set("code", code), template.Set("expires", "60d")); err != nil {
@@ -308,7 +309,7 @@ func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if size = max(size, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // a retry only renews the listing
+		if size = max(size, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
 			p.nightListing = risk.ListingID{Leaf: result.From}
 		}
 	}

@@ -89,7 +89,7 @@ var exceptionCases = []struct {
 	{"allow", []string{"ip", "203.0.113.99"}},
 	{"hold_funds", []string{"email", "a@www.shop.example"}},
 	{"limit", []string{"payee.phone", phone(1), "payer.phone", phone(3)}},
-	{"step_up", []string{"payee.email", "a@www.shop.example", "payer.phone", phone(7)}}, // and the money is held
+	{"step_up", []string{"payee.email", "a@www.shop.example", "payer.phone", phone(7)}}, // the payee's money is held as well
 }
 
 // While an institution's node is down, another institution's node must give the same answers,

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// startCopy starts a second instance of a node with the same configuration. The copy actually
-// listens on different ports, so it can reach all nodes but no node can reach it.
+// startCopy starts a second instance of a node with the same configuration. The copy ignores the
+// configured ports and listens on others, so it can reach all nodes but no node can reach it.
 func (n *network) startCopy(dir string) *atomic.Pointer[node.Node] {
 	n.t.Helper()
 	cfg, err := node.LoadConfig(filepath.Join(dir, "node.yaml"))

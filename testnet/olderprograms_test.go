@@ -10,8 +10,8 @@ import (
 
 // Raising the protocol version to 3 or higher adds a record that programs of versions 1 and 2
 // cannot read, which stops them safely. The record is an empty directory of institution codes.
-// Earlier releases raised the version without adding it. In that case the next raise adds it, even
-// if the version stays the same.
+// Earlier releases raised the version without adding it. In that case the next command to raise the
+// version adds the record, even if it asks for the current version.
 func TestRaisedProtocolAddsRecordThatStopsOlderPrograms(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ raisedBefore, raiseTo uint32 }{

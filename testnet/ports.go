@@ -23,12 +23,13 @@ var (
 	triedPorts  atomic.Int32 // counts the ports that were tried
 )
 
-// reserveWindow reserves a range of windowSize ports for this process, and returns its first port.
-// The reservation is a listener on that port. Without it, two processes could choose the same free
-// port before either has started its nodes.
+// reserveWindow reserves a window, a range of windowSize ports, for this process, and returns its
+// first port. The reservation is a listener on that port. Without it, two processes could choose
+// the same free port before either has started its nodes.
 //
-// Nodes can outlive the process that reserved their range, and may be down temporarily. So
-// reserveWindow prefers a range without any listener.
+// Nodes can outlive the process that reserved their range, and the free ports in such a range may
+// belong to nodes that are only temporarily down. So reserveWindow prefers a range without any
+// listener.
 //
 // The listener is returned only to keep the garbage collector from closing it.
 var reserveWindow = sync.OnceValues(func() (int, net.Listener) {

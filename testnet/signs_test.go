@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// signRules reads payer.signs_7d, the number of recent signs of a stolen card, which earlier
-// releases do not support.
+// signRules is a rule set that reads payer.signs_7d, the number of recent signs of a stolen card.
+// Earlier releases do not support that fact.
 const signRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}

@@ -23,9 +23,10 @@ func (n *network) loadConfig(name string) node.Config {
 	return cfg
 }
 
-// A network is recovered from n1 alone, and then the other nodes start with their old data. n2
-// alone cannot confirm n1 as the leader. n2 and n3 together form a majority of the old network,
-// which causes a split brain. All nodes must report a remedy that works.
+// A network is recovered from n1 alone, and then the other nodes start with their old data. While
+// only n2 is back, it cannot confirm that n1 is the leader. Once n3 is back too, the two form a
+// majority of the old network, which causes a split brain. All nodes must report a remedy that
+// works.
 func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)

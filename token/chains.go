@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// chainAliases maps alternative names of blockchains to their short names, in addition to
-// [chainOf]. An asset that exists on only one chain counts as a name of that chain. The first
+// chainAliases maps alternative names of blockchains to their short names, in addition to the names
+// in [chainOf]. An asset that exists on only one chain counts as a name of that chain. The first
 // release treated each alias as a separate chain, so a check looks up an address under every alias.
 var chainAliases = map[string]string{
 	"btc-mainnet": "btc", "bitcoin-mainnet": "btc", "tron-mainnet": "tron", "trc-20": "tron", "usdt-trc20": "tron", "usdt-trc-20": "tron", "trc20-usdt": "tron",
@@ -63,7 +63,7 @@ func findChain(name string) (chain string, known bool) {
 func findChainInWords(words []string) (chain string, known bool) {
 	for i := 0; i < len(words); i++ {
 		word := words[i]
-		if i+1 < len(words) && isDigits(words[i+1]) { // trc and 20 are one word
+		if i+1 < len(words) && isDigits(words[i+1]) { // rejoin a name such as trc-20
 			word += words[i+1]
 			i++
 		}

@@ -14,8 +14,8 @@ import (
 // hash of an identifier.
 //
 // Identifiers of merchants and accounts begin with the code of an acquirer or bank, and one
-// institution can have several codes and names. The directory lets a check find a listing whichever
-// of them was used.
+// institution can have several codes and names. The directory lets a check find a listing no matter
+// which code or name the listing uses.
 //
 // Codes is immutable. A nil *Codes is an empty directory.
 type Codes struct {
@@ -35,8 +35,9 @@ type institution struct {
 }
 
 // maxLookupNames limits the names under which a check looks up one value, so that a check needs no
-// more than risk.MaxTokenLookups tokens. Each subject needs its tokens once per token key in use (epoch).
-// Two tokens are reserved for a branch code and a card number.
+// more than risk.MaxTokenLookups tokens. Each subject needs its tokens once per token key in use
+// (epoch). Two tokens are reserved for the additional lookups of an account: under its branch code,
+// and as a card number.
 const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory

@@ -7,7 +7,7 @@ import "strings"
 func isDamaged(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// A run of at least this many asterisks or letters x indicates masking.
+	// A run of at least minStars asterisks, or of at least minX letters x, indicates masking.
 	minStars = 2
 	minX     = 4
 )

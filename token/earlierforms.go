@@ -49,7 +49,8 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 var hasOlderForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
 // earlierForms appends other spellings under which the first release may have listed s. It covers
-// only cases with few possible spellings. The old form of the caller's own spelling is in s.Former.
+// only cases with few possible spellings. It need not cover the spelling that the caller supplied,
+// whose old form is in s.Former.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:

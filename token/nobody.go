@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NonIdentifyingReason is the reason why an identifier does not identify a single party. A listing of such a
-// value would affect all parties that have the value, such as all customers without a device id, or
-// all companies below com.cn.
+// NonIdentifyingReason is the reason why an identifier does not identify a single party. A listing
+// of such a value would affect all parties that have the value, such as all customers without a
+// device id, or all companies with a domain under com.cn.
 type NonIdentifyingReason uint8
 
 const (
@@ -76,7 +76,7 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 	case risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
 		acquirer, number, hasSlash := strings.Cut(s.Value, "/")
 		switch {
-		case !isDigits(number) && isPlaceholder(s.Value), hasSlash && (isPlaceholder(number) || isDamaged(number)): // n/a is one word
+		case !isDigits(number) && isPlaceholder(s.Value), hasSlash && (isPlaceholder(number) || isDamaged(number)): // test the whole value too, because n/a contains a slash
 			return Placeholder
 		// A merchant number is unique only within its acquirer, so the acquirer is required. An account
 		// number is useful without a bank, because it may also be a card number.
@@ -124,13 +124,13 @@ func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 }
 
 // HasNumber reports whether the part of raw after the last slash contains two different digits and
-// is not masked. It is a fast way to rule out most placeholders. The tokens of the few placeholders
-// for which HasNumber is true are in [Keyring.NonIdentifyingTokens].
+// is not masked. It is a fast way to rule out most placeholders. A few placeholders pass this test.
+// Their tokens are in [Keyring.NonIdentifyingTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
 		currentBits := characterBits[raw[i]]
-		foundBits |= currentBits | previousBits&currentBits&markX<<1 // two x in a row set markMasked
+		foundBits |= currentBits | previousBits&currentBits&markX<<1 // a second x in a row sets markMasked
 		previousBits = currentBits
 	}
 	digits := foundBits & (markX - 1)
@@ -229,8 +229,8 @@ func isZeros(value string) bool {
 	return digits != "" && strings.Trim(digits, "0") == ""
 }
 
-// missingNames are words for a missing value, and column titles. None is the full name of a person
-// or company, although Null can be a family name.
+// missingNames are words for a missing value, and column titles. No person or company has one of
+// these as its full name, although Null can be a family name.
 var missingNames = func() map[string]bool {
 	words := newSet("(null)", "[null]", "-", "--", "---", "?", "??", "???", "同上", "合计", "总计", "小计", "测试", "姓名", "账号", "账户", "卡号", "手机号", "商户号", "商户编号", "终端号", "设备号", "设备编号")
 	maps.Copy(words, missingWords)

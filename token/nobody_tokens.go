@@ -27,7 +27,8 @@ func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReas
 	return tokens
 }
 
-// nobodyValue is a normalised value that does not identify a single party.
+// nobodyValue is a normalised value that does not identify a single party, and so stands for
+// "nobody".
 type nobodyValue struct {
 	subject Subject
 	reason  NonIdentifyingReason
@@ -171,9 +172,9 @@ func formatMAC(digits, separator string) string {
 	return strings.Join(parts, separator)
 }
 
-// suffixValues returns common top-level domains, all country domains, and the usual suffixes below
-// the latter. They are generated because package publicsuffix does not export its list. A node that
-// receives the domain in plain text consults the full list instead.
+// suffixValues returns common top-level domains, all country domains, and the usual suffixes under
+// country domains, such as com.cn. They are generated because package publicsuffix does not export
+// its list. A node that receives the domain in plain text consults the full list instead.
 func suffixValues() (names []string) {
 	secondLevelLabels := []string{"com", "net", "org", "gov", "edu", "ac", "co", "or", "ne", "go", "mil", "info", "biz", "gob", "gouv", "ltd", "plc", "me", "nom", "id", "web"}
 	names = append(names, "com", "net", "org", "info", "biz", "top", "xyz", "shop", "site", "online", "vip", "club", "app", "dev", "cc")

@@ -2,8 +2,8 @@ package token
 
 import "github.com/risknet/risknet/risk"
 
-// pairBytes maps each character allowed in a simple pair to its normal form, and all other
-// characters to zero. A pair is an identifier of the form CODE/number.
+// pairBytes maps each character that appendPairTokens accepts in a pair to its normal form, and all
+// other characters to zero. A pair is an identifier of the form CODE/number.
 var pairBytes = func() (upper [256]byte) {
 	for c := byte('0'); c <= '9'; c++ {
 		upper[c] = c
@@ -19,8 +19,8 @@ var pairBytes = func() (upper [256]byte) {
 var pairKinds = [risk.Kinds]bool{risk.KindMerchant: true, risk.KindTerminal: true, risk.KindStore: true, risk.KindAccount: true}
 
 // appendPairTokens is a fast path for askText that allocates less. It appends the tokens of raw if
-// raw is a pair that needs no normalisation other than upper-casing, as most pairs sent by programs
-// do. Otherwise it returns false.
+// raw is a pair that needs no normalisation other than upper-casing, and otherwise returns false.
+// Most pairs sent by programs qualify.
 func (r *Keyring) appendPairTokens(dst []risk.TokenLookup, kind risk.Kind, raw string) (_ []risk.TokenLookup, isPair bool) {
 	var buffer [64]byte
 	if !pairKinds[kind] || len(raw) > len(buffer) {

@@ -45,7 +45,7 @@ var validators = [risk.Kinds]func(value string) error{
 }
 
 func respell(kind risk.Kind, raw string) (string, error) {
-	if trimmed := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // "a"@b is a mailbox
+	if trimmed := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // keep the quotes of an e-mail address such as "a"@b
 		raw = trimmed
 	}
 	if change := respellings[kind]; change != nil {

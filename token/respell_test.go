@@ -152,7 +152,8 @@ func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 }
 
 // Old and new programs share a network. If the first release finds a listing under some spelling, a
-// new program must find it too. Both must find listings created under protocol version 2 or older.
+// new program must find it too. Under protocol version 2 or older, both programs must find the
+// listings that either creates.
 func TestOlderListingsAreFound(t *testing.T) {
 	keyring := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {

@@ -19,7 +19,7 @@ func respellPerson(raw string) (string, error) {
 	if name, ok := named(raw); ok {
 		folded, err := fullName(nameMarks.Replace(name))
 		if err != nil {
-			return raw, nil // firstForm returns the error
+			return raw, nil // leave it to firstForm to refuse the value
 		}
 		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(folded[len(namePrefix):], " ·", "·"), "· ", "·"))
 		slices.Sort(words)

@@ -3,7 +3,7 @@ package token
 import (
 	"flag"
 
-	_ "pgregory.net/rapid" // defines the flag
+	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 )
 
 // Property tests draw the same values in each run. To draw others, use -rapid.seed=0.

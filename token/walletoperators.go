@@ -27,7 +27,7 @@ type walletOperator struct {
 
 // operatorGroups lists the built-in operators by the country of their phone numbers. Each string
 // contains all names of one operator, and the first name is the normal form. The first release
-// treated each name as a different wallet, so a check looks up all of them.
+// treated each name as a different operator, so a check looks up all of them.
 var operatorGroups = []struct {
 	callingCode, trunkPrefix string
 	names                    []string
@@ -215,7 +215,8 @@ func (o *walletOperator) nationalNumber(number string) string {
 	return number
 }
 
-// The number of digits of a phone number, without the calling code and the trunk prefix.
+// The minimum and maximum number of digits in a phone number, without the calling code and the
+// trunk prefix.
 const minNationalDigits, maxNationalDigits = 8, 10
 
 // appendCallingCodeTokens appends the tokens for the wallet's phone number written with the country

@@ -13,9 +13,9 @@ import (
 )
 
 // Lanes is the state of an LtHash, a hash of a multiset. It consists of 1,024 lanes of 16 bits.
-// Each record is hashed to an element of the same size. Adding a record adds its element lane by
-// lane, modulo 2^16. The result does not depend on the order in which records are added and
-// removed.
+// Each record is hashed to an "element", which also has 1,024 lanes. Adding a record adds its
+// element lane by lane, modulo 2^16. The result does not depend on the order in which records are
+// added and removed.
 //
 // The construction is by Bellare and Micciancio (A New Paradigm for Collision-Free Hashing, 1997),
 // with the parameters of Lewi, Kim, Maykov and Weis (Securing Update Propagation with Homomorphic

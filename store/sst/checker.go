@@ -140,7 +140,7 @@ func recoverBadger(err *error) {
 // findIndex returns the offset and length of a table's index. It reads only data[tail:].
 func findIndex(data []byte, tail int) (from, length int, err error) {
 	offset := len(data)
-	for _, part := range []*int{new(int), &length} { // checksum, index
+	for _, part := range []*int{new(int), &length} { // skip the checksum, then find the index
 		if offset -= 4; offset < tail {
 			return 0, 0, errors.New("it is cut short")
 		}

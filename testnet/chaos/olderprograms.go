@@ -85,7 +85,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 }
 
 // raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
-// the new version. At version 8 it sometimes requests a fresh network for the next run.
+// the new version. The version cannot be lowered, so at version 8 it sometimes requests a fresh
+// network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.asks["n1"]
 	network, err := hub.Network(ctx)

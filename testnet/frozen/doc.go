@@ -1,5 +1,6 @@
-// Command frozen records the data that a released version of risknet stores, so that tests can open it with every
-// later version. These commands freeze a release:
+// Command frozen records the data that a released version of risknet stores, so that tests can open
+// it with every later version. Making this recording is called freezing the release. These commands
+// do it:
 //
 //	go build -o /tmp/risknet ./cmd/risknet        # in the tree of the release
 //	go run ./testnet/frozen -program /tmp/risknet -release NAME

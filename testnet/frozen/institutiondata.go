@@ -33,7 +33,7 @@ func (s *releaseScript) reportCases() {
 }
 
 // identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedAddress is
-// an IP address whose listing would otherwise require verifying the payer.
+// an IP address whose listing requires any other payer to verify their identity.
 const (
 	identifiedPhone  = "+86 137 0013 7000"
 	identifiedDevice = "fixture-identified"

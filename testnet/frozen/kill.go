@@ -39,7 +39,7 @@ func (s *releaseScript) killDuringReports() []string {
 	for device := range acknowledged {
 		if devices = append(devices, device); len(devices) == reportsBeforeKill {
 			s.run("", "", "testnet", "kill", "--dir", s.networkPath(), "--node", "n1")
-			cancel() // or the clients would retry for 15 minutes
+			cancel() // otherwise the clients would retry for 15 minutes
 		}
 	}
 	if s.err == nil && len(devices) < reportsBeforeKill {

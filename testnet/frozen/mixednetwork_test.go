@@ -29,9 +29,9 @@ var moreSpellings13a3970 = []string{
 	"wallet\tkplus:0812345678", "wallet\tk-plus:+66812345679", "wallet\ttng:60123456789", "wallet\tecny:0022000012345678", "wallet\tmy-new-pay:user-0815",
 }
 
-// In a network of an earlier release, one institution and its node run the current version. Each
-// version must find the listings created by the other, given the same spelling. RISKNET_RELEASED is
-// the path of the released program.
+// The network runs an earlier release, except for one institution and its node, which run the
+// current version. Each version must find the listings created by the other, given the same
+// spelling. RISKNET_RELEASED is the path of the released program.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {

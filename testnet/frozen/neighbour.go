@@ -70,10 +70,10 @@ func (s *releaseScript) joinNode(dir string, addresses []string, reporter string
 		return
 	}
 	output := bufio.NewReader(out)
-	token, _ := output.ReadString('\n') // join reports a bad token
+	token, _ := output.ReadString('\n') // if the read fails, "node join" reports the bad token
 	s.run("", token, "node", "join", "--token", "-", "--dir", dir, "--raft", addresses[0], "--api", addresses[1], "--http", addresses[2], "--reporter", reporter)
 	if s.err != nil {
-		_ = invite.Process.Kill() // invite would wait for ever
+		_ = invite.Process.Kill() // the invite command would otherwise wait forever
 	}
 	_, _ = io.Copy(io.Discard, output)
 	if err := invite.Wait(); s.err == nil && err != nil {

@@ -311,8 +311,8 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	}
 }
 
-// wantAlerts changes listings that affect payments checked by the released program, and expects an
-// alert for each payment.
+// wantAlerts changes the listings of subjects whose payments the released program checked, and
+// expects an alert for each such payment.
 func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 	t.Helper()
 	ctx := await.Context(t)

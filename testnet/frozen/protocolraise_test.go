@@ -15,7 +15,7 @@ import (
 
 // The nodes of a released network are upgraded one by one. The protocol version can be raised only
 // after all of them are upgraded. Before version 5, one key can activate a rule set on both old and
-// new nodes. From version 5 on, it takes two.
+// new nodes. From version 5 on, it takes two keys.
 func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {

@@ -36,7 +36,7 @@ rules:
 `
 
 // settings contains the configuration keys that a test network would leave at their defaults, so
-// that later versions must accept every key.
+// that the saved configuration tests whether later versions still accept every key.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}

@@ -331,7 +331,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 		w.reportMerchants("member-1", names)
 		w.reportMerchants("member-2", names)
 		w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-			var confirmed []risk.ListingID // each confirmation vouches for 20 reports
+			var confirmed []risk.ListingID // each confirmation makes 20 reports count as good
 			for i := range 20 {
 				confirmed = append(confirmed, w.listings[fmt.Sprint("bad ", i)]...)
 			}

@@ -35,7 +35,8 @@ func (d *holdNetwork) askGroup(at *machine, merchant string, orders ...string) (
 	return holds
 }
 
-// concede has the wallet concede a complaint. It uses the hub's node, because its own nodes may be down.
+// concede has the wallet concede a complaint. It uses the hub's node, because the wallet's own
+// nodes may be down.
 func (d *holdNetwork) concede(merchant string) {
 	d.Helper()
 	d.complain(disputedMerchant{name: merchant})
@@ -66,8 +67,10 @@ func (d *holdNetwork) wantEntry(at *machine, want string) {
 	}
 }
 
-// A wallet with two nodes concedes complaints about three merchants: while both nodes run, while one is down, and while
-// both are down. The acquirer gets each withdrawal once. The hub's node and the ledger have nothing of the holds.
+// A wallet with two nodes concedes complaints about three merchants: while both nodes run, while
+// one is down, and while both are down. Each concession withdraws the wallet's requests to hold
+// that merchant's money. The acquirer must receive each withdrawal once. Neither the hub's node nor
+// the ledger may contain data about the holds.
 func TestConcessionWithdrawsHoldsOnceAtAnyNode(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -100,7 +103,7 @@ func TestConcessionWithdrawsHoldsOnceAtAnyNode(t *testing.T) {
 		}
 		d.wantEntry(wallets[0], "holds_conceded  2")
 		d.wantEntry(d.third, "holds_doubted  2")
-		time.Sleep(time.Minute) // every node has had its turn
+		time.Sleep(time.Minute) // give every node time to send its withdrawals
 		d.wantHoldState(d.acquirer, others[0].Id, "asked")
 		withdrawals := 0
 		if err := d.runAt(d.acquirer, func(ctx context.Context, c *client.Client) error {

@@ -121,8 +121,8 @@ func (p *twoNodePairs) testBrokenConnections() {
 	}
 }
 
-// A node's clock is further ahead than the acquirer tolerates. The node corrects for this by
-// comparing clocks with other nodes, so its request is accepted.
+// A node's clock is further ahead than the acquirer tolerates in a hold request. The node corrects
+// for this by comparing clocks with other nodes, so its request is accepted.
 func (p *twoNodePairs) testFastClock() {
 	p.wallet = p.wallets[1]
 	p.wallet.clock.set(10 * time.Minute)

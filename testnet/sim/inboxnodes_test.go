@@ -194,8 +194,8 @@ func TestPaymentsOfBothNodesAreAdded(t *testing.T) {
 	})
 }
 
-// A person takes a hold request at the first node before the second node has received it. Its late
-// arrival must not unassign it.
+// A person takes a hold request at the first node before the second node has received it. The
+// request's late arrival there must not unassign the inbox entry.
 func TestLateRequestDoesNotTakeEntryFromPerson(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

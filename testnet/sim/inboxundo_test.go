@@ -14,9 +14,9 @@ import (
 )
 
 // member-2 lists three of member-1's merchants by mistake, and undoes the listings while one of
-// member-1's nodes is down. Both nodes must then close the untouched inbox entry. The other two
-// entries must reopen, because a person still has to act: Li had taken one, and money was held for
-// the other.
+// member-1's nodes is down. Each listing has an entry in member-1's inbox. Both nodes must close
+// the entry that nobody has worked on. The other two entries must reopen, because a person still
+// has to act: an employee, Li, had taken one, and money was held for the other.
 func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

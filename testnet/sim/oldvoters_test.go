@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wantNewerState returns an error unless the node still has the wanted head and reports that it is
-// ahead of the network.
+// wantNewerState returns an error unless the node still has the ledger head want, and reports that
+// it is ahead of the network.
 func wantNewerState(m *machine, want risk.Head) error {
 	n := m.running()
 	if head := n.Head(); head != want {

@@ -101,8 +101,8 @@ type task struct {
 }
 
 // tasks returns the steps of the build, grouped into stages. All programs are compiled before any
-// package is written. Otherwise Go would see a new file in the clone and stamp the next program as
-// modified.
+// package is written. Otherwise the go command would see the package as an untracked file in the
+// clone, and would mark the version of the next program as modified.
 func (r *release) tasks(archs []string, out string) (stages [][]task) {
 	hostPlatform := runtime.GOOS + "/" + runtime.GOARCH
 	platforms := []string{hostPlatform}

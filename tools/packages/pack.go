@@ -43,7 +43,8 @@ func (r *release) writePackage(format, arch, out string) error {
 	return writeFile(path, func(target *os.File) error { return packager.Package(info, target) })
 }
 
-// packageContents writes the files to the working directory, so that the packager can read them.
+// packageContents writes the package's files to the working directory, so that the packager can
+// read them.
 func (r *release) packageContents(format, programPath string) (files.Contents, error) {
 	contents := files.Contents{{Source: programPath, Destination: programTarget, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
 	for _, f := range r.files {

@@ -57,7 +57,7 @@ func checkTag(source, tag, out string) (string, error) {
 	return changes, os.Setenv("SOURCE_DATE_EPOCH", commitTime)
 }
 
-// changelogSection returns the section of a changelog whose title begins with the tag.
+// changelogSection returns the section whose title begins with the tag.
 func changelogSection(changelog, tag string) string {
 	for _, section := range strings.Split("\n"+changelog, "\n## ")[1:] {
 		title, lines, _ := strings.Cut(section, "\n")
