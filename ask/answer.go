@@ -25,7 +25,8 @@ const (
 type Answer struct {
 	Advice Advice `json:"advice"`
 	// Settlement says what to do with the payee's money: DelaySettlement, HoldFunds, or nothing
-	// special if it is empty. Pass it to your settlement system whatever the Advice is, even Allow.
+	// special if it is empty. Pass Settlement to your settlement system whatever the Advice is,
+	// even Allow.
 	Settlement Advice `json:"settlement"`
 	// SettlementUntilMillis is when the delay ends, in Unix milliseconds. It is zero if Settlement
 	// has no fixed end. In either case, check again before you pay out.

@@ -24,7 +24,7 @@ type Config struct {
 	// program may start while the first node is down.
 	Nodes []string
 	// CA, Certificate and Key are paths of PEM files: the network's CA, and this program's
-	// certificate and key. Changed files are reloaded for each new connection.
+	// certificate and key. If the files change, new connections use the new contents.
 	CA, Certificate, Key string
 	// Institution is your institution's name. It is needed only if the certificate lacks the name
 	// because it was issued by your own CA.
@@ -42,7 +42,8 @@ const (
 	// nodeTimeout is how long to wait for one node before trying the next.
 	nodeTimeout = 500 * time.Millisecond
 	// downTimeout replaces nodeTimeout while all nodes are known to be down, so that payments do
-	// not queue up behind hung nodes. A recovered node answers well within it.
+	// not queue up behind hung nodes. It is still long enough for a node that has recovered to
+	// answer.
 	downTimeout = 100 * time.Millisecond
 	// minBackoff and maxBackoff bound the pause before retrying after all nodes have failed.
 	minBackoff, maxBackoff = 5 * time.Millisecond, 250 * time.Millisecond
@@ -295,7 +296,7 @@ func (c *Client) tryEachNode(ctx context.Context, method string, request []byte,
 	nodes := c.nodesInOrder()
 	for i, n := range nodes {
 		if hasAnswer && n.state.Load() != ready {
-			continue // its answer would be stale too
+			continue // we already have a stale answer, and this node would do no better
 		}
 		fresh, err := n.send(ctx, len(nodes)-i-1, method, request, handle)
 		if fresh {
@@ -343,7 +344,8 @@ func (c *Client) nodesInOrder() []*node {
 	return nodes
 }
 
-// recordFailure demotes a failed node until it is ready again.
+// recordFailure sets the state of a failed node, so that it is tried after the healthy nodes until
+// it is ready again.
 func (c *Client) recordFailure(n *node, state int32) {
 	if state != ready {
 		n.setState(state)

@@ -408,7 +408,7 @@ func TestNodesAreCalledWithoutWebProxy(t *testing.T) {
 	})
 }
 
-// lossyConn discards all writes once an outage is simulated after it was opened.
+// lossyConn discards all writes if an outage has been simulated since the connection was opened.
 type lossyConn struct {
 	net.Conn
 	outages       *atomic.Int32 // outages simulated so far

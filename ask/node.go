@@ -24,8 +24,8 @@ const (
 	// maxHandshakes limits concurrent TLS handshakes with one node. During a burst, reusing a few
 	// connections is cheaper for both sides than opening hundreds.
 	maxHandshakes = 4
-	// minFairTimeout is the shortest timeout that marks a node as unreachable. Missing a shorter
-	// deadline says little about the node's health.
+	// minFairTimeout is the least time that a node must have been given before a timeout marks it
+	// as unreachable. Missing a shorter deadline says little about the node's health.
 	minFairTimeout = 100 * time.Millisecond
 	// connectTimeout bounds one connection attempt, which may outlive the request that started it.
 	connectTimeout = 3 * time.Second
@@ -62,7 +62,7 @@ func (n *node) setState(state int32) {
 
 func (c *Client) newNode(address string) *node {
 	n := &node{client: c, address: address, openRequests: make(chan struct{}, maxConnections), openHandshakes: make(chan struct{}, maxHandshakes)}
-	// Proxy stays nil, because HTTPS_PROXY is meant for the web.
+	// Proxy stays nil, because HTTPS_PROXY is meant for internet traffic, not for our own nodes.
 	n.transport = &http.Transport{DialTLSContext: n.dial, MaxConnsPerHost: maxConnections + 2, MaxIdleConnsPerHost: maxConnections,
 		IdleConnTimeout: idleTimeout, DisableCompression: true}
 	return n
@@ -119,9 +119,9 @@ func (n *node) tlsConfig() *tls.Config {
 		}}
 }
 
-// send sends one request and passes the response to handle. It reserves time for the remainingNodes
-// that may be tried afterwards. Time spent waiting for a free connection does not count against the
-// node's timeout.
+// send sends one request and passes the response to handle. It reserves time for the nodes that may
+// be tried afterwards, whose number is remainingNodes. Time spent waiting for a free connection
+// does not count against the node's timeout.
 func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (fresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err

@@ -84,8 +84,8 @@ type wireSubject struct {
 }
 
 // encode returns the request as JSON. encoding/json would silently replace invalid UTF-8, so encode
-// rejects it in payment fields. An identifier with invalid UTF-8 is sent without its value, or the
-// node would look up the wrong identifier.
+// rejects it in payment fields. An identifier with invalid UTF-8 is sent without its value, because
+// the node would otherwise look up the wrong identifier.
 func (p *Payment) encode() ([]byte, error) {
 	for _, field := range []struct{ name, text string }{
 		{"transaction id", p.TransactionID}, {"amount", p.AmountDecimal}, {"currency", p.Currency}, {"mcc", p.MCC}, {"channel", p.Channel}, {"scene", p.Scene},

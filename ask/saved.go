@@ -10,8 +10,8 @@ import (
 )
 
 // readSavedAddresses returns the addresses written by saveAddresses, or nil if the file is
-// unreadable. The file need not be trusted, because each node is authenticated before it receives a
-// request.
+// unreadable. A tampered file cannot leak identifiers, because each node is authenticated before it
+// receives a request.
 func readSavedAddresses(path string) []string {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {

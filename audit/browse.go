@@ -110,7 +110,7 @@ func (l *Log) SizeAt(ctx context.Context, signed *Signed, at time.Time) (uint64,
 	return first + uint64(offset), readErr
 }
 
-// Entry returns one leaf of a checkpoint's ledger.
+// Entry returns the line that describes the leaf at index, verified against signed.
 func (l *Log) Entry(ctx context.Context, signed *Signed, index uint64) (*Line, error) {
 	if index >= signed.Size {
 		return nil, fmt.Errorf("leaf: %d is not in the ledger, which has %d", index, signed.Size)

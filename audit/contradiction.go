@@ -136,8 +136,9 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 var errChainComplete = errors.New("the chain is complete")
 
 // readChain collects the commands that prove the accused node's key: the founding of the network,
-// the additions of the administrator's (hub's) keys, and the node's registration. These are usually
-// near the start of the ledger, so readChain stops as soon as it has them all.
+// the commands that added keys of the hub (the network's administrator), and the node's
+// registration. These are usually near the start of the ledger, so readChain stops as soon as it
+// has them all.
 func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) error {
 	keyCount := 0
 	err := m.Log.Leaves(ctx, 0, signed.Size, func(first uint64, leaves [][]byte) error {

@@ -30,8 +30,8 @@ type Exchange struct {
 	Readings []NodeMessages `json:"nodes"`
 }
 
-// NodeMessages contains the messages of one node, or the error from reading them. A node that was read
-// twice has two Readings.
+// NodeMessages contains the messages of one node, or the error from reading them. A node that was
+// read twice appears twice in [Exchange.Readings].
 type NodeMessages struct {
 	Node        string               `json:"node"`
 	Institution string               `json:"institution"` // empty if the address is not in the ledger
@@ -111,7 +111,8 @@ func (s *Signers) currentNodesByInstitution(institutions map[string]bool, exclud
 	return nodes
 }
 
-// readNodes reads the institutions concurrently and adds the messages for which isWanted is true.
+// readNodes reads the nodes of all institutions concurrently, and adds to e the messages for which
+// isWanted is true.
 func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Signer, threadID string, read MessageReader, isWanted func(*apiv1.KeptMessage) bool) {
 	var group sync.WaitGroup
 	var mu sync.Mutex

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// FuzzEvidence mutates the evidence that the first of three nodes signed contradictory data.
+// FuzzEvidence mutates evidence against the first of three nodes, which signed contradictory data.
 // Mutated evidence must never accuse another node.
 func FuzzEvidence(f *testing.F) {
 	court := newTestCourt(f, 3)

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// An audit rebuilds the network's state by applying the ledger's entries (leaves) to a replica.
-// If the replica is kept, the next audit reads only new leaves. Its directory contains:
+// An audit rebuilds the network's state by applying the ledger's entries (leaves) to a replica. If
+// the replica is kept, the next audit reads only new leaves. Its directory contains:
 //
 //	state/      the state after the last leaf, and the Merkle tree's right edge
 //	seal        the hash of the state when it was closed; see Store.Fingerprint
@@ -26,8 +26,8 @@ import (
 //	signers     the nodes registered in the ledger, for `audit messages`
 //	lock        locked while an audit uses the directory
 //
-// Opening a kept replica compares its state with the seal. The replica is also compared with the
-// ledger before new leaves are applied.
+// When a kept replica is opened, its state is compared with the seal. The replica is also compared
+// with the ledger before new leaves are applied.
 const (
 	keptState         = "state"
 	keptSeal          = "seal"
@@ -130,8 +130,8 @@ func (r *Replica) closeKept() error {
 	return errors.Join(err, r.lock.Close())
 }
 
-// saveCheckpoint must be called before leaves are applied, so that the saved checkpoint always
-// covers all applied leaves.
+// saveCheckpoint writes signed to the directory of a kept replica. It must be called before leaves
+// are applied, so that the saved checkpoint always covers all applied leaves.
 func (r *Replica) saveCheckpoint(signed *Signed) error {
 	if r.options.Keep == "" {
 		return nil

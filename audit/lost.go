@@ -20,8 +20,8 @@ import (
 // A command that destroys a body leaves a [risk.Mark] in the ledger, which is a hash of the token.
 // This file uses the marks to determine whether a lost listing concerned the payment.
 
-// lostEntry is a listing that was in force at the replica's time, but whose body from that time is
-// gone.
+// lostEntry is a listing that was in force at the time of the repeated check, but whose body from
+// that time is gone.
 type lostEntry struct {
 	LostListing
 	subjectKind
@@ -32,7 +32,7 @@ type lostEntry struct {
 	hasChangedCase bool              // the case may have different members now
 
 	hasToken   bool        // its token or its mark is known
-	revision   risk.ItemID // the last revision after that time, or zero
+	revision   risk.ItemID // the last revision after the check, or zero
 	commitment risk.Hash   // hash of that revision's body
 }
 
@@ -57,8 +57,8 @@ type lostListings struct {
 	unidentified map[subjectKind]int         // counts of records with neither token nor mark
 }
 
-// findLost collects the listings that were in force at a time and have since lost their bodies. It
-// returns nil if no bodies are missing.
+// findLost collects the listings that were in force at the given time and have since lost their
+// bodies. It returns nil if no bodies are missing.
 func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error) {
 	if r.Missing == 0 {
 		return nil, nil
@@ -157,9 +157,10 @@ func (lost *lostListings) readLeaves(first uint64, leaves [][]byte) error {
 // recordDestroyed records the marks that a command left for target and for the other listings of
 // its case.
 //
-// The ledger does not say which mark belongs to which listing, so every listing gets all marks.
-// This is safe because a case has one identifier per kind and find compares kinds. If the case has
-// changed, the marks may belong to new members, so only target gets them.
+// The ledger does not say which mark belongs to which listing, so each of these listings is indexed
+// under all the marks. This is safe because a case has one identifier per kind and find compares
+// kinds. If the case has changed, the marks may belong to new members, so only target is indexed
+// under them.
 func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outcome, params risk.Params, loss LostListing) {
 	undo, _ := params.(*risk.Undo)
 	marks := outcome.Marks()

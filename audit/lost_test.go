@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An auditor can repeat a past payment check. If the check depends on a listing whose body (its
-// token and note) has been lost in any way, the answer must be reported as unknown. Checks of other
-// payments must still work.
+// An auditor can repeat a past payment check. The check may depend on a listing whose body (its
+// token and note) has since been lost. However the body was lost, the answer must be reported as
+// unknown. Checks of other payments must still work.
 func TestAnswerIsNotKnownWithoutItsListing(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	const file = "merchant,phone,note\nacq/error,,a\nacq/erased,,a\nacq/revised,,a\nacq/current,,a\nacq/shop,13800138000,a\n"

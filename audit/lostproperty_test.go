@@ -29,8 +29,8 @@ type randomLedger struct {
 	ids   []risk.ListingID
 }
 
-// A check of a past state must either find each listing with its body of that time, or report that
-// the answer is unknown. This must hold whatever later commands revised, lifted or erased.
+// A check of a past state must either find each listing with the body that it had then, or report
+// that the answer is unknown. This must hold whatever later commands revised, lifted or erased.
 func TestLostListingsAreAlwaysReported(t *testing.T) {
 	base := t.TempDir()
 	rapid.Check(t, func(r *rapid.T) {

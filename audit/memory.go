@@ -17,8 +17,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A monitor is a continuous audit. keptMonitor is its subdirectory in the audit directory.
-// keptMemory is the file there that holds its saved state and a checksum.
+// A monitor is a continuous audit. keptMonitor is the monitor's subdirectory of the audit
+// directory. keptMemory is the file in that subdirectory that holds a checksum and the
+// [savedState].
 const keptMonitor, keptMemory = "monitor", "memory"
 
 // saveInterval is the number of ledger entries (leaves) between two saves. After a crash, the

@@ -84,8 +84,8 @@ func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodie
 	return strings.Join(summaries, "; "), sealed
 }
 
-// complaintID returns the complaint that an item belongs to. It returns false for a [risk.Share]
-// item, which contains keys but no text.
+// complaintID returns the complaint that an item belongs to. It returns false for any other item,
+// and for a [risk.Share] item, which contains keys but no text.
 func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	switch p := params.(type) {
 	case *risk.Complain:
@@ -119,8 +119,8 @@ func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body [
 	return d.openShared(ctx, complaint, body)
 }
 
-// openShared decrypts a text that was shared with this institution after it was written. The key is
-// in a later step of the complaint.
+// openShared decrypts a text that was shared with this institution after it was written. Sharing
+// adds a step with the key to the complaint, so openShared fetches the complaint from the node.
 func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d.node == nil {
 		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)

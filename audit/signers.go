@@ -68,9 +68,9 @@ func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 	return s, errors.Join(err, r.Close())
 }
 
-// readSkippedLeaves reads the leaves that s still lacks because VerifyAt had applied them in an
-// earlier audit. If the saved nodes belong to a different ledger, it starts over from the first
-// leaf.
+// readSkippedLeaves reads the leaves that s still lacks after VerifyAt, which skips the leaves that
+// an earlier audit applied. If the saved nodes belong to a different ledger, it starts over from
+// the first leaf.
 func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signed, saved Signers) error {
 	isSameLedger := saved.Size <= signed.Size
 	if isSameLedger && saved.Size > 0 {

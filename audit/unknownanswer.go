@@ -12,14 +12,15 @@ import (
 )
 
 // LossCause explains why a listing lost its body. The body contains the token, the note and other
-// erasable fields. The ledger keeps only its hash. Messages call the body "words".
+// erasable fields. The ledger keeps only its hash. Messages for users call the body the listing's
+// "words".
 type LossCause string
 
 // The causes of a loss.
 const (
 	LossByLift      LossCause = "error"    // the listing was ended as an error
 	LossByUndo      LossCause = "undone"   // the report that created the listing was undone
-	LossByRestore   LossCause = "restored" // an undo restored the listing's earlier body
+	LossByRestore   LossCause = "restored" // a revision was undone, which discarded its body
 	LossByErasure   LossCause = "erased"   // the hub ordered the body to be erased
 	LossByRevision  LossCause = "revised"  // a revision replaced the body
 	LossUnexplained LossCause = "removed"  // no later ledger entry explains the loss

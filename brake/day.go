@@ -9,18 +9,18 @@ import (
 )
 
 // DayCounter counts payments on the first day of a rule set, and "blames" the rules that stop too
-// many of them. It counts only payments of known payers, who have paid before.
+// many of them. It counts only payments of known payers, meaning those who have paid before.
 //
 // A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 
 	mu               sync.Mutex
-	bets             bets
+	bets             bets    // the evidence that the limit is exceeded; see evidence.go
 	seenPayers       *Payers // payers with a stopped payment; each counts once
 	countedStops     []stop  // recent stops that count as evidence
 	passedAtLastStop uint64  // passedPayments at the last counted stop
-	excusedPayments  uint64  // left over from recount; added to the next stop as passed
+	excusedPayments  uint64  // payments that recount treated as passed; carried to the next stop
 
 	blamed          []string
 	stoppedPayments uint64
@@ -39,7 +39,7 @@ const (
 	seenPayersCapacity = 1 << 17
 
 	// maxCountedStops is the number of stops kept for finding the harmful rules. A few hundred
-	// suffice for a set that stops 1.5 times its limit.
+	// suffice for a set that stops 1.5 times as many payments as its limit allows.
 	maxCountedStops = 1 << 13
 )
 
@@ -65,7 +65,7 @@ func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.allBlamed(stops) {
-		return nil // checked before the rules were reverted
+		return nil // the payment was checked before the rules were reverted
 	}
 	d.stoppedPayments++
 	if !d.seenPayers.add(payer) {

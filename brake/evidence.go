@@ -15,10 +15,11 @@ import "math"
 // the probability above still holds.
 //
 // A single payee whose payments are rightly stopped must not trip the brake. So a payee counts only
-// once in any ten consecutive stops. Among n stops, at least 0.9(n-1) then involve other payees.
-// With r = p1/p0, a bet on those stops alone would grow by at least r^(0.9(n-1)). Each stop
-// therefore multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9. This
-// keeps the capital at or below the capital of a bet on the other payees alone.
+// once in any ten consecutive stops. Whichever payee we single out, at least 0.9(n-1) of n counted
+// stops then involve other payees. With r = p1/p0, a bet on those stops alone would grow by at
+// least r^(0.9(n-1)). Each stop therefore multiplies the capital by only r^0.9, and the initial
+// stake is divided by r^0.9. This keeps the capital at or below the capital of a bet on the other
+// payees alone.
 
 const (
 	// requiredGrowth is the factor by which the capital must grow to trip the brake. It limits
@@ -32,8 +33,8 @@ const (
 	// minimum number of stops that can trip the brake.
 	minPayees = 10
 
-	// minBound is the smallest supported bound. With a smaller bound, a few stops a day would trip
-	// the brake.
+	// minBound is the smallest supported bound. With a smaller bound, just a few stops a day would
+	// trip the brake.
 	minBound = 0.0001
 )
 

@@ -25,7 +25,7 @@ type activeRules struct {
 	program  *rules.Program // the newest set that compiles; nil for none
 	rulesOff []RuleOff      // rules of program that are turned off
 
-	activeSince    int64          // activation time in Unix ms; 0 disables the first day
+	activeSince    int64          // activation time in Unix ms; 0 disables the comparison during [FirstDay]
 	stopLimit      uint32         // see [Batch]
 	formerSet      RuleSet        // the set before program; version 0 for none
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
@@ -33,8 +33,8 @@ type activeRules struct {
 	brakedRules    []string       // ids of braked rules in program
 	amountRules    []string       // ids of rules that test the amount; see [signs]
 
-	stagedProgram *rules.Program         // a set that runs in shadow; nil for none
-	stagedNames   map[*rules.Rule]string // names of the rules of stagedProgram in verdicts
+	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
+	stagedNames   map[*rules.Rule]string // what verdicts call each rule of stagedProgram
 
 	periods []period // sorted by end; the last period never ends
 }
@@ -80,7 +80,7 @@ func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 	case program == nil:
 	case index == 0:
 		sets.activeSince, sets.stopLimit, sets.formerSet, sets.formerRulesOff = b.ActiveSince, b.StopLimit, b.FormerSet, b.FormerRulesOff
-	case program == old.program: // the program stays, and so does its brake
+	case program == old.program: // same program: keep its first-day settings
 		sets.activeSince, sets.stopLimit, sets.formerSet, sets.formerRulesOff = old.activeSince, old.stopLimit, old.formerSet, old.formerRulesOff
 	case index+1 < len(b.Rules):
 		sets.formerSet = b.Rules[index+1]
@@ -107,8 +107,8 @@ func (a *activeRules) setStaged(staged *rules.Program) {
 }
 
 // replace returns the rule sets that take the place of old. Braked rules stay braked if the
-// program's text is unchanged and its stop limit was not raised. The result is cached for the same
-// old.
+// program's text is unchanged and its stop limit was not raised. A repeated call with the same
+// argument returns the cached result.
 func (n *nextRules) replace(old *activeRules) *activeRules {
 	if n.replacement == nil || n.replaced != old {
 		next := n.sets

@@ -100,8 +100,8 @@ func (w *work) isStoppedByFormer() bool {
 }
 
 // appendStopping appends the ids of the active rules that stop the payment. If the rule set's
-// on_error advice stops payments, rules that failed count too. So does w.missedRule, which could
-// not be decided because the payment has an unknown field value.
+// on_error advice stops payments, rules that failed count too. So does w.missedRule, a rule that
+// could not be decided because the payment has an unknown field value.
 func (w *work) appendStopping(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {

@@ -293,9 +293,9 @@ func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 	}
 }
 
-// Only the former set mentions the channel "kiosk". To the active set it is an unknown value, so
-// the rule "web" cannot be decided and stops the payment. While that rule is braked, the payment
-// must pass again.
+// Only the former set mentions the channel "kiosk". The active set does not know that value, so the
+// rule "web" cannot be decided and stops the payment. While that rule is braked, the payment must
+// pass again.
 func TestWordsOfTheFormerSetAreKnownWhileRulesAreBraked(t *testing.T) {
 	former := newRuleSet(1, "", "home observe payment.channel == \"kiosk\"", "web deny payment.channel == \"fax\"")
 	active := newRuleSet(2, "", "web deny payment.channel == \"fax\"")

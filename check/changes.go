@@ -7,15 +7,17 @@ import "sync/atomic"
 // [VelocityCounters.AppendChanges] periodically, and [VelocityCounters.Restore] at the next start. None of these
 // calls blocks a check. The data is saved in chunks of limited size, called portions.
 
-// dirtyBits has one bit per table entry, which is set if the entry changed since the last take. A
-// bit that is already set is not written again, so frequent payers add no cost.
+// dirtyBits has one bit per table entry, which is set if the entry changed since its bit was last
+// cleared by [dirtyBits.take]. A bit that is already set is not written again, so frequent payers
+// add no cost.
 type dirtyBits []uint64
 
 func newDirtyBits(size int) dirtyBits { return make(dirtyBits, (size+bitsPerWord-1)/bitsPerWord) }
 
 const bitsPerWord = 64
 
-// set marks an entry as dirty. Call it after changing the entry. It does nothing if m is nil.
+// set marks an entry as dirty. Call it after changing the entry. It does nothing if m is nil, as it
+// is when changes are not tracked.
 func (m dirtyBits) set(index uint64) {
 	word := index / bitsPerWord
 	if word >= uint64(len(m)) {
@@ -77,9 +79,10 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// A portion normally includes only the payments of the last two minutes. It includes the last day
-// for a group that was renewed or whose older entries changed. So call AppendChanges at least every
-// two minutes, or call [VelocityCounters.MarkGroupChanged] for all groups first.
+// A portion normally includes only the payments of the last two minutes. It includes the payments
+// of the last day for a group that was passed to MarkGroupChanged, or whose older entries changed.
+// So call AppendChanges at least every two minutes, or call [VelocityCounters.MarkGroupChanged] for
+// all groups first.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {

@@ -12,9 +12,10 @@ import (
 )
 
 // A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
-// counter window is divided into eight buckets.
+// counter window is divided into eight buckets. The byte layout of each type follows. The left
+// column is a field's encoding or its size in bytes.
 //
-// subjects: byte 1, then for each subject
+// A subjects portion is the byte 1, then for each subject
 //
 //	8       hash of its token; see hashKey
 //	varint  time from its last payment to this portion, in milliseconds
@@ -33,14 +34,15 @@ import (
 //	    bytes   the bit index of each counterparty; for 8 or more counterparties,
 //	            the whole bitmap in 8 bytes
 //
-// payments: byte 2, uvarint number of sets in the table, then for each set with entries
+// A payments portion is the byte 2, the number of sets in the [paymentTable] as a uvarint, and then
+// for each set with entries
 //
 //	uvarint its index minus the index of the previous set
 //	byte    bitmap of the entries that follow
 //	8       each entry
 //
-// habits: byte 3, then for each subject the 24 bytes of its [habitEntry]. Earlier releases skip
-// this portion.
+// A habits portion is the byte 3, then for each subject the 24 bytes of its [habitEntry]. Earlier
+// releases skip this portion.
 //
 // Fixed-size numbers are little-endian.
 const (

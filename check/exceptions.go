@@ -11,8 +11,8 @@ import (
 )
 
 // Exception is an institution's local override of the advice for some tokens (hashed identifiers).
-// Each value represents one change. All tokens of an import share one Exception, even if there are
-// a million.
+// An Exception records one change: the override was either set or removed. All tokens of an import
+// share one Exception, even if there are a million.
 type Exception struct {
 	Kind    risk.Kind
 	Scope   risk.Scope
@@ -36,7 +36,8 @@ type Exception struct {
 	Changed int64
 	By      uint64
 	// Keep is the time until which the change must be stored, even if the exception has ended.
-	// Until then, a node that was offline may still hold an older change.
+	// Until then, a node that was offline may come back with an older change, which this one must
+	// override.
 	Keep int64
 }
 
@@ -50,9 +51,9 @@ func (e *Exception) HasListing() bool { return !e.Reporter.IsZero() }
 // exception to a listing by time when Leaf is unknown.
 const relistMillis = int64(time.Hour / time.Millisecond)
 
-// MayBelongToListing reports whether the exception may be tied to a given listing of e.Reporter. leaf and
-// reportedAt are the ledger index and the time of that listing's first report. A subject that was
-// lifted and reported again has a different listing.
+// MayBelongToListing reports whether the exception may be tied to a given listing of e.Reporter.
+// leaf and reportedAt are the ledger index and the time of that listing's first report. If a
+// listing is lifted and its subject is reported again, the result is a different listing.
 func (e *Exception) MayBelongToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
 		return reportedAt <= e.Changed+relistMillis
@@ -86,8 +87,8 @@ type ExceptionChange struct {
 // shorter recentRows.
 type Exceptions struct {
 	hasher     hasher
-	filter     *index // only its bloom filter is used; nil for the empty set
-	distinct   []Exception
+	filter     *index         // only its bloom filter is used; nil for the empty set
+	distinct   []Exception    // the exceptions that the rows refer to
 	recentRows []exceptionRow // sorted; replaces rows of baseRows with the same key
 	baseRows   []exceptionRow // sorted
 }
@@ -284,7 +285,7 @@ func (x *Exceptions) fold(now int64) {
 		return
 	}
 	x.filter = &index{blocks: x.filter.blocks, bloom: x.filter.bloom.Copy()}
-	x.addToFilter(added) // added uses the old indexes, so do this first
+	x.addToFilter(added) // these rows still refer to the old x.distinct
 	x.distinct, x.baseRows, x.recentRows = distinct, kept, nil
 }
 

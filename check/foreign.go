@@ -42,8 +42,8 @@ func (f *ForeignDetails) addListings(token risk.Token, list []risk.ListingDetail
 	}
 }
 
-// addRemaining sets OnError. If a subject is listed, it also runs the rules again as if no subject
-// were listed.
+// addRemaining sets OnError. If a subject is listed, it also fills Unlisted by running the rules
+// again as if no subject were listed.
 func (f *ForeignDetails) addRemaining(w *work) {
 	f.OnError = w.errorAdvice()
 	switch {
@@ -79,7 +79,8 @@ func (f *ForeignDetails) addUnlisted(w *work, program *rules.Program, facts *rul
 	clear(f.decision.Unknown) // release the strings of the caller's query
 }
 
-// withoutListings returns the facts that do not depend on listings.
+// withoutListings returns the facts that do not depend on listings: whether the subject is present,
+// and its payment counters (Moves).
 func withoutListings(a *rules.SubjectFacts) rules.SubjectFacts {
 	return rules.SubjectFacts{Present: a.Present, Moves: a.Moves}
 }

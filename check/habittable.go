@@ -13,8 +13,8 @@ import (
 )
 
 // habitTable stores the amount statistics ([habit]) of subjects that were evicted from the slots of
-// [VelocityCounters]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can remember
-// every customer for a month, even if the slots fill up within minutes.
+// [VelocityCounters]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can
+// remember every customer for a month, even if the slots fill up within minutes.
 //
 // A subject is either in a slot or in this table. Its next payment moves it back to a slot. The
 // table starts small and grows up to a limit; see [VelocityCounters.GrowHabits].
@@ -55,10 +55,10 @@ type habitSet struct {
 	_        uint64
 }
 
-// habitEntry is one subject's habit, packed into three words:
+// habitEntry is one subject's habit, packed into three 64-bit words as follows:
 //
 //	hash     hash of the subject's token; 0 for a free entry
-//	state    from the top: the lower half of the [signs] (7 bits), time of the last payment in
+//	state    from the high bits: the lower half of the [signs] (7 bits), time of the last payment in
 //	         minutes (26 bits), number of payments (16 bits), three currency letters (5 bits each)
 //	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits hold the
 //	         upper half of the signs instead, so the sum is accurate to five digits
@@ -125,8 +125,8 @@ func (e habitEntry) withSigns(s signs) habitEntry {
 func (e habitEntry) currency() uint32 { return unpackCurrency(uint32(e.state)) }
 
 // withLongerHistory returns e with the habit of older, if older covers more payments in the same
-// currency. Two entries for one subject can arise if contention prevented a check from reading the
-// first.
+// currency. A subject can get a second entry if lock contention kept a check from reading its
+// existing one.
 func (e habitEntry) withLongerHistory(older habitEntry) habitEntry {
 	if older.count() > e.count() && older.currency() == e.currency() {
 		const habitMask = uint64(1)<<minuteShift - 1
@@ -145,7 +145,8 @@ func (e habitEntry) rank() uint64 {
 }
 
 // SetMaxHabits enables the habit table and lets it grow to the given number of subjects. Call it
-// before TrackChanges and before the first check. Without it, a subject's habit is lost with its slot.
+// before TrackChanges and before the first check. Without the table, a subject's habit is lost when
+// the subject is evicted from its slot.
 func (d *VelocityCounters) SetMaxHabits(subjects int) {
 	d.habits.limit = (subjects + habitsPerSet - 1) / habitsPerSet
 	d.habits.current.Store(d.habits.newSets(min(d.habits.limit, max(minHabitSets, len(d.slots)/slotsPerSet))))
@@ -324,7 +325,8 @@ func (s *habitSet) store(i int, e habitEntry) {
 	atomic.StoreUint64(&s.amounts[i], e.amounts)
 }
 
-// The values of put's onConflict, which applies if the subject already has an entry.
+// Values for the onConflict parameter of [habitSets.put]. They say what to do if the subject
+// already has an entry.
 const (
 	keepExisting      = iota
 	keepLongerHistory // see withLongerHistory

@@ -78,8 +78,8 @@ func (scope identityScope) keys(subjects []Subject) (keys []IdentityKey) {
 }
 
 // DeviceKeys returns the keys under which a failed identity check is stored. A failure cancels all
-// earlier identity checks on the device, because the same person may have passed them with other
-// identifiers.
+// earlier identity checks on the device, because the person who failed may have passed those checks
+// using other payer identifiers.
 func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 	for i := range subjects {
 		if device := &subjects[i]; device.IsPayersDevice() {
@@ -160,7 +160,7 @@ func (w *work) applyIdentityCheck(q *Query) {
 	}
 	w.verdict.Advice = risk.Allow
 	for i := range w.verdict.Reasons {
-		if advice := w.verdict.Reasons[i].Advice; advice != risk.StepUp { // the identity check was the step-up
+		if advice := w.verdict.Reasons[i].Advice; advice != risk.StepUp { // the identity check satisfies step_up
 			w.verdict.Advice = max(w.verdict.Advice, advice)
 		}
 	}
@@ -248,8 +248,8 @@ func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) 
 	return nil
 }
 
-// isPlaceholder reports whether a subject is a placeholder, such as an e-mail address that means
-// "none".
+// isPlaceholder reports whether a subject is a placeholder, a dummy value that many people share,
+// such as an e-mail address that means "none".
 func (w *work) isPlaceholder(q *Query, subject int) bool {
 	for i := range q.Subjects[subject].Asked {
 		if q.Subjects[subject].Asked[i].Kind == q.Subjects[subject].Kind && w.checker.isPlaceholder(q, subject, i) {

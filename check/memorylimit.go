@@ -3,7 +3,7 @@ package check
 import "github.com/risknet/risknet/risk"
 
 // limitedSource is a Source that stops iterating over tokens when ensureMemory fails. This aborts
-// the build of a filter that would not fit in memory.
+// the build of a filter that would not fit in memory. ensureMemory is [Config.Room].
 type limitedSource struct {
 	Source
 	ensureMemory func(keys int) error

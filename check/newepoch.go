@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// formerHash returns the hash that a subject had before the network rotated its token key, which
-// starts a new epoch. It returns 0 if the subject has tokens of only one epoch.
+// formerHash returns the hash that a subject had before the network rotated its token key and so
+// started a new epoch. It returns 0 if the subject has tokens of only one epoch.
 func formerHash(s *Subject) uint64 {
 	newest := risk.OwnToken(s.Kind, s.Asked)
 	for i := range s.Asked {

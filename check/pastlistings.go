@@ -13,8 +13,8 @@ import (
 //
 // It reconstructs the past from the current records, by dropping listings that were reported later
 // and reviving listings that have ended since. It cannot reconstruct a listing that was revised or
-// destroyed. To detect that, first call Weigh with the original policy. If the result differs from
-// the original answer, the reconstruction is unreliable.
+// destroyed. To detect such a listing, first call Weigh with the original policy. If the result
+// differs from the original answer, the reconstruction is unreliable.
 type PastListings struct {
 	checker     *Checker
 	view        View
@@ -68,8 +68,8 @@ func (p *PastListings) readLists(ledgerSize uint64) error {
 	return nil
 }
 
-// listingsAt rewinds the listings to paymentTime and ledgerSize. A listing that ended in the same
-// millisecond counts as in force.
+// listingsAt rewinds the listings to paymentTime and ledgerSize. A listing that ended exactly at
+// paymentTime counts as in force.
 func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64) []risk.ListingDetail {
 	list = slices.DeleteFunc(slices.Clone(list), func(s risk.ListingDetail) bool { return s.Listing.ID.Leaf >= ledgerSize })
 	for i := range list {

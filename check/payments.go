@@ -11,12 +11,13 @@ import (
 )
 
 // paymentTable remembers which payments were already counted for which subjects. A payment that is
-// checked several times is thus counted once, and does not count against itself.
+// checked several times is thus counted once, and a repeated check does not see it as an earlier
+// payment.
 //
 // The table is a fixed array of 64-bit entries, grouped into sets of eight that share a cache line.
 // A new entry replaces the oldest entry of its set. Two goroutines that add the same payment at
-// once choose the same position, because an entry is only ever replaced by a newer one. So the
-// loser of the race finds the winner's entry.
+// once choose the same position, because an entry is only ever replaced by a newer one. One
+// compare-and-swap then fails, and that goroutine searches again and finds the other's entry.
 type paymentTable struct {
 	entries []uint64
 	sets    uint64
@@ -26,9 +27,10 @@ type paymentTable struct {
 	newSets, changedSets dirtyBits
 }
 
-// From the top bit down, an entry holds a hash of payment and subject, the time of counting in
-// ticks, and change flags. One flag says that the amount was added to the subject's habit. The
-// others say, for each counter window, that the counterparty was new. A zero entry is free.
+// From the top bit down, an entry holds a hash of payment and subject, the time at which the
+// payment was counted (see [tick]), and flags that record what counting it changed. One flag says
+// that the amount was added to the subject's habit. The others say, for each counter window, that
+// the counterparty was new. A zero entry is free.
 const (
 	changeBits   = 1 + rules.Windows
 	tickBits     = 18 // 22 days; after that, an old entry looks new again
@@ -39,8 +41,8 @@ const (
 )
 
 // A payment without a transaction id is identified by its parties, amount and time. The time, in
-// ticks, is stored in the timeMask bits of the hash, so that find can match a nearby time. It wraps
-// around after five days.
+// ticks, is stored in the timeMask bits of the hash, so that find can match a nearby time. The
+// stored time wraps around after five days.
 const (
 	timeShift = 3 // the lower bits select the position in a set
 	timeMask  = math.MaxUint16 << timeShift
@@ -55,7 +57,9 @@ func withTime(hash uint64, paymentTime int64) uint64 {
 	return hash&^timeMask | uint64(paymentTime/tick)<<timeShift&timeMask
 }
 
-// isNear reports whether an entry and a hash belong to the same payment without a transaction id.
+// isNear reports whether an entry and a hash belong to the same payment, for a payment without a
+// transaction id. The two must be equal except for their times, which may differ by up to
+// maxTimeDifference.
 func isNear(entry, hash uint64) bool {
 	stored := entry >> hashShift
 	difference := int16(stored>>timeShift) - int16(hash>>timeShift) // int16 wraps around, like the time
@@ -160,7 +164,7 @@ func (p *paymentTable) add(place entryPlace, hash uint64, now int64) entryPlace 
 		}
 		place = p.find(hash, now, place.hasID)
 	}
-	return entryPlace{} // not recorded, so another query counts it again
+	return entryPlace{} // gave up; a repeated query will count the payment again
 }
 
 // finish stores the change flags in the payment's entry. If counted is false, it removes the entry

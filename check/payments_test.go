@@ -27,8 +27,8 @@ func newPayerTest(t *testing.T, rules string) *payerTest {
 	return test
 }
 
-// check checks a payment to a payee. It returns the payer's counters as the rules saw them, and the
-// advice.
+// check runs a check of a payment to the given payee. It returns the payer's counters as the rules
+// saw them, and the advice.
 func (test *payerTest) check(p risk.Payment, payee int) (rules.Velocity, risk.Advice) {
 	test.t.Helper()
 	test.q = queryFor(Key{risk.KindMerchant, risk.Token{9, byte(payee), byte(payee >> 8)}})

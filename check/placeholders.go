@@ -4,8 +4,8 @@ import "github.com/risknet/risknet/risk"
 
 // dropPlaceholderListings filters the listings of a placeholder, which is a value that many people
 // share, such as the device id 0; see [Config.Nobody]. Only the hub's listings are kept, because
-// those are deliberate. Otherwise one careless report could stop every customer without a device
-// id, or every company under com.cn.
+// the hub (the network operator) lists such a value only on purpose. Otherwise one careless report
+// could stop every customer without a device id, or every company whose domain ends in com.cn.
 func (w *work) dropPlaceholderListings(q *Query, subject int, asked *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
 	if w.checker.config.Nobody == nil {
 		return list

@@ -3,7 +3,7 @@ package check
 // Products lists the payment products that the payee's acquirer may use.
 type Products struct {
 	IDs   string // separated by spaces
-	InUse bool   // true if any acquirer may use any product
+	InUse bool   // true once the hub has opened some product to some acquirer
 	Note  *Note  // set if IDs is empty because the query has an error
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// reachSets is the number of evenly spaced sets that [VelocityCounters.Retention] samples.
+// reachSets is the number of evenly spaced sets of slots that [VelocityCounters.Retention] samples.
 const reachSets = 1024
 
 // VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.

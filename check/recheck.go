@@ -6,9 +6,9 @@ import (
 )
 
 // CheckAgain re-checks an earlier payment against the current listings, exceptions and rules. The
-// payment counters and usual amounts are taken from earlier, the facts of the original check, and
-// the payment is not counted again. CheckAgain ignores the payer's identity checks, so it may
-// advise step_up where Check would advise allow.
+// payment counters and usual amounts are taken from the argument earlier, which holds the facts of
+// the original check. The payment is not counted again. CheckAgain ignores the payer's identity
+// checks, so it may advise step_up where Check would advise allow.
 func (c *Checker) CheckAgain(q *Query, earlier *rules.Facts, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -26,7 +26,8 @@ func (c *Checker) CheckAgain(q *Query, earlier *rules.Facts, v *risk.Verdict) er
 	return nil
 }
 
-// copyVelocity copies the subjects' counters and usual amounts from the earlier check.
+// copyVelocity copies the subjects' counters and usual amounts (the Moves fields) from the earlier
+// check.
 func (w *work) copyVelocity(earlier *rules.Facts) {
 	w.setFacts.Moves = true
 	for i := range w.facts.ByRole {

@@ -12,18 +12,20 @@ import (
 type Restorer struct {
 	d   *VelocityCounters
 	now int64
-	// restored holds the restoredMark of each slot's restored subject. Later records for the same
-	// subject are older, and are ignored.
+	// restored holds, for each slot, the restoredMark of the subject that was restored into it.
+	// Portions arrive newest first, so any further record of that subject is out of date and is
+	// ignored.
 	restored []uint32
 	record   savedSubject
 
 	Subjects int   // restored subjects
-	Payments int   // restored payments, which are not counted again
+	Payments int   // restored payments; checking one again will not count it twice
 	Newest   int64 // time of the newest payment in Unix ms; 0 if none
 	// Ahead is the number of records that were ignored because their time is in the future.
 	Ahead int
-	// Resized is true if payments were ignored because the size passed to [NewVelocityCountersWithPayments] changed.
-	// Such a payment is counted twice if it is checked again.
+	// Resized is true if saved payments were ignored, because the size passed to
+	// [NewVelocityCountersWithPayments] has changed since they were saved. Such a payment is
+	// counted twice if it is checked again.
 	Resized bool
 }
 

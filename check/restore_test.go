@@ -56,7 +56,8 @@ func newPhoneKey(i int) Key {
 	return k
 }
 
-// After a restart, rules see the same counts as without it, and no payment is counted twice.
+// After a restart, rules see the same counts as if the node had kept running, and no payment is
+// counted twice.
 func TestRestartKeepsTheCounts(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 7))
@@ -207,8 +208,8 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	}
 }
 
-// With less memory than before, the longest idle subjects are dropped. No payments are restored,
-// because the payment table has a different size.
+// With less memory than before, the subjects that have been idle longest are dropped. No payments
+// are restored, because the payment table has a different size.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewVelocityCounters(4000), &savedPortions{}
 	d.TrackChanges()

@@ -7,21 +7,24 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A verdict contains advice for the payer and advice for the payee's money. The code in this file matters only for
-// verdicts that have reasons.
+// A verdict advises separately on the payment and on its settlement, that is, on when the payee
+// gets the money. This file computes the settlement advice. It has an effect only on verdicts that
+// have reasons.
 
-// payeeListings has the data about the payee's listings that is needed after all subjects were looked up.
+// payeeListings collects data about the payee's listings while the subjects are looked up. The
+// settlement advice is computed from it afterwards.
 type payeeListings struct {
 	listed      rules.Party           // the payee's subjects whose listings the rules see
-	started     []*risk.ListingDetail // listings with the start of a delay, in any state
+	started     []*risk.ListingDetail // listings that started a settlement delay, even if ended
 	unconfirmed []firstReport
-	endangering []*risk.ListingDetail // memory for weighPrepayments
+	endangering []*risk.ListingDetail // scratch buffer for weighPrepayments
 }
 
-// firstReport is a credible report about prepaid money that no second origin has confirmed.
+// firstReport is a credible report that money paid to a merchant in advance is at risk. No report
+// from a second origin has confirmed it yet.
 type firstReport struct {
 	listing *risk.Listing
-	weight  int // index in the weights of the verdict
+	weight  int // index in Verdict.Weights
 }
 
 // resetPayee resets the data about the payee's listings. Most checks have no such data and return early.
@@ -37,8 +40,8 @@ func (w *work) resetPayee() {
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
 
-// addDelayStarts records the listings of a token that have started a delay. Their state and their
-// purposes do not matter, because the reporter can change both.
+// addDelayStarts records the listings of a token that have started a settlement delay. It ignores
+// their state and the purposes for which they are shared, because the reporter can change both.
 func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	for i := range list {
 		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
@@ -47,9 +50,10 @@ func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	}
 }
 
-// weighPrepayments weighs the current subject's listings whose codes endanger prepaid money. It weighs them apart
-// from the others, because a report about something else does not confirm them. The subject's weight must be the last
-// one of the verdict, and maxAdvice is its strictest advice.
+// weighPrepayments weighs those listings of the current subject whose reason codes say that money
+// paid in advance is at risk. They are weighed separately, because a report about something else
+// does not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
+// strictest advice that its listings may cause.
 func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.endangering[:0]
 	for _, s := range w.matching {
@@ -78,8 +82,8 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	}
 }
 
-// isSoftenedByComplaint reports whether a listing must not touch money, because the hub has decided so
-// or because an answer to a complaint is late.
+// isSoftenedByComplaint reports whether a listing must not affect settlement, either because the
+// hub limited it after a complaint, or because the answer to a complaint is overdue.
 func isSoftenedByComplaint(l *risk.Listing, now int64) bool {
 	return l.IsLimitedToStepUpAt(now) || l.Dispute.AtMost != 0 && l.Dispute.AtMost < risk.DelaySettlement
 }
@@ -109,12 +113,13 @@ func (w *work) setSettlement() risk.Advice {
 	return measures.Advice()
 }
 
-// isOfPayer returns the value of [risk.Reason.OfPayer].
+// isOfPayer reports whether r concerns the payer rather than the payee; see [risk.Reason.OfPayer].
 func (w *work) isOfPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
-		// A fault is not a reason to verify this payer. But the advice for a fault is a lower bound for the answer,
-		// so milder advice for the payer must not replace it.
+		// A fault, such as stale data, says nothing about this payer. But the answer must be at
+		// least as strict as the fault's advice, so milder advice for the payer must not replace
+		// it.
 		return r.Advice > risk.Limit
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
@@ -124,7 +129,7 @@ func (w *work) isOfPayer(r *risk.Reason) bool {
 
 var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
 
-// firedReason returns the reason for the rule with the index i among the fired rules of a decision.
+// firedReason returns the reason for the rule d.Fired[i].
 func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 	r := ruleReason(d.Fired[i], d.Given[i])
 	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
@@ -144,9 +149,10 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 	return r
 }
 
-// Settlement returns the advice for a merchant's money and its end, if the listings of one token delay the settlement
-// in any phase because prepaid money is in danger. Otherwise it returns zeros. Like [View.StrictestAdvice], it considers
-// neither rules nor exceptions. The slice all must contain every listing of the token.
+// Settlement returns the settlement advice that the listings of one token cause for a merchant, and
+// the time until which it applies. It returns zeros unless, in some phase of a payment, the
+// listings delay settlement because money paid in advance is at risk. Like [View.StrictestAdvice],
+// it considers neither rules nor exceptions. The slice all must contain every listing of the token.
 func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.ListingDetail, now int64) (advice risk.Advice, until int64) {
 	at := slices.IndexFunc(all, func(s risk.ListingDetail) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
 	if at < 0 {

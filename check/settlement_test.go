@@ -45,9 +45,9 @@ type settlementCase struct {
 	name                      string
 	listings                  []risk.ListingDetail
 	amount, hours             int64
-	protocol                  uint32      // zero for 8
-	exception                 risk.Advice // about the merchant
-	role                      risk.Role   // of the merchant; zero for payee
+	protocol                  uint32      // zero means 8
+	exception                 risk.Advice // advice of an exception for the merchant
+	role                      risk.Role   // the merchant's role; zero means payee
 	isProtected, isIdentified bool
 	want                      string
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// MemoryShortage reports that the node evicts payment data sooner than an active rule needs it. That
+// MemoryShortage reports that the node evicts payment data that an active rule still needs. That
 // rule then sees too few payments.
 type MemoryShortage struct {
 	Needed     time.Duration // how far the rule looks back
@@ -25,8 +25,8 @@ const maxRetention = time.Duration(IdleMillis) * time.Millisecond
 const minFullPercent = 20
 
 // FindMemoryShortage compares how long payments are remembered with how far the active rules look
-// back. It returns nil if the memory is sufficient. Otherwise answers include a warning until the
-// next call.
+// back. It returns nil if the memory is sufficient. If it is not, answers include a warning until a
+// later call finds no shortage.
 func (c *Checker) FindMemoryShortage() *MemoryShortage {
 	d := c.config.Dynamics
 	if d == nil {

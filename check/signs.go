@@ -36,7 +36,8 @@ func (s signs) moveTo(last, next int64) signs {
 	return s<<days&firstSigns | s>>signDays<<days&firstSigns<<signDays
 }
 
-// set adds or removes a sign on the day of paidAt. last is the time of the payer's last payment.
+// set adds or removes a sign on the day of paidAt, depending on isSign. last is the time of the
+// payer's last payment.
 func (s signs) set(last, paidAt int64, isSign bool) signs {
 	first := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & firstSigns
 	second := first << signDays
@@ -62,8 +63,9 @@ func (sl *slot) setSign(paidAt int64, isSign bool) {
 }
 
 // SetStolenCardSign adds or removes a sign after the outcome of a payment becomes known; see
-// [blame.SuggestsStolenCard]. Call it once per change. It does nothing if subject is not a payer, or if
-// concurrent checks keep the payer's slot locked.
+// [blame.SuggestsStolenCard]. Call it only when isSign changes for the payment, because every call
+// adds or removes one sign. It does nothing if subject is not a payer, or if concurrent checks keep
+// the payer's slot locked.
 func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isSign bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 {
 		return
@@ -101,7 +103,8 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 			continue
 		}
 		for _, r := range p.Rules() {
-			// A limit depends on the type of payment, so it says nothing about the payer.
+			// The advice "limit" depends on the type of payment, so it says nothing about the
+			// payer.
 			if r.Advice > risk.Observe && r.Advice != risk.Limit && blame.IsAmountRule(r.When) {
 				ids = append(ids, r.ID)
 			}

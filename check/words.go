@@ -46,9 +46,9 @@ func (w *work) addUnknownWords(program *rules.Program) {
 	clear(decision.Unknown) // release the strings of the caller's query
 }
 
-// dropKnownWords removes the words that the institution has declared. While [Checker.Brake] reverts
-// rules to the former set, it also removes the words that the former set uses, because they used to
-// be accepted.
+// dropKnownWords removes the words that the institution has declared. If [Checker.Brake] has
+// reverted any rules to the former set, dropKnownWords also removes the words that the former set
+// uses, because those words used to be accepted.
 func (w *work) dropKnownWords(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {

@@ -19,14 +19,15 @@ import (
 type Amounts string
 
 const (
-	// AmountsFen means minor units, such as fen or cents. Rules and nodes use this unit.
+	// AmountsFen means minor units, such as cents or fen (hundredths of a yuan). Rules and nodes
+	// use this unit.
 	AmountsFen Amounts = "fen"
 	// AmountsYuan means major units, such as yuan, each worth 100 minor units.
 	AmountsYuan Amounts = "yuan"
 )
 
-// ParseAmounts parses the name of a unit. An empty name means minor units, but rejects amounts with
-// decimals, because 12500.00 could be in either unit.
+// ParseAmounts parses the name of a unit. With an empty name, amounts are read as minor units, but
+// an amount with decimals is rejected, because 12500.00 could be in either unit.
 func ParseAmounts(name string) (Amounts, error) {
 	switch a := Amounts(name); a {
 	case "", AmountsFen, AmountsYuan:

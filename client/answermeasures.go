@@ -13,8 +13,9 @@ func (s *askedSubject) isOnPayeesSide() bool {
 	return risk.IsOnPayeesSide(s.subject.Kind, role)
 }
 
-// addReasonsToAdvice updates an answer after the client has added reasons to it; added is their number. The node's
-// own advice still counts, even if the answer has no reason for it.
+// addReasonsToAdvice recomputes the advice of an answer after the client has appended reasons to
+// it. added is the number of new reasons. The advice that the node gave is taken into account, even
+// if none of the reasons explains it.
 func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
 	advice, err := risk.ParseAdvice(answer.Advice)
 	if err != nil || added == 0 {
@@ -25,8 +26,9 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
 	return setMeasures(answer, measures)
 }
 
-// setMeasures adds the reasons and weights of an answer to the measures. It then sets the answer's advice and
-// settlement as a node does, and clears the payer's warning if none is needed.
+// setMeasures feeds the reasons and weights of an answer into measures, which combines them. It
+// then sets the answer's advice and settlement as a node does, and clears the payer's warning if
+// none is needed.
 func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)

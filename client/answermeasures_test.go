@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A node of another institution does not know that the own institution trusts the merchant.
+// Another institution's node does not know that our institution trusts the merchant.
 func TestOwnExceptionEndsTheDelayInAForeignAnswer(t *testing.T) {
 	answer := &apiv1.CheckResponse{Advice: "step_up", Listed: true, Settlement: "delay_settlement", SettlementUntilMs: 5, PayerWarning: "mind", PayerWarningZh: "注意",
 		OtherInstitution: &apiv1.OtherInstitution{OnError: "step_up"},

@@ -12,12 +12,13 @@ import (
 
 // An exception is an institution's private override of the advice for one identifier. Only the
 // institution's own nodes know its exceptions. When the client fails over to another institution's
-// node, it applies them to the answer itself, following the same rules as package check.
+// node, the client itself applies the exceptions to the answer, following the same rules as package
+// check.
 
 // reasonUnknownExceptions marks an answer to which the exceptions could not be applied.
 const reasonUnknownExceptions = "exceptions_unknown"
 
-// coverMillis is the grace period that [ownException.covers] allows when it has to compare
+// coverMillis is the clock skew that [ownException.covers] allows when it has to compare
 // timestamps. It must match package check.
 const coverMillis = int64(time.Hour / time.Millisecond)
 
@@ -121,9 +122,10 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
 }
 
-// hasCurrentListing reports whether the listing that the exception is tied to still exists.
-// First-release nodes leave OnError empty and report no standing listings, so the answer's reasons
-// are searched instead.
+// hasCurrentListing reports whether the listing that the exception is tied to still exists. It
+// normally searches OtherInstitution.Standing, the subjects' current listings. Nodes of the first
+// release do not send that list, so for them it searches the answer's reasons. Such nodes are
+// recognised by an empty OnError.
 func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
@@ -156,9 +158,10 @@ func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 
 // replaceListings removes the effect of the given subjects' listings from an answer.
 //
-// A listing's own advice can always be removed. Its effect on rules is harder, because the answer
-// only includes alternative rule results for the case that nothing is listed. If another subject is
-// listed too, the rule results are kept, and the advice may be stricter than our own node's.
+// A listing's own advice can always be removed. Its effect on rules is harder to remove. The answer
+// says what the rules would return if no subject were listed, but not what they would return if
+// only some were. So if another subject is listed too, the rule results are kept, and the advice
+// may be stricter than our own node's.
 func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {

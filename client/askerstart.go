@@ -11,7 +11,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// start connects to a node. If none responds, it returns nil and keeps retrying in the background.
+// start connects to a node. If no node responds, start returns nil and keeps retrying in the
+// background.
 func (a *Asker) start(ctx context.Context) error {
 	err := a.connect(ctx)
 	if err == nil || !unanswered(err) || errors.Is(ctx.Err(), context.Canceled) {
@@ -91,7 +92,8 @@ func (a *Asker) askOwn(ctx context.Context, call func(context.Context, grpc.Clie
 }
 
 // trustedNodes returns clients for the nodes that we accept keys and node lists from: the profile's
-// node, followed by otherAddresses. A pinned endpoint replaces otherAddresses.
+// node, followed by otherAddresses. If the client is pinned to one endpoint, that endpoint is used
+// instead of otherAddresses.
 func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 	nodes := []*Client{c.homeClient()}
 	if c.pinned {

@@ -20,9 +20,9 @@ type institutionsNode interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 }
 
-// complaintAuditors returns the IDs of the live auditors that have an encryption key. If there are
-// too many, the earliest admitted are chosen, so that the hub cannot displace an auditor by
-// admitting new ones.
+// complaintAuditors returns the IDs of the auditors that have gone live and have an encryption key.
+// If there are too many, the earliest admitted are chosen, so that the hub cannot displace an
+// auditor by admitting new ones.
 func complaintAuditors(institutions []*apiv1.Institution, keys map[string][]byte) (auditors []string) {
 	for _, institution := range inOrderOfAdmission(institutions) {
 		isLiveAuditor := institution.Role == risk.RoleAuditor.String() && institution.Stage == risk.StageLive.String()

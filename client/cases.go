@@ -71,7 +71,7 @@ type casePart struct {
 func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	subjects, err := report.subjects()
 	if err != nil {
-		if first, subjectErr := report.subject(); subjectErr == nil { // see addRow
+		if first, subjectErr := report.subject(); subjectErr == nil { // as in addRow
 			run.recordSubject(report, first, run.tokenOf(first))
 		}
 		run.recordUnread(rows, row)
@@ -117,7 +117,8 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	return nil
 }
 
-// exportError is a failure to fetch ended listings. It aborts the import.
+// exportError is a failure to fetch (export) the ended listings from the node. It aborts the
+// import.
 type exportError struct{ error }
 
 // buildCase fills in the item and body of each part. It returns errStale if the record comes from
@@ -217,8 +218,8 @@ func reportEnd(items []risk.Item, start int) int {
 	return end
 }
 
-// safeBatchSize is the number of items that fit into one command even if each item affects a
-// full-size case.
+// safeBatchSize is the number of items that fit into one command even if each item affects a case
+// of the maximum size.
 const safeBatchSize = risk.MaxIndirectChanges / (risk.MaxCaseIdentifiers - 1)
 
 // sendItems sends listing items in one command. An item can affect every listing of its case, so
@@ -296,10 +297,10 @@ func (c currentCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded b
 
 // addEnded records in result the cases and listings that the file ends.
 //
-// If the file contains only part of a case, that part must stay listed. When all of its identifiers
-// also belong to cases that are complete in the file, the old case can end as a whole. This happens
-// when a record's phone number changes, for example. Otherwise only the missing identifiers are
-// removed from the case.
+// If the file contains only some identifiers of a case, those identifiers must stay listed. If each
+// of them also belongs to another case that the file contains in full, the old case can end as a
+// whole. This happens when a record's phone number changes, for example. Otherwise only the missing
+// identifiers are removed from the case.
 //
 // A case with an identifier kind that the file does not use came from another source, and is kept.
 func (c currentCases) addEnded(run *importRun, result *comparison) {
@@ -331,7 +332,8 @@ func (c currentCases) addEnded(run *importRun, result *comparison) {
 // ownCases is keyed by case ID.
 type ownCases map[string]*ownCase
 
-// ownCase tracks one of our cases while its identifiers move to new tokens (keyed hashes).
+// ownCase tracks one of our cases while its identifiers are listed again under new tokens (keyed
+// hashes).
 type ownCase struct {
 	size          int
 	listing       risk.ListingID // any listing of the case; lifting it ends the case

@@ -28,7 +28,7 @@ const fraudDays = 180
 // CleanPlaces finds terminals and shops that were listed for the use of stolen cards, but where our
 // customers' payments are now free of fraud; see [blame.IsClean]. It returns the other
 // institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
-// listing, it stops blocking payments until the next fraud.
+// listing, the listing stops blocking payments until the next fraud.
 func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Time) ([]risk.ListingID, error) {
 	undisputedAfter, err := c.disputeTime(ctx, now)
 	if err != nil {
@@ -110,8 +110,8 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 	return places, err
 }
 
-// endByIdentityCheck returns OutcomeGood if the payer of a stopped payment passed an identity check
-// within a day.
+// endByIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
+// passed an identity check within a day.
 func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.Outcome, err error) {
 	request := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
 		FromMs: stopped.AtMs, ToMs: stopped.AtMs + (24 * time.Hour).Milliseconds()}
@@ -137,9 +137,9 @@ func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	return nil
 }
 
-// stoppedPayment converts a decision. An approved payment counts as good once it has gone
-// undisputed for undisputedAfter. If undisputedAfter is zero, it must be explicitly confirmed as
-// good.
+// stoppedPayment converts a decision to a [blame.StoppedPayment]. An approved payment counts as
+// good once it has gone undisputed for undisputedAfter. If undisputedAfter is zero, a payment
+// counts as good only if it was confirmed as good.
 func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Duration) blame.StoppedPayment {
 	p := blame.StoppedPayment{At: paidAt(d)}
 	if payer := payerOf(d); payer != nil {

@@ -92,7 +92,7 @@ func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCod
 }
 
 // Remove removes a name that was assigned by mistake. Checks for the institution then no longer
-// find listings under that name. Forgetting an institution's code removes the whole institution.
+// find listings under that name. Removing an institution's code removes the whole institution.
 func (c *CodesChange) Remove(name string) (*risk.InstitutionCode, error) {
 	index, err := c.mustFind(name)
 	if err != nil {

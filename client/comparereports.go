@@ -13,9 +13,9 @@ import (
 
 // Most records of a nightly import are unchanged, and resending them would cost 96 bytes of ledger
 // each. The import therefore first asks a node which records match an existing listing (blacklist
-// entry). It then only moves the expiry of those listings, using compact [risk.Extend] commands.
-// The listing IDs are buffered until the end of the file and sorted, which keeps the commands
-// small.
+// entry). For those records it merely extends the listing's expiry, using compact [risk.Extend]
+// commands. The listing IDs are buffered until the end of the file and sorted, which keeps the
+// commands small.
 //
 // Once buffering starts, changed records are buffered too, and are sent after the extensions. This
 // stops a record from overtaking an earlier record about the same listing. It also keeps new
@@ -44,8 +44,8 @@ const (
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery reduces wasted comparisons for a new list. Once this many commands have had too
-	// few matches, only one in every sampleEvery commands is compared.
+	// sampleEvery reduces wasted comparisons for a list that was never imported before. Once this
+	// many commands have had too few matches, only one in every sampleEvery commands is compared.
 	sampleEvery = 8
 	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
@@ -67,11 +67,11 @@ type comparedCommand struct {
 type comparisons struct {
 	comparing []*comparedCommand // in file order
 	submitted int                // total commands added to comparing
-	misses    int                // commands sent directly since buffering last started
+	misses    int                // commands sent unbuffered, for lack of matches; reset by startWaiting
 	waiting   *waitingImport     // nil unless buffering
 
-	// comparedSize and comparedTime identify the oldest ledger state compared against since the
-	// last flush. comparedSize is zero before the first comparison.
+	// comparedSize and comparedTime are the size and time of the oldest ledger state that any
+	// comparison has used since the last flush. comparedSize is zero before the first comparison.
 	comparedSize uint64
 	comparedTime int64
 }
@@ -83,8 +83,8 @@ type waitingImport struct {
 	// needsReport[i] is true if record i must be sent as a full report.
 	needsReport []bool
 
-	// extensions has two entries per (expiry, source date) pair. The second holds the listings
-	// whose expiry actually moves, and the first holds the rest.
+	// extensions has two entries per (expiry, source date) pair. The first holds the listings whose
+	// expiry stays the same, and the second holds those whose expiry moves.
 	extensions []extension
 	indexOf    map[[2]int64]int16 // maps a date pair to its first entry in extensions
 	// extensionOf maps the hash of a buffered [listingKey] to an index in extensions, or to
@@ -153,8 +153,8 @@ func (run *importRun) finishComparisons(maxPending int) error {
 	return run.ctx.Err()
 }
 
-// usableMatches returns the matches by item index. It drops listings newer than comparedSize,
-// because every Extend command refers to that ledger state.
+// usableMatches returns the matches by item index. It drops listings that were created after the
+// ledger had comparedSize entries, because every Extend command refers to that ledger state.
 func (run *importRun) usableMatches(result *risk.Compared) map[int]risk.Match {
 	if result.Size > 0 && (run.comparedSize == 0 || result.Size < run.comparedSize) {
 		run.comparedSize, run.comparedTime = result.Size, result.Time
@@ -233,8 +233,8 @@ func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) in
 }
 
 // recordKeys assigns a record's keys to an extension and returns its index. If an earlier record
-// with the same key is a report or has different dates, their order matters, so recordKeys returns
-// noExtension.
+// with the same key is sent as a full report or has different dates, the order of the two records
+// matters. recordKeys then returns noExtension.
 func (w *waitingImport) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {

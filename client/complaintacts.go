@@ -16,8 +16,8 @@ func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 	return c.Reporter == hub && slices.Contains([]risk.ComplaintAct{risk.Uphold, risk.Amend, risk.Overturn}, act)
 }
 
-// PrepareAct prepares an action on a complaint and encrypts its text and document list. The readers
-// are the listing's reporter, the complaint's filer, the hub, the acting institution, any
+// PrepareAct prepares an action ("act") on a complaint and encrypts its text and document list. The
+// readers are the listing's reporter, the complaint's filer, the hub, the acting institution, any
 // cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out because they have
 // no encryption key.
 func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words ComplaintContent) (act PreparedAct, keyless []string, err error) {
@@ -78,7 +78,7 @@ func SendActs(ctx context.Context, sender Sender, list ...PreparedAct) (results 
 }
 
 // ExplainActRefusal returns a bilingual explanation of why an action was refused. It returns nil
-// for the refusals that new complaints can get too, because callers already explain those.
+// for refusals that are not specific to actions. Callers already explain those for new complaints.
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():

@@ -55,8 +55,8 @@ func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
 	return list, nil
 }
 
-// ValidatePassedAct returns an error if the filer's action is not possible: the complaint has
-// ended, or papers are sent that nobody requested.
+// ValidatePassedAct checks an action that the filer wants to pass to the hub. It returns an error
+// if the complaint has ended, or if the action sends documents ("papers") that nobody requested.
 func ValidatePassedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	state, err := risk.ParseComplaintState(c.State)
 	switch {
@@ -156,7 +156,8 @@ type PassedRequest struct {
 	sentAt      int64
 }
 
-// PassedToHub removes the requests whose IDs are in handled, and returns those still waiting.
+// PassedToHub reads the hub's queue of requests from [Client.PassToHub]. It removes the requests
+// whose IDs are in handled, and returns those still waiting.
 func (c *Client) PassedToHub(ctx context.Context, handled ...string) (list []PassedRequest, err error) {
 	return c.passedToHub(ctx, "", handled)
 }

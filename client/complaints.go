@@ -120,8 +120,8 @@ func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (
 	})
 }
 
-// Seal masks the personal numbers in w and encrypts it for the readers. keyless lists the readers
-// that were left out because they have no key.
+// Seal masks numbers in w that could identify a person, and encrypts it for the readers. keyless
+// lists the readers that were left out because they have no key.
 func Seal(w ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
 	w.Text = mask.Text(w.Text)
 	w.Papers = slices.Clone(w.Papers)
@@ -223,8 +223,8 @@ func NewSealingKey(file string) (public []byte, err error) {
 	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
-// The message of errNoSealingKeys lists all possible readers, because without a key we cannot tell
-// whether our institution is a reader.
+// errNoSealingKeys means that the profile has no private encryption key. Its message lists all
+// possible readers, because without a key we cannot tell whether our institution is a reader.
 var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails

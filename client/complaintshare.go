@@ -14,7 +14,7 @@ import (
 
 // DecryptedStep holds the decrypted content of one step of a complaint, or the decryption error.
 type DecryptedStep struct {
-	Words *ComplaintContent // nil if the step has no words
+	Words *ComplaintContent // nil if the step has no content
 	Err   error
 }
 
@@ -104,9 +104,9 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 	return risk.NewBody(body), err
 }
 
-// KeyCoverage tests how much of a complaint the profile's key with the given public key can decrypt.
-// needsOtherKey is true if some step requires a different key of the profile. hasUnreadable is true
-// if some step cannot be decrypted with any of them.
+// KeyCoverage reports how much of a complaint one of the profile's keys can decrypt. public selects
+// that key. needsOtherKey is true if some step requires a different key of the profile.
+// hasUnreadable is true if some step cannot be decrypted with any of them.
 func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
 	privateKeys, err := p.sealingKeys()
 	if err != nil {

@@ -91,7 +91,7 @@ func (s *Sealer) Seal(w ComplaintContent, readers ...string) (body risk.Body, ke
 // Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
 // would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // a PreparedComplaint under its released name
+	Complaining      // old name of PreparedComplaint, kept for compatibility
 	Receipt, Refusal string
 }
 
@@ -172,8 +172,8 @@ func ParseReceipt(text string) (risk.ID, error) {
 }
 
 // AllowedActs returns the actions that institution can take on a complaint in its current state.
-// canAnswer says whether the listing's reporter is still live. If not, the hub can decide without
-// waiting for its answer.
+// canAnswer says whether the institution that reported the listing is still live on the network. If
+// it is not, the hub can decide without waiting for that institution's answer.
 func AllowedActs(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts []risk.ComplaintAct) {
 	state, err := risk.ParseComplaintState(c.State)
 	if err != nil || state.Closed() || institution == "" {

@@ -19,8 +19,8 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 	return ""
 }
 
-// errEnforced is reported separately from the conformance probes, because first-release programs
-// expect a fixed number of probes.
+// errEnforced is reported separately from the conformance probes, because programs written against
+// the first release expect a fixed number of probes.
 var errEnforced = errors.New("enforced: the node lets its systems act on its answers, and its institution is not live: write its reporting id as `reporter` in node.yaml and restart the node")
 
 // verifyStage returns an error if the node marks its answers as enforceable before its institution

@@ -16,11 +16,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// CreditCodes lists the merchants of a table together with their credit codes (company registration numbers). Nodes
-// receive only tokens.
+// CreditCodes lists the merchants of a table together with their credit codes (company registration
+// numbers). Nodes receive only their tokens (keyed hashes).
 type CreditCodes struct {
-	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the first one.
-	// The merchants of these lines are still watched.
+	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the
+	// first one. The merchants on those lines are still watched for new listings.
 	Unread      int
 	FirstUnread error
 
@@ -33,7 +33,8 @@ type merchantWithCode struct {
 	value           string // the number in normal form
 }
 
-// add adds the merchant of a row, with one pair of tokens for each epoch in use.
+// add adds the merchant of a row, with one pair of tokens (merchant number and credit code) for
+// each token key in use.
 func (list *CreditCodes) add(keys *Keyring, row Row, numberAt, companyAt int) {
 	if companyAt < 0 || row.Cells[companyAt] == "" {
 		return
@@ -73,8 +74,10 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 // maxWatchedMerchants is the maximum number of merchants in one message.
 const maxWatchedMerchants = 20_000
 
-// WatchCreditCodes replaces the list of watched merchants that have credit codes. It returns the open questions and
-// their merchant numbers. Each question asks whether a merchant belongs to a reported case. list may be nil.
+// WatchCreditCodes replaces the list of watched merchants that have credit codes. The network may
+// ask whether such a merchant is the same business as one that was already reported.
+// WatchCreditCodes returns the questions of this kind that are still open, and the merchant numbers
+// that they refer to. list may be nil.
 func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
 	var merchants []merchantWithCode
 	if list != nil {
@@ -108,8 +111,8 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	return questions, numbers, nil
 }
 
-// LacksLinks reports whether a call about links failed because the node is too old, or belongs to another
-// institution.
+// LacksLinks reports whether a call to the Links service failed because the node is too old, or
+// belongs to another institution.
 func LacksLinks(err error) bool {
 	call, ok := errors.AsType[*CallError](err)
 	return ok && (call.Status.Code() == codes.Unimplemented || call.Status.Code() == codes.PermissionDenied)

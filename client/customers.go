@@ -41,8 +41,8 @@ func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error)
 	return rows, nil
 }
 
-// customerFields returns the import fields without "delisted", because a delisted merchant is still
-// a customer.
+// customerFields returns the import fields without "delisted", so that rows marked as delisted are
+// read too: such a merchant is still a customer.
 func customerFields() []string {
 	return slices.DeleteFunc(ReportFields(), func(field string) bool { return field == "delisted" })
 }

@@ -19,9 +19,9 @@ import (
 // CommandDraft holds commands that several people must sign, each with their own key. The first
 // signer writes it to a file, which is then passed around.
 //
-// The file contains the exact bytes that the network will receive. They list all signers, so none
-// can be added or removed later. The file deliberately has no description of the commands: each
-// signer's program decodes and explains the bytes itself.
+// The file contains the exact bytes that the network will receive. These bytes name all signers, so
+// no signer can be added or removed later. The file deliberately has no description of the
+// commands: each signer's program decodes and explains the bytes itself.
 type CommandDraft struct {
 	// Comment is an unsigned note to the other signers.
 	Comment string
@@ -44,7 +44,7 @@ type DraftTrial struct {
 
 const (
 	draftVersion = 1
-	// maxDraftCommands is enough for a directory of 3,000 institutions.
+	// maxDraftCommands is enough to register the codes of 3,000 institutions in one draft.
 	maxDraftCommands = 64
 	maxDraftBytes    = 8 << 20
 	// maxDraftComment is the maximum length of a comment or a trial's text, in bytes.
@@ -122,7 +122,7 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}
-	for i := range signed.Bodies { // signers review the bodies, so verify them
+	for i := range signed.Bodies { // the bodies shown to signers must be the signed ones
 		if signed.Bodies[i].Erased() || signed.Bodies[i].Commit() != command.Items[i].Commitment {
 			return errChangedDraft
 		}

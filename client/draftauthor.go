@@ -82,8 +82,9 @@ func (a *Author) Sending() *Author {
 	return &clone
 }
 
-// addToDraft adds a command to the draft and returns a [DraftedError] on success. It records the
-// command in the outbox now, because someone else may send it.
+// addToDraft adds a command to the draft and returns a [DraftedError] on success. It already
+// records the command in the outbox, the local log of sent commands, because a cosigner may be the
+// one who sends it.
 func (a *Author) addToDraft(signed *risk.Signed) error {
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
@@ -219,8 +220,8 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 }
 
 // firstAnswer is a Submitter that detects whether someone else already sent a command. It looks
-// only at the first response, because a retry may also be reported as a duplicate of our own
-// attempt.
+// only at the first response, because a retry may be reported as a duplicate merely because our own
+// first attempt got through.
 type firstAnswer struct {
 	to         Submitter
 	hasAnswer  bool

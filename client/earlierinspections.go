@@ -20,17 +20,17 @@ import (
 
 // Importing an old file of merchant inspections must not undo a later inspection, so each result is
 // compared with the ledger. A failed inspection lists the merchant and stores its date in the
-// listing's Found field. A passed inspection lifts the listing and stores its date in the note. An
-// undated result takes the time at which it is sent.
+// listing's Found field. A passed inspection lifts the listing and stores its date in the note. A
+// result without a date is dated at the time when it is sent.
 
 // earlierResults holds a merchant's latest inspection results from the ledger. Times are Unix
 // milliseconds, or zero if there is no such result.
 type earlierResults struct {
 	failedAt       int64 // the failed inspection that is still listed
-	isUndated      bool  // failedAt is the time of sending
+	isUndated      bool  // it had no date, so failedAt is when it was sent
 	nextInspection int64 // follow-up date set by the failed inspection
 	liftedAt       int64 // the last failed inspection that was lifted
-	passedAt       int64 // the passed inspection, or else the time of lifting
+	passedAt       int64 // the passed inspection, or the lifting if that has no date
 }
 
 // passedOn matches the date that liftNote appends.

@@ -66,7 +66,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 		return nil, err
 	}
 	c := &EarlierTotalsChange{Totals: &totals, node: node, readers: readers}
-	lastVersion := len(committed) // the ledger survives the loss of a node's files
+	lastVersion := len(committed) // fallback, in case the node has lost the stored totals
 	if len(stored) > 0 {
 		lastVersion, c.Before = int(stored[0].Version), decryptEarlierTotals(stored[0], keys)
 	}
@@ -117,8 +117,8 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 }
 
 // Send stores the totals and then commits their hash to the ledger. It does nothing in the states
-// "unchanged" and "differs". If it fails between the two steps, run it again, because reports
-// ignore uncommitted totals.
+// "unchanged" and "differs". If it fails between the two steps, the change must be sent again,
+// because reports ignore totals whose hash is not in the ledger.
 func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.Time) error {
 	if c.State == "unchanged" || c.State == "differs" {
 		return nil

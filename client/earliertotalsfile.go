@@ -31,7 +31,8 @@ func EarlierTotalsRows(o RowOptions) RowOptions { return o.WithFields(earlierTot
 var multipleOfPayments = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
 
 // ReadTotals reads a file of payment counts and amounts, and merges rows of the same category. It
-// uses the defaults and the Reject callback of s, but does not add to its book.
+// uses the defaults and the Reject callback of s, but does not add the rows to the figures that s
+// has collected.
 func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
 		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {

@@ -20,7 +20,8 @@ import (
 // In an escrow, an acquirer keeps the money of its own merchant's orders until they are delivered. All calls in this
 // file are safe to retry.
 
-// callEscrows calls a method about escrows. If the node is too old to have it, the error asks for an update.
+// callEscrows calls a method of the Escrows service. If the node is too old to have it, the error
+// asks for an update.
 func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error), in In) (Out, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
@@ -31,8 +32,8 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 	return out, err
 }
 
-// withMerchantTokens makes a call with the tokens of a merchant, so that its identifier stays on this machine. It
-// retries if the keyring changed in the meantime.
+// withMerchantTokens invokes call with the tokens (keyed hashes) of a merchant, so that the
+// merchant's identifier is never sent. It retries if the keyring changed in the meantime.
 func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, scopesVersion uint64) (Out, error)) (out Out, err error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
@@ -67,7 +68,7 @@ func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.E
 	})
 }
 
-// ChangeEscrow records the decision of a person about an escrow.
+// ChangeEscrow records a person's decision about an escrow.
 func (c *Client) ChangeEscrow(ctx context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
 	return callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrow, in)
 }
@@ -103,8 +104,8 @@ func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowO
 	return out.GetOrders(), err
 }
 
-// EscrowOrders returns the orders that match a filter and have changed after its cursor. It returns each order once,
-// in its newest state.
+// EscrowOrders returns the orders that match a filter and have changed since the cursor
+// filter.After. It returns each order once, in its newest state.
 func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) (list []*apiv1.EscrowOrder, err error) {
 	in, places := proto.CloneOf(filter), map[string]int{}
 	for hasMore := true; hasMore; {
@@ -125,8 +126,8 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 	return list, nil
 }
 
-// FollowEscrowOrders calls the function each for every order that matches filter. Then it waits for changes until the
-// context ends, even while the node cannot be reached.
+// FollowEscrowOrders passes every order that matches filter to the callback each. Then it waits for
+// changes until the context ends, even while the node cannot be reached.
 func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, each func(*apiv1.EscrowOrder) error) error {
 	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
 		in := proto.CloneOf(filter)
@@ -156,7 +157,8 @@ func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders 
 	return out.GetConfirmations(), err
 }
 
-// Confirmations returns the institution's confirmations of deliveries, by acquirer and order.
+// Confirmations returns the institution's confirmations of deliveries, sorted by acquirer and
+// order.
 func (c *Client) Confirmations(ctx context.Context) (list []*apiv1.DeliveryConfirmation, err error) {
 	for in := (&apiv1.ListConfirmationsRequest{}); ; in.AfterPartner, in.AfterOrder = list[len(list)-1].Partner, list[len(list)-1].Order {
 		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListConfirmations, in)

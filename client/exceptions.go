@@ -92,7 +92,7 @@ func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string)
 }
 
 // EndOverride is like [Client.RemoveOverride], but also reports whether an exception was in force.
-// First-release nodes do not say, so for them it reports true.
+// Nodes of the first release do not return that information, so for them ended is always true.
 func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (remaining []*apiv1.Override, ended bool, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -148,7 +148,8 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 }
 
 // HasEndedWithEpoch reports whether an exception has lapsed because the hashing key for its tokens
-// was retired. Keys are numbered by epoch, and epochs lists those in use; see [Client.Network].
+// was retired. A key's number is called its epoch. The argument epochs lists the keys in use; see
+// [Client.Network].
 func HasEndedWithEpoch(o *apiv1.Override, epochs []uint32) bool {
 	return len(o.Tokens) > 0 && len(epochs) > 0 &&
 		!slices.ContainsFunc(o.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch >= slices.Min(epochs) })
@@ -182,9 +183,9 @@ func (c *Client) RemoveOverrides(ctx context.Context, list []*apiv1.Override) (r
 	return removed, nil
 }
 
-// OverridesWithoutListing returns up to limit standalone exceptions, and reports whether there are
-// more. It skips the exceptions that imports create alongside listings, which can number in the
-// millions.
+// OverridesWithoutListing returns up to limit standalone exceptions, meaning those that are not
+// tied to a listing, and reports whether there are more. It skips the exceptions that imports
+// create alongside listings, which can number in the millions.
 func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list []*apiv1.Override, more bool, err error) {
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		ctx, cancel := context.WithCancel(ctx)
@@ -226,8 +227,8 @@ func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ende
 const maxExceptionBatch = 1024
 
 // PutOverrides sets exceptions in bulk and returns how many changed. An exception from an import
-// never replaces a standalone exception. An empty list only tests whether the node accepts
-// exceptions.
+// never replaces a standalone exception. With an empty list, PutOverrides only tests whether the
+// node accepts exceptions.
 func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (changed int, err error) {
 	for {
 		batch := list[:min(len(list), maxExceptionBatch)]
@@ -259,10 +260,10 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		}
 		item := &command.items[i]
 		if item.List == risk.ListWatch && run.Template.Item.List != risk.ListWatch {
-			continue // a weak alias may match an unrelated person
+			continue // an uncertain alias from a sanctions list may match the wrong person
 		}
 		if risk.IsVictimType(item.Code) {
-			continue // the listing itself already warns the payer
+			continue // a victim's listing already warns the payer
 		}
 		override := &apiv1.Override{Kind: item.Kind.String(), Advice: run.Own.Advice.String(), ExpiresAtMs: item.Expiry, Reporter: run.Reporter.String(), ListedAtLeaf: receipt.Leaf,
 			Comment: fmt.Sprintf("listed by this institution itself, code %02d", item.Code),

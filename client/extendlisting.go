@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Extend postpones the expiry of one of the author's listings without changing its content. It also
-// clears an overdue review.
+// Extend postpones the expiry of one of the author's listings without changing its content. If the
+// listing's review date has passed, Extend resets it to the default.
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
 	if len(listing.Identifiers) > 0 {
 		return nil, bilingual.Errorf("名单记录 %s 属于包含 %d 个标识的案件，请将全部标识重新报送以延期",
@@ -80,7 +80,8 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 }
 
 // ListingsOf returns all listings for the given tokens (keyed hashes of identifiers), including
-// ended ones. Each includes the note from when it was last lifted, suspended or resumed.
+// ended ones. Each listing includes the note that was given when it was last lifted, suspended or
+// resumed.
 func (c *Client) ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
 	var all []*apiv1.Listing
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {

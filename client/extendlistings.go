@@ -11,13 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// extension groups unchanged listings that get the same new dates. Either all of them move their
-// expiry or none does, because the ledger stores uniform outcomes most compactly.
+// extension groups unchanged listings that get the same new dates. Listings whose expiry changes
+// are kept apart from those whose expiry stays the same, because the ledger stores a command most
+// compactly if all its outcomes are equal.
 type extension struct {
 	expiry, sourceDate int64
 
 	listings []matchedListing // not sent yet
-	searched int              // prefix of listings that sendDenseExtensions has seen
+	searched int              // how many of them sendDenseExtensions has examined
 }
 
 // matchedListing is an existing listing that matches an imported record. It is packed into 16
@@ -73,7 +74,8 @@ func (run *importRun) waitForCommands() {
 }
 
 const (
-	// denseEvery is how many new listings accumulate before sendDenseExtensions examines them.
+	// denseEvery is how many more listings must accumulate before sendDenseExtensions examines
+	// them.
 	denseEvery = 4 * risk.MaxItems
 	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
 	// adds up to 74 bytes to the command.
@@ -81,8 +83,9 @@ const (
 )
 
 // sendDenseExtensions sends some Extend commands early, so that the nodes can work while the file
-// is still being read. It sends only dense commands: full ones whose listing IDs are close
-// together. These occur when the file's order has not changed.
+// is still being read. It sends only "dense" commands, which are full and whose listing IDs are
+// close together. Such commands occur when the file has its records in the same order as in the
+// previous import.
 func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
 	for i := range waiting.extensions {
 		e := &waiting.extensions[i]
@@ -165,9 +168,9 @@ func (run *importRun) startExtension(waiting *waitingImport, e *extension, ids [
 	})
 }
 
-// nextExtended takes the IDs for one command from sorted listings. n is the number of entries
-// consumed, including duplicates. A command may affect at most [risk.MaxItems] listings, counting
-// every listing of each case.
+// nextExtended takes the IDs for one command from sorted listings. n is the number of elements of
+// listings that it consumed, including duplicates. A command may affect at most [risk.MaxItems]
+// listings, counting every listing of each case.
 func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
 	changed := 0
 	for ; n < len(listings); n++ {
@@ -231,8 +234,8 @@ func (run *importRun) recordNotExtended(waiting *waitingImport, listings []match
 	}
 }
 
-// setExceptionsOfExtended creates our advice overrides for the records that were extended rather
-// than reported.
+// setExceptionsOfExtended creates our institution's exceptions (advice overrides) for the records
+// that were extended rather than reported.
 func (run *importRun) setExceptionsOfExtended(waiting *waitingImport) error {
 	if run.Own == nil {
 		return nil

@@ -65,8 +65,8 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 	return err
 }
 
-// DecryptDays decrypts closed days. It returns a remark in unreadable for each day that is invalid or was
-// not encrypted for us, for example because we joined later as an auditor.
+// DecryptDays decrypts closed days. The result unreadable has an entry for each day that is invalid
+// or was not encrypted for us, for example because we became an auditor after the day was closed.
 func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
@@ -86,8 +86,8 @@ func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figure
 	return days, unreadable, nil
 }
 
-// CommitDays writes the missing hashes of our closed days in a date range to the ledger, and
-// returns how many it wrote. It requires protocol 7.
+// CommitDays writes the hashes of our closed days in a date range to the ledger, unless they are
+// already there. It returns how many it wrote. It requires protocol 7.
 func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until string) (int, error) {
 	ledger, ok := node.(commitmentNode)
 	if !ok {
@@ -173,9 +173,9 @@ type CloseDayResult struct {
 
 // CloseDays encrypts and stores our institution's figures for the given days.
 //
-// If a day was already closed with different figures, the result depends on correct. If it is
-// false, nothing is stored and that day gets the state "differs". If it is true, the day gets a new
-// version, and unchanged days are re-encrypted for the current readers.
+// If a day was already closed with different figures, the result depends on the argument correct.
+// If correct is false, nothing is stored and that day gets the state "differs". If correct is true,
+// the day gets a new version, and unchanged days are re-encrypted for the current readers.
 //
 // Wallet names must come from a [WalletNamer].
 func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
@@ -236,7 +236,8 @@ func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]fi
 	return previousVersions, err
 }
 
-// dryRunStates rewords the states of [CloseDays] for [CompareDays].
+// dryRunStates maps the states that [CloseDays] reports to the wording of its dry run,
+// [CompareDays].
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
@@ -315,7 +316,7 @@ func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, 
 		}
 	}
 	day.Version, day.ClosedAt = result.Version, now.UnixMilli()
-	if result.State == "closed" || result.State == "corrected" { // an unchanged day keeps its salt and so its hash
+	if result.State == "closed" || result.State == "corrected" { // an unchanged day keeps its salt, so its hash stays the same
 		day.Salt = make([]byte, saltBytes)
 		_, _ = rand.Read(day.Salt) // Read never returns an error
 	}

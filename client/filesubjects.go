@@ -15,8 +15,9 @@ func claimOf(kind risk.Kind, item *risk.Item) claim {
 	return claim{kind: kind, list: item.List, code: item.Code, origin: item.Origin}
 }
 
-// fileSubjects is the set of subjects in an import file. Files are long but have few claims, so
-// the claims are numbered to keep each map entry at 24 bytes.
+// fileSubjects is the set of subjects in an import file. A file has many subjects but few distinct
+// claims. Each map entry therefore stores a claim's number instead of the claim, which keeps the
+// entry at 24 bytes.
 type fileSubjects struct {
 	isListed map[subjectClaim]bool // false if the file only delists the subject
 	claims   map[claim]uint32
@@ -53,8 +54,8 @@ func (f *fileSubjects) hasClaim(c claim) bool {
 	return ok
 }
 
-// find reports whether the file lists the subject under claim c, and whether it mentions the subject
-// there at all.
+// find reports whether the file lists the subject under claim c, and whether the file has any
+// record of the subject under c, even one that delists it.
 func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool) {
 	n, hasNumber := f.claims[c]
 	if !hasNumber {

@@ -43,9 +43,10 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// claimPublished prepares a sanctions-list import for lifting entries that were removed from the
-// source. It lets the import lift uncertain aliases from the watch list too. It also protects names
-// that may be in an alias file that was not read.
+// claimPublished prepares the import of a published sanctions list to lift the entries that the
+// publisher has removed. Uncertain aliases are on the watch list, so claimPublished adds a [claim]
+// that lets the import lift those too. It also keeps names from being lifted if they may come from
+// an alias file that was not read.
 func (run *importRun) claimPublished(rows *RowReader) {
 	if run.subjects == nil {
 		return

@@ -34,7 +34,7 @@ type blamer struct {
 
 // payerHistory holds a payer's decisions within [blame.Window] of a fraud.
 type payerHistory struct {
-	unusual      []*apiv1.Decision // unusual amounts, unless confirmed good
+	unusual      []*apiv1.Decision // payments with unusual amounts that were not confirmed as good
 	isIncomplete bool
 }
 
@@ -92,8 +92,8 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 }
 
 // reportedSince returns a skip reason if we already reported the subject after the fraud was
-// confirmed, and "" otherwise. A place is reported again if new evidence has changed its tier.
-// finding is nil for other subjects.
+// confirmed, and "" otherwise. A place is reported again if new evidence has changed its tier, the
+// strength of the proof. finding is nil unless the subject is a place.
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
@@ -210,8 +210,8 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	return fraud, nil
 }
 
-// loadHistory finds the payer's unusual amounts around paidAtMs. Such payments were never simply
-// allowed, so the many "allow" decisions are not searched.
+// loadHistory finds the payer's payments with unusual amounts around paidAtMs. Such payments get at
+// least the advice "observe", so the many "allow" decisions need not be searched.
 func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
 	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
 	if history := b.histories[key]; history != nil {

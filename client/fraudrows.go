@@ -11,7 +11,7 @@ import (
 type fraudRow struct {
 	Row
 	number   string
-	subjects *apiv1.Decision // wrapped in a Decision for comparison
+	subjects *apiv1.Decision // the row's identifiers, in a form that IsDifferentPayment accepts
 }
 
 // hashSubjects returns a Decision that contains only the hashed identifiers of a row.
@@ -52,8 +52,9 @@ type numberedFrauds struct {
 
 func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrauds {
 	if !apiv1.AreOnePayment(frauds) {
-		// Second-release nodes recorded a fraud against every payment with its number, and without
-		// the payment time. Such a record may belong to a different payment.
+		// Nodes of the second release recorded a fraud against every payment that had its
+		// transaction number. Such a record may belong to a different payment. It can be recognised
+		// because it has no payment time.
 		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
 	}
 	n := &numberedFrauds{all: frauds}

@@ -17,8 +17,8 @@ import (
 // FraudFinder selects the subjects to report after payments have been confirmed as fraud.
 //
 // Nodes store only tokens (keyed hashes), so the finder reads the raw identifiers from the
-// institution's own payment file. A report needs them for normalisation, for hashing under the next
-// key, and for rejecting values that many people share.
+// institution's own payment file. A report needs the raw identifiers in order to normalise them, to
+// hash them under a newer token key, and to reject values that many people share.
 type FraudFinder struct {
 	Client *Client
 	// Subjects are the fields to be reported, such as payee.account.
@@ -46,7 +46,7 @@ type Fraud struct {
 	Transaction string
 	Confirmed   int64  // in Unix milliseconds
 	Field       string // such as payee.account
-	// Left is the reason for skipping the subject, or "" if it is reported.
+	// Left is the reason why the subject was left out, or "" if it is reported.
 	Left string
 	// Blame says whether the card or the terminal or shop is at fault. It is set only for
 	// card-present fraud.
@@ -196,7 +196,7 @@ func (f *FraudFinder) reasonInFile(field subjectField, s token.Subject, decision
 func (f *FraudFinder) contradicts(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
 	subjectTokens, hasOther := f.keys.ring.ExactTokens(s), false
 	if s.Kind == risk.KindIP || s.Kind == risk.KindDomain {
-		return false // checks record only the ranges in use
+		return false // a check records only the ranges in use, so a mismatch proves nothing
 	}
 	for _, d := range decisions {
 		for _, checked := range d.Subjects {

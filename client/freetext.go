@@ -10,8 +10,8 @@ import (
 )
 
 // Every member can read the free text in listings and commands, and some of it stays in the ledger
-// for years. Personal numbers are therefore masked before signing; see package mask. Appeal
-// instructions are exempt, because they contain hotline numbers.
+// for years. Personal numbers, such as phone and ID numbers, are therefore masked before signing;
+// see package mask. Appeal instructions are exempt, because they contain hotline numbers.
 
 // mayHavePersonalNumbers is a fast test of whether a listing needs masking.
 func mayHavePersonalNumbers(body *risk.ListingBody) bool {

@@ -44,9 +44,9 @@ func (c *nodeCredentials) Clone() credentials.TransportCredentials {
 	return &nodeCredentials{c.TransportCredentials.Clone(), c.config, c.files}
 }
 
-// waitForFirstByte blocks until the server sends data, which a gRPC server does first. In TLS 1.3
-// the client finishes its handshake before the server verifies the client certificate, so a
-// rejection only shows up on this read.
+// waitForFirstByte blocks until the server sends data, which a gRPC server does without waiting for
+// the client. In TLS 1.3 the client finishes its handshake before the server verifies the client
+// certificate, so a rejection only shows up on this read.
 func waitForFirstByte(conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	n, err := conn.Read(first)
@@ -78,8 +78,8 @@ func ExplainHandshake(config *tls.Config, address string, err error) error {
 	return identity.ExplainHandshake(config, "", address, err)
 }
 
-// handshakeErrors maps each address to its last handshake error. gRPC preserves only the English
-// text, so this is how we recover the Chinese.
+// handshakeErrors maps each address to its last handshake error. gRPC passes on only an error's
+// English text, so the original error is kept here for its Chinese text.
 var handshakeErrors sync.Map
 
 // handshakeInChinese returns the Chinese text of the handshake error that has the given English

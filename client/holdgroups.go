@@ -21,8 +21,8 @@ func ValidMerchant(text string) error {
 	return err
 }
 
-// prepareHoldRequest returns a copy of a request with the order in normal form, and with the tokens of the merchant
-// instead of the merchant's identifier.
+// prepareHoldRequest returns a copy of a request with the order number normalised, and with the
+// tokens of the merchant instead of the merchant's identifier.
 func (c *Client) prepareHoldRequest(ctx context.Context, in *apiv1.AskHoldRequest) (out *apiv1.AskHoldRequest, err error) {
 	out = proto.CloneOf(in)
 	if out.Order, err = OrderNumber(in.Order); err != nil || in.Merchant == "" {
@@ -44,11 +44,12 @@ func isUnimplemented(err error) bool {
 	return ok && callErr.Status.Code() == codes.Unimplemented
 }
 
-// AskHolds asks for up to 2,000 holds, and returns one hold for each request. Orders of one merchant form a group, which
+// AskHolds asks for up to 2,000 holds, and returns one hold for each request. A hold is a request
+// to a partner institution not to pay out an order yet. Orders of one merchant form a group, which
 // the partner answers as a whole. If any request is invalid, none is sent.
 //
-// An older node does not support groups, so the requests are sent to it one by one. If one of them fails, the result
-// contains the holds that were requested successfully.
+// An older node does not support groups, so the requests are sent to it one by one. If one of them
+// fails, the result contains the holds that were requested successfully.
 func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) (holds []*apiv1.Hold, err error) {
 	in := &apiv1.AskHoldsRequest{Holds: make([]*apiv1.AskHoldRequest, len(requests))}
 	for i, request := range requests {
@@ -84,8 +85,9 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 	return out.GetHolds(), err
 }
 
-// WithdrawConcededHolds tells the institution's node to withdraw the holds of a lost complaint immediately. It never
-// calls another institution's node, because the call reveals which institution lost the complaint.
+// WithdrawConcededHolds tells our own node to immediately withdraw the holds connected with a
+// complaint that our institution has lost. It never calls another institution's node, because the
+// call would reveal which institution lost the complaint.
 func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
 	trusted := c.trustedNodes(nil)
 	ownNode := trusted[len(trusted)-1] // a node specified by the caller comes last

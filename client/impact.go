@@ -21,15 +21,16 @@ import (
 // ImportForecast estimates the impact of an import before it is sent, by counting how many of its
 // subjects our institution has recently paid.
 //
-// A record with several identifiers counts as one subject. Subjects that we already list do not
-// count as paid. Listings that cannot stop payments, such as those of victims, are ignored.
+// A record with several identifiers counts as one subject. Subjects that our institution has
+// already listed are not counted in PaidSubjects. Listings that cannot stop payments, such as those
+// of victims, are ignored.
 type ImportForecast struct {
 	Subjects, PaidSubjects uint64
 	Kind                   risk.Kind // kind of the subjects; zero if there are several kinds
 	Since                  time.Time // the oldest payment still on record
 
-	// IsUnusual is set if at least 20 subjects were paid, and their number or share is ten times
-	// that of earlier imports of the list.
+	// IsUnusual is set if at least 20 subjects were paid, and their number, or their share of all
+	// subjects, is ten times that of earlier imports of the list.
 	IsUnusual bool
 	// StopsPrograms is set if the institution has configured unattended imports to stop when they
 	// are unusual.
@@ -130,7 +131,7 @@ type forecastSearch struct {
 	firstIdentifiers map[firstIdentifier]bool // for skipping duplicate records
 
 	mu     sync.Mutex
-	isPaid map[uint64]bool // by subject number; false if already listed
+	isPaid map[uint64]bool // by subject number; false if paid but already listed by us
 }
 
 func newForecastSearch(im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)) *forecastSearch {

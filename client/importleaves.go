@@ -10,7 +10,7 @@ import (
 )
 
 // receiptWait is how long an interrupted import waits for outstanding receipts. Undoing the import
-// requires the ledger positions (leaves) that they contain.
+// requires the ledger positions (leaves) in those receipts.
 const receiptWait = 2 * time.Second
 
 // extendContext returns a context that outlives ctx by the given duration.
@@ -55,9 +55,10 @@ func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 	return receipt, nil
 }
 
-// finalResult returns the result, with its size advanced past the Extend commands. The start of the
-// range deliberately excludes them. An undo targets the source of the first change in its range,
-// and a colleague may have reported something while the extensions ran.
+// finalResult returns the result of the import. It moves the end of the import's range of leaves
+// past the Extend commands, but deliberately does not move the start back to include them. An undo
+// applies to the source of the first change in its range, and a colleague may have reported
+// something from another source while the Extend commands ran.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	if run.extendedSize > result.Size {

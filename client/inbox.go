@@ -64,9 +64,9 @@ type EntryHandler interface {
 	TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error)
 }
 
-// CloseEntry marks an entry as done. If a measure or a finding is given, it first publishes them
-// to the network. Since that cannot be undone, it starts with a dry run to make sure that the node
-// will accept the update.
+// CloseEntry marks an entry as done. If the caller gives a measure (the action taken) or a finding
+// (request.Result), CloseEntry first publishes them to the network. Publishing cannot be undone, so
+// it is preceded by a dry run that makes sure that the node will accept the update of the entry.
 func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
 	if measure != 0 || request.Result != "" {
 		dryRun := proto.CloneOf(request)
@@ -105,8 +105,9 @@ var notSharedReasons = func() map[string]string {
 
 // IsSharedEntry reports whether measures and findings on this entry are shared with other
 // institutions. That is the case if it concerns a single current listing of another institution,
-// rather than a whole import. A link is the listing of a merchant's new number at another acquirer.
-// Links are excluded, because the ledger would then show that acquirer's ID next to the merchant.
+// rather than a whole import. An entry about a link is not shared. A link is the listing of a
+// reported merchant's number at a new acquirer, and sharing would show that acquirer's ID next to
+// the merchant in the ledger.
 func IsSharedEntry(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }

@@ -26,9 +26,9 @@ type latestRow struct {
 	merchant            token.Subject
 }
 
-// ScanLatestInspections scans a file of inspections before the import to find each merchant's latest result, which
-// need not be on the last line. The import accepts only that result. If the order is unclear, it
-// rejects all of the merchant's results.
+// ScanLatestInspections scans a file of inspections before the import to find each merchant's
+// latest result, which need not be on the last line. The import accepts only that result. If it is
+// unclear which result is the latest, the import rejects all of the merchant's results.
 func (r *Report) ScanLatestInspections(rows *RowReader) error {
 	if zone := rows.Zone(); zone != time.Local {
 		r.now = r.now.In(zone) // dates in the file use this zone
@@ -96,8 +96,8 @@ func findLatest(list []inspectedRow) latestRow {
 	return latestRow{line: latest.line, hasTime: latest.time != 0}
 }
 
-// setInspectionTime parses the inspection time. Midnight means the whole day, because spreadsheets
-// store dates that way.
+// setInspectionTime parses the inspection time. A time of midnight stands for the whole day,
+// because spreadsheets store a plain date as midnight.
 func (r *Report) setInspectionTime(text string) error {
 	s, err := parseSpan(text, r.now.Location())
 	if err != nil {

@@ -28,12 +28,13 @@ import (
 const InspectionCode = 801
 
 const (
-	// inspectionSource cannot collide with a source derived from a file name; see SourceOf.
+	// inspectionSource is the source name of all inspection reports. It cannot collide with a
+	// source derived from a file name; see SourceOf.
 	inspectionSource = "inspections/merchants"
 	// inspectionGrace is how long a merchant stays listed after its next inspection is due.
 	inspectionGrace = 30 * 24 * time.Hour
-	// maxSingleLookups is the most merchants that are looked up individually. Beyond that, all our
-	// listings are exported instead.
+	// maxSingleLookups is the maximum number of merchants to look up individually. For more
+	// merchants, the import fetches all our listings instead.
 	maxSingleLookups = 1000
 )
 
@@ -96,7 +97,8 @@ func NewInspectionReport(now time.Time, note string) Report {
 	return r
 }
 
-// setResult parses a result. Passing marks the listing as delisted.
+// setResult parses a result. The result "passed" marks the record as delisted, so that the import
+// lifts the merchant's listing.
 func (r *Report) setResult(text string) error {
 	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
 		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is not a result; write passed or failed (合格 or 不合格)", text)
@@ -116,8 +118,8 @@ func (r *Report) setNextInspection(text string) error {
 	}
 	last, _ := r.parseEnd(text)
 	r.Body.Review, r.Item.Expiry = first, last+inspectionGrace.Milliseconds()
-	// A new reference lets the merchant be listed again after a complaint ended the previous
-	// listing.
+	// Once a complaint has ended a listing, the merchant can be listed again only with a new
+	// reference. Including the date gives each inspection its own.
 	r.Body.Reference = "next inspection " + time.UnixMilli(first).In(r.now.Location()).Format(time.DateOnly)
 	return nil
 }

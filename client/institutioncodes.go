@@ -47,8 +47,8 @@ func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 	return directory, nil
 }
 
-// OtherInstitutionNames returns the codes and aliases of each institution, other than the given
-// name and retired names.
+// OtherInstitutionNames maps each name in institutions to the other codes and aliases of the same
+// institution. Retired names are left out.
 func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []string) map[string][]string {
 	entries := map[string][]int{} // directory indexes by name
 	for i := range directory.List {
@@ -78,7 +78,7 @@ func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []stri
 func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
 	directory, err := decodeCodes(in)
 	if err == nil {
-		k.codes = token.NewCodes(directory, 0) // time 0 also includes retired names
+		k.codes = token.NewCodes(directory, 0) // with the time 0, retired names are looked up too
 		k.ring = k.ring.WithCodes(k.codes)
 	}
 	return err
@@ -102,7 +102,8 @@ func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	}
 }
 
-// UnlistedCodes counts an import's records by unknown or retired institution code.
+// UnlistedCodes counts, for each unknown or retired institution code, the records of an import that
+// use it.
 type UnlistedCodes struct{ Records map[UnlistedCode]int }
 
 // UnlistedCode is an unknown or retired code for one identifier kind.

@@ -13,8 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a merchant moves to another acquirer, the new acquirer is asked whether the new number belongs to the merchant's
-// case. After a yes, the hub lists the new number. This listing is a link; see [risk.LinkOrigin].
+// A merchant that was reported may move to another acquirer, where it gets a new merchant number.
+// The earlier report is a case, a group of listings for the merchant's identifiers. The new
+// acquirer receives a question: does the new number belong to the merchant in that case? If the
+// acquirer answers yes, its answer becomes a request to the hub (the network operator), which then
+// lists the new number. That listing is called a link; see [risk.LinkOrigin].
 
 // These notes explain a link in the answer to a check.
 const (
@@ -22,8 +25,8 @@ const (
 	linkNoteZH = "该商户曾以其他商户编号被报送，其收单机构已确认为同一商户"
 )
 
-// Links returns the institution's questions about merchants and, for the hub, the requests of acquirers. If states
-// are given, it returns only links in those states.
+// Links returns the questions that were put to our institution about its merchants. For the hub, it
+// also returns the acquirers' requests. If states are given, it returns only links in those states.
 func (c *Client) Links(ctx context.Context, states ...string) ([]*apiv1.MerchantLink, error) {
 	return c.listLinks(ctx, &apiv1.ListLinksRequest{States: states})
 }
@@ -62,22 +65,24 @@ func (q *Question) NamesKind(kind risk.Kind) bool {
 	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.subject.Kind == kind })
 }
 
-// AnswerLink answers yes or no to the question whether a merchant's number belongs to a case.
+// AnswerLink answers the question with the given id. answer is "yes" if the merchant number belongs
+// to the reported merchant, and "no" otherwise.
 func (c *Client) AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.MerchantLink, error) {
 		return apiv1.NewLinksClient(conn).AnswerLink(ctx, &apiv1.AnswerLinkRequest{Id: id, Answer: answer})
 	})
 }
 
-// RefuseLink refuses the request of an acquirer. Only the hub may call it.
+// RefuseLink refuses an acquirer's request to create a link. Only the hub may call it.
 func (c *Client) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.MerchantLink, error) {
 		return apiv1.NewLinksClient(conn).RefuseLink(ctx, &apiv1.RefuseLinkRequest{Id: id, Reason: reason})
 	})
 }
 
-// EnterLink lists the merchant of an acquirer's request as a link to its case. Only the hub may call it. If the link
-// was entered before, EnterLink changes nothing.
+// EnterLink grants an acquirer's request: it lists the merchant's new number as a link to the
+// earlier case. Only the hub may call it. If the link was entered before, EnterLink changes
+// nothing.
 func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 	list, err := c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
 	if err != nil {
@@ -112,15 +117,16 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 	if list, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id}); err == nil && len(list) == 1 && list[0].State == "entered" {
 		return list[0], nil
 	}
-	if receipt.Outcomes[0].Status != risk.Created.String() { // the merchant has too many listings of the hub
+	if receipt.Outcomes[0].Status != risk.Created.String() { // the hub has too many listings for this merchant
 		return nil, linkRefusal(risk.TooMany.String(), request)
 	}
 	request.State, request.Listing = "entered", receipt.Outcomes[0].Listing
 	return request, nil
 }
 
-// newLinkItem returns the item that lists the merchant of a request. It copies neither the notes of the case nor its
-// instructions for appeals, because they may name the first reporter.
+// newLinkItem returns the item that lists the merchant of a request. It does not copy the earlier
+// case's notes or appeal instructions (Exit), because they may name the institution that reported
+// the case.
 func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (item risk.Item, body risk.Body, err error) {
 	listings, err := c.ListingsOf(ctx, risk.KindCompany.String(), []*apiv1.AskedToken{request.Company})
 	if err != nil {

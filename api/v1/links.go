@@ -1,7 +1,8 @@
 package apiv1
 
-// WaitsForDecision reports whether the link awaits a person's decision at the institution that stores it. An
-// acquirer decides on questions, and the hub decides on requests. x may be nil.
+// WaitsForDecision reports whether someone at the institution that stores the link still has to
+// decide on it. An acquirer decides on links in the state "asked". The hub decides on links in the
+// state "yes" that name an institution. x may be nil.
 func (x *MerchantLink) WaitsForDecision() bool {
 	return x.GetState() == "asked" || x.GetState() == "yes" && x.GetInstitution() != ""
 }

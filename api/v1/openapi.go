@@ -1,6 +1,6 @@
 package apiv1
 
-import _ "embed" // the description
+import _ "embed" // for go:embed
 
 // OpenAPI is the OpenAPI 3.1 description of the methods that a node serves as JSON over HTTP.
 //

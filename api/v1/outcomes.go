@@ -3,7 +3,8 @@ package apiv1
 import "slices"
 
 // EndsAuthorization reports whether result is the outcome of a payment's authorization. All other
-// results are later findings, such as a chargeback. A payment can have one outcome of each kind.
+// results are later findings, such as a chargeback. A payment can have both an authorization
+// outcome and a finding.
 func EndsAuthorization(result string) bool { return result == "approved" || result == "declined" }
 
 // Authorization returns the outcome of the authorization (approved or declined), or nil if none was

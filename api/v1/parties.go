@@ -6,9 +6,9 @@ import (
 )
 
 // partyKinds are the kinds of identifiers used to compare payers and payees, most reliable first.
-// Only the first kind present in both payments is compared, because a payer who tries another card
-// still has the same phone. IP addresses and devices are left out, because they can change during a
-// payment.
+// Only the first kind present in both payments is compared, so a payer who retries with another
+// card but the same phone is still the same payer. IP addresses and devices are left out, because
+// they can change during a payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 
 // IsDifferentPayment reports whether two decisions with the same transaction id concern different
@@ -30,7 +30,7 @@ func (x *Decision) IsDifferentPayment(other *Decision) bool {
 
 // AreOnePayment reports whether decisions with the same transaction id can all concern one payment.
 func AreOnePayment(decisions []*Decision) bool {
-	var distinct []*Decision // one decision for each set of subjects
+	var distinct []*Decision // decisions whose subjects differ from each other
 	for _, d := range decisions {
 		if slices.ContainsFunc(distinct, func(o *Decision) bool { return sameSubjects(d.Subjects, o.Subjects) }) {
 			continue
@@ -64,10 +64,10 @@ func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
 	return same
 }
 
-// MatchSubject looks for subject in the payment. The first result reports whether the payment contains the
-// subject. The second reports whether the payment instead has a different party of the same kind
-// and role. Both are false if no comparable subject exists. A subject without a role matches any
-// role.
+// MatchSubject looks for subject in the payment. The result named reports whether the payment
+// contains the subject. The result another reports whether the payment instead has a different
+// party of the same kind and role. Both are false if no comparable subject exists. A subject
+// without a role matches any role.
 func (x *Decision) MatchSubject(subject *Subject) (named, another bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {
@@ -86,8 +86,8 @@ func sameRole(a, b string) bool {
 	return a == b || isUnspecified(a) || isUnspecified(b)
 }
 
-// subjectTokens returns the tokens of the subjects with a role and a kind. A merchant or terminal
-// without a role counts as the payee.
+// subjectTokens returns the tokens of the subjects that have the given role and kind. A merchant or
+// terminal without a role counts as the payee.
 func (x *Decision) subjectTokens(role, kind string) (tokens []*AskedToken) {
 	for _, s := range x.GetSubjects() {
 		subjectRole := s.Role

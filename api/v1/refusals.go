@@ -3,8 +3,8 @@ package apiv1
 import "math"
 
 const (
-	// MinKnownEnds is the minimum number of refused payments with a known outcome for computing a
-	// fraud rate.
+	// MinKnownEnds is the number of refused payments whose outcome (fraud or legitimate) must be
+	// known before a fraud rate is computed.
 	MinKnownEnds = 20
 	// maxFew is the largest count that an institution hides by reporting it as "few".
 	maxFew = 19

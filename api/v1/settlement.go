@@ -1,7 +1,7 @@
 package apiv1
 
-// AnswerSettlement is the part of an [Answer] about the payee's money. All fields are left out if the
-// money is settled as usual and the payer needs no warning.
+// AnswerSettlement is the part of an [Answer] that says when to pay the payee. All fields are left
+// out if the money is settled as usual and the payer needs no warning.
 type AnswerSettlement struct {
 	// Settlement is delay_settlement or hold_funds.
 	Settlement string `json:"settlement,omitempty"`
@@ -12,7 +12,7 @@ type AnswerSettlement struct {
 	PayerWarningZH string `json:"payer_warning_zh,omitempty"`
 }
 
-// SettlementOf returns the part of a response about the payee's money.
+// SettlementOf extracts the settlement fields from a response.
 func SettlementOf(r *CheckResponse) AnswerSettlement {
 	return AnswerSettlement{Settlement: r.GetSettlement(), SettlementUntil: FormatMillis(r.GetSettlementUntilMs()),
 		PayerWarning: r.GetPayerWarning(), PayerWarningZH: r.GetPayerWarningZh()}

@@ -5,8 +5,8 @@ package apiv1
 // unchanged since the last full answer in the same batch. Older nodes ignore the header.
 const ShortAnswersHeader = "risknet-short-answers"
 
-// RestoreShortAnswers fills in the fields that short answers leave out; see [ShortAnswersHeader]. The
-// answers then share the memory of these fields.
+// RestoreShortAnswers fills in the fields that short answers leave out; see [ShortAnswersHeader].
+// The values are not copied, so several answers may refer to the same memory.
 func (m *CheckBatchResponse) RestoreShortAnswers() {
 	var lastFull *CheckResponse
 	for _, answer := range m.Checks {

@@ -6,8 +6,9 @@ import (
 	"strconv"
 )
 
-// floorTrial measures a lower bound for the row import-1m: three Badger databases store records with the sizes of
-// listings, and nothing else runs.
+// floorTrial measures a lower bound for the result "import-1m", the time to import a million
+// listings. In this trial, three Badger databases store records with the sizes of listings, and
+// nothing else runs.
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{

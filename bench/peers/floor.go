@@ -14,7 +14,7 @@ import (
 // importFloor is the time in seconds that badger alone needs to store listings for three nodes on
 // one machine. An import cannot be faster, because it also needs Raft, signatures and the digest.
 type importFloor struct {
-	TwoRecords float64 `json:"two_records_s"` // a listing under its id, and a link under its token
+	TwoRecords float64 `json:"two_records_s"` // a listing under its id, and that id under its token
 	OneRecord  float64 `json:"one_record_s"`  // a listing under its token
 }
 
@@ -50,8 +50,8 @@ func linkKey(n uint64) []byte {
 	return append(append(make([]byte, 0, linkKeyBytes), 'f', 1), token[:]...)[:linkKeyBytes]
 }
 
-// listingValue returns 64 bytes that differ for each listing (token, salt and commitment), and
-// repeated text.
+// listingValue returns a stand-in for an encoded listing: 64 bytes that differ for each listing
+// (token, salt and commitment), padded with repeated text.
 func listingValue(n uint64) []byte {
 	value := make([]byte, 0, listingBytes+len(appealText))
 	for part := range uint64(4) {
@@ -64,7 +64,8 @@ func listingValue(n uint64) []byte {
 	return value[:listingBytes]
 }
 
-// storeAtEachNode fills one database for each node at the same time, and returns the seconds.
+// storeAtEachNode fills one database per node, all concurrently, and returns the seconds that the
+// slowest took.
 func storeAtEachNode(listings int, add func(*badger.WriteBatch, uint64) error) (float64, error) {
 	var nodes sync.WaitGroup
 	var errs [floorNodes]error

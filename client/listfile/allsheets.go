@@ -20,7 +20,7 @@ const sheetLineStep = 10_000_000
 // laterSheet is a sheet that is read after the first sheet.
 type laterSheet struct {
 	*RowReader
-	columnIndexes []int // index here of each column of the first sheet
+	columnIndexes []int // for each column of the first sheet, its index in this sheet
 }
 
 // openOtherSheets opens the remaining sheets up front, so that an import detects mismatched columns
@@ -118,8 +118,8 @@ func (r *RowReader) describeSheets() string {
 	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
-// UnreadTables returns the names of skipped sheets that contain a table. Sheets named as white
-// lists are not included.
+// UnreadTables returns the names of skipped sheets that contain a table. Sheets whose names mark
+// them as white lists are not included.
 func (r *RowReader) UnreadTables() []string {
 	if r.lines == nil {
 		return nil

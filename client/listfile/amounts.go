@@ -64,8 +64,8 @@ func normaliseAmount(amount string) string {
 // removeExponent converts an amount from exponent notation to plain digits. An amount that lost
 // digits, such as 1.23457E+11, is returned unchanged and rejected later.
 //
-// A converted amount always has a decimal point, which marks it as yuan. It cannot be in fen
-// (cents), because programs write integers without an exponent.
+// A converted amount always has a decimal point, so that it is not mistaken for an amount in fen
+// (cents). An amount in fen is an integer, and programs write integers without an exponent.
 func removeExponent(amount string) string {
 	parts := exponentForm.FindStringSubmatch(amount)
 	if parts == nil {

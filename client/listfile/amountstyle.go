@@ -8,8 +8,8 @@ import (
 )
 
 // A workbook stores both 60,000.00 and ¥60,000 as 60000, and keeps the decimals and the currency
-// sign in the cell style. We need them to tell yuan from fen (cents), so the reader adds them back.
-// The amount then looks as it would in a CSV export.
+// sign in the cell style. We need the decimals and the sign to tell yuan from fen (cents), so the
+// reader restores them. The amount then looks as it would in a CSV export.
 
 // amountStyle is the formatting that a cell style adds to an amount.
 type amountStyle struct {

@@ -127,7 +127,7 @@ func (t cellType) normalise(cell string) string {
 	}
 	cell = normaliseCell(cell)
 	switch {
-	case t == countryCell && strings.EqualFold(cell, "NA"), // the code of Namibia, and not "not available"
+	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
 		t == amountCell && token.IsMissing(cell), t != numberCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
 	case token.IsMissing(cell), t == numberCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),

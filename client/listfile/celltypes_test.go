@@ -58,7 +58,7 @@ func TestCellsAreNormalised(t *testing.T) {
 func TestMissingIdentifierIsEmptiedIfRowHasAnother(t *testing.T) {
 	for _, c := range [][4]string{
 		{"0102/7141", "无", "0102/7141", ""}, {"0102/7142", "/", "0102/7142", ""}, {"N/A", "13800138000", "", "13800138000"}, {"`0", "13800138000", "", "13800138000"},
-		{"null", "--", "null", ""}, {"", "NULL", "", "NULL"}, // the command refuses this cell and quotes it in the error
+		{"null", "--", "null", ""}, {"", "NULL", "", "NULL"}, // the marker is kept so that the caller's error can quote it
 	} {
 		got := readCells(t, nil, []string{"merchant", "phone"}, c[:2])
 		if got[0] != c[2] || got[1] != c[3] {

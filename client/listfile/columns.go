@@ -112,8 +112,8 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	return r.setVictimRole(titles)
 }
 
-// hasAmbiguousIDColumn reports whether several columns could be the transaction ID while the user
-// mapped only other fields. The payments are then read without an ID.
+// hasAmbiguousIDColumn reports whether several columns could be the transaction ID and the user has
+// mapped some columns, but none to the ID. The payments are then read without an ID.
 func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
 	count := 0
 	for _, title := range titles {
@@ -190,8 +190,8 @@ func inYuan(title string) bool {
 	return !strings.Contains(title, "分") && (strings.Contains(title, "元") || strings.Contains(title, "yuan"))
 }
 
-// isSubject reports whether a field is an identifier, with or without a role prefix. These are the
-// only fields that a payment may have several columns for.
+// isSubject reports whether a field is an identifier, with or without a role prefix. In a file of
+// payments, only these fields may appear in several columns.
 func isSubject(field string) bool {
 	_, kind, hasRole := strings.Cut(field, ".")
 	return hasRole && isIdentifier(kind) || isIdentifier(field)

@@ -72,7 +72,8 @@ type tableCurrency struct {
 var currencyAbove = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
 
 // findCurrency looks for a declared currency in the titles and in the lines above the header. If
-// there is exactly one candidate and no currency column, it adds that column.
+// the declaration identifies exactly one currency and the table has no currency column,
+// findCurrency adds such a column.
 func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 	currency := &r.currency
 	currency.column = -1

@@ -87,7 +87,8 @@ func (r *RowReader) joinDateAndTime(row *Row, helper *helperColumn, cell string)
 }
 
 // joinDateAndClock joins a date and a time of day. If either is missing, it returns the other. If
-// clock is not a bare time of day, day is ignored.
+// clock is anything other than a bare time of day, such as a full timestamp, it is returned without
+// day.
 func joinDateAndClock(day, clock string) (string, error) {
 	if day, clock = normaliseCell(day), normaliseCell(clock); token.IsMissing(day) {
 		return clock, nil

@@ -7,8 +7,8 @@ import (
 
 // FindTable finds the header row and the column separator in the first lines of a file. It tries
 // each separator and picks the line with the most known titles. Data rows that happen to contain a
-// known title are skipped. A first line such as "sep=;", which some spreadsheets write, fixes the
-// separator.
+// known title are skipped. A first line such as "sep=;", which some spreadsheets write, specifies
+// the separator.
 //
 // If no title is known, FindTable returns false and picks the first line with several cells.
 func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bool) {

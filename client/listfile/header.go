@@ -152,7 +152,8 @@ func (r *RowReader) Header() string {
 	return formatCSVLine(r.remarks.titles, r.lines.separator)
 }
 
-// joinHeader merges a two-line header, using the line above or below lines[header] if it fits.
+// joinHeader handles a header that spans two lines. It merges titles, the cells of lines[header],
+// with the line above or below if that line is part of the header.
 func (r *RowReader) joinHeader(titles, lines []string, header int) ([]string, error) {
 	isKnownTitle := r.remarks.isKnownTitle
 	if header > 0 {

@@ -61,7 +61,7 @@ func mapTitles(fields map[string]string) map[string]string {
 var codeColumns = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
 
 // helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
-// Status columns apply only to lists, because payments are checked whatever their status.
+// Status columns apply only to blacklists, because payments are checked whatever their status.
 func (o *RowOptions) helperField(title string) string {
 	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// A workbook still contains the rows that a filter hides, but its sender may have meant only the
-// visible rows.
+// A workbook still contains the rows that a filter hides, but its sender may have meant to submit
+// only the visible rows.
 
 var (
 	// rowTag matches the start tag of a row that has cells.

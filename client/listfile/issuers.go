@@ -46,7 +46,7 @@ var programmes = map[string][]string{
 }
 
 // programmeCountries returns the target countries of the programmes in a field such as "IRAN]
-// [IRGC".
+// [IRGC". The US list separates programmes with brackets, but omits the outermost pair.
 func programmeCountries(programme string) (countries []string) {
 	for _, tag := range strings.Split(programme, "] [") {
 		for prefix, names := range programmes {

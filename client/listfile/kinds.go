@@ -10,13 +10,14 @@ import (
 )
 
 // similarKinds maps an identifier kind to a look-alike kind that column titles often use instead.
-// Agents and companies both have credit codes, and many tables call a card number an account.
+// Agents and companies are both identified by credit codes (Chinese registration numbers), and many
+// tables call a card number an account.
 var similarKinds = map[risk.Kind]risk.Kind{risk.KindAgent: risk.KindCompany, risk.KindCompany: risk.KindAgent, risk.KindCard: risk.KindAccount}
 
-// adjustKind makes sure that the file has a column of the requested kind, r.kind. If it only has a
-// column of a similar kind, that column is converted, unless the user mapped it explicitly. If all
-// its identifiers are of other kinds, adjustKind returns an error. For JSON, only keysInFile are
-// considered.
+// adjustKind makes sure that the file has a column of the requested kind, r.kind. If the file only
+// has a column of a similar kind, that column is converted, unless the user mapped it explicitly.
+// If all its identifiers are of other kinds, adjustKind returns an error. For JSON, only keysInFile
+// are considered.
 func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	if r.kind == 0 {
 		return nil

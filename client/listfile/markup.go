@@ -59,7 +59,7 @@ func (m *xmlReader) next() (element, error) {
 
 // text returns the text of the current element, reading up to the end tag named end. For <v>, that
 // is all character data. For other elements it is the content of their <t> children, one for each
-// font run. Phonetic hints (<rPh>) are skipped.
+// stretch of text with its own formatting. Phonetic hints (<rPh>) are skipped.
 func (m *xmlReader) text(end string) (string, error) {
 	var content strings.Builder
 	isText, isPronunciation := end == "v", false

@@ -31,7 +31,7 @@ func (g *generatedList) Read(p []byte) (n int, err error) {
 
 // A list may be too large to fit in memory.
 func TestReturnedRowsAreNotKeptInMemory(t *testing.T) {
-	const lines = 200_000 // far more than maxGrowth if retained
+	const lines = 200_000 // retaining them would far exceed maxGrowth
 	rows, err := NewRowReader(&generatedList{linesLeft: lines, line: []byte("ip,note\n")}, RowOptions{Format: FormatCSV, Fields: []string{"ip", "note", "reference"}})
 	if err != nil {
 		t.Fatal(err)
