@@ -22,7 +22,7 @@ import (
 // address whether it uses the new address too. If it does not, we reject raft messages from the new
 // address. See twice.go for clones that claim the same address.
 
-// copies tracks nodes that may be running twice.
+// copies tracks nodes that may have been cloned and so be running twice.
 type copies struct {
 	mu            sync.Mutex
 	addressChecks map[claimedAddress]*addressCheck
@@ -48,7 +48,7 @@ const (
 	copyCheckInterval = 2 * time.Second
 	copyAlarmDuration = 30 * time.Second
 	maxAddressClaims  = 64
-	maxAddressChecks  = 8 // concurrent checks; a peer can claim any address
+	maxAddressChecks  = 8 // limits concurrent checks, since a peer can claim any address
 )
 
 var errAddressUnverified = errors.New("it uses another address than its record has, and the node at the recorded address has not answered yet")

@@ -10,9 +10,9 @@ import (
 )
 
 // In each round, a node asks other nodes to cosign its latest checkpoint, which is the size and
-// root hash of its ledger. Cosignatures from two other institutions suffice to prove later that a
-// leader gave a command a false timestamp. So a node asks only a few peers per round, even in a
-// large network.
+// root hash of its ledger. Cosignatures serve to prove later that a leader gave a command a false
+// timestamp. Those of two other institutions are enough for this, so a node asks only a few peers
+// per round, even in a large network.
 const (
 	// maxAskedInTurn is the number of peers asked per round. Peers are chosen round-robin in id
 	// order, starting after the asking node, so the load is spread evenly.
@@ -64,15 +64,17 @@ func (c *checkpoints) withoutAsked(cosigners, nodes []*risk.PutNode) []*risk.Put
 	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Node == c.id || slices.Contains(cosigners, r) })
 }
 
-// hasConflict reports whether any reply shows a different ledger. If so, the caller asks all
-// voters, because a node stops signing only if a majority of voters contradicts it.
+// hasConflict reports whether any reply shows a ledger that differs from this node's. If so, the
+// caller goes on to ask all voters, because a node stops signing checkpoints only if a majority of
+// the voters contradicts it.
 func hasConflict(replies []cosignerReply) bool {
 	return slices.ContainsFunc(replies, func(r cosignerReply) bool { return r.conflict != nil })
 }
 
 // selectLines chooses the signature lines to serve: this node's own line, and up to
-// maxServedCosigners others. It first picks the newest line of each institution, because a proof
-// needs several institutions. It then fills up with the newest remaining lines.
+// maxServedCosigners others. It first picks the newest line of each institution, because a proof of
+// a false timestamp needs signatures from several institutions. It fills any remaining places with
+// the newest of the other lines.
 func selectLines(lines map[risk.ID]cosignerLine, self risk.ID) map[risk.ID]cosignerLine {
 	newest := slices.SortedFunc(maps.Keys(lines), func(a, b risk.ID) int {
 		return cmp.Or(lines[b].at.Compare(lines[a].at), bytes.Compare(a[:], b[:]))

@@ -173,8 +173,8 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	if err := putAside(cfg.Data, self.Number); err != nil {
 		return err
 	}
-	// After a crash here, there is no data and the anchor is empty, so the next start begins the
-	// same incarnation again.
+	// After a crash here, there is no data and the anchor records no log position, so the next
+	// start begins the same incarnation again.
 	fault.Point("node: old life put aside")
 	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err

@@ -17,10 +17,10 @@ import (
 // add them. So a node that is not ready asks its peers whether they know of another process with
 // its id.
 
-// sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm if
-// so. Each response contains the peer's logical time (see nextMoment), which is saved in moments.
-// The next request echoes that value, to prove that this process was still alive after the
-// response.
+// sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm
+// if so. Each response contains a reading of the peer's logical clock, called a moment (see
+// nextMoment), which is saved in moments. The next request to that peer echoes the moment, which
+// proves that this process was still alive after it.
 func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

@@ -26,8 +26,8 @@ import (
 // time is considered down.
 const maxEvidenceTime = time.Second
 
-// Witness returns the caller's last log position as seen by this node, and this node's leader and
-// ledger.
+// Witness tells a peer what this node knows: the last log position that it saw from the peer, its
+// own leader, and the state of its own ledger.
 func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
 	if err := s.access.requireOwnID(callerOf(ctx), req.Node); err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	if r.isFounder() || len(r.known.addresses()) == 0 {
 		// A new term is written first to the anchor and then to the data. After a crash between the
 		// two writes, the data has an older term. That is harmless for a node without peers,
-		// because it cannot have voted for anyone else.
+		// because such a node cannot have voted for another node in the lost term.
 		anchored.Term = min(anchored.Term, logEnd.term)
 	}
 	if err := compareWithAnchor(anchored, logEnd, size); err != nil {
@@ -205,8 +205,8 @@ func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition,
 }
 
 // rebuildSources returns the names of the ready voters whose ledger has at least the given size. It
-// also returns how many of them are needed before this node may discard its data. That is a
-// majority of the other known voters, so that one faulty voter cannot cause data loss.
+// also returns how many such voters are needed before this node may discard its data. That number
+// is a majority of the other known voters, so that one faulty voter cannot cause data loss.
 func (r *recovery) rebuildSources(evidence map[Identity]peerEvidence, minSize uint64) (ready []string, needed int) {
 	voters := 0
 	for _, p := range r.known.newest() {

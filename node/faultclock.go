@@ -11,7 +11,6 @@ import (
 
 // clockOffsetFile returns the file that tests use to move a node's clock forward. It is next to the
 // node's fault injection socket, faultControl, and is read at startup.
-
 func clockOffsetFile(faultControl string) string { return faultControl + ".ahead" }
 
 func readClockOffset(faultControl string) (time.Duration, error) {

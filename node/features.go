@@ -209,7 +209,7 @@ func (f *features) flush(abandoned bool) error {
 		return nil
 	}
 	err := f.lookback.Flush()
-	if f.usual != nil { // the state was open
+	if f.usual != nil { // nil if the state was never opened
 		err = errors.Join(err, f.usual.Flush())
 	}
 	return err
@@ -218,7 +218,7 @@ func (f *features) flush(abandoned bool) error {
 // close closes the files of features.
 func (f *features) close() error {
 	err := errors.Join(f.shared.Close(), f.lookback.Close(), f.partners.Close())
-	if f.inbox != nil { // the state was open
+	if f.inbox != nil { // nil if the state was never opened
 		err = errors.Join(err, f.inbox.Close())
 	}
 	if f.answers != nil {

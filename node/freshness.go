@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// A node periodically asks the leader for the commit index. Payment checks read an in-memory view
-// of the state. Once the view reaches that index, it contains everything committed before the
-// request. The age of the node's data is measured from the time of the request.
+// Payment checks read an in-memory view of the state. To learn how old that view is, a node
+// periodically asks the leader for the commit index. Once the view reaches that index, it contains
+// everything that was committed before the node asked. The age of the view is therefore measured
+// from the time at which the node asked.
 
 // commitMark records that, at the given time, nothing beyond index was committed.
 type commitMark struct {

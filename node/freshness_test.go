@@ -6,7 +6,7 @@ import (
 )
 
 // The leader commits ten entries per poll. The node always lags five polls behind, so it never
-// reaches the newest mark.
+// reaches the commit index from the latest poll.
 func TestAgeOfANodeThatStaysBehindDoesNotGrow(t *testing.T) {
 	const step = 250 * time.Millisecond
 	var pending pendingMarks

@@ -16,15 +16,17 @@ const (
 	// reports its lag every 250 ms, so the pause lasts until the follower has caught up.
 	pausePerReport = 350 * time.Millisecond
 	// maxImportDelay limits the delay of one command. An importer sends eight commands of 512
-	// reports at a time, so even a node that lies cannot slow it below 4,000 reports a second.
+	// reports at a time, so even a follower that lies about its lag cannot slow an import below
+	// 4,000 reports a second.
 	maxImportDelay = time.Second
 	// minImportReports is the minimum number of reports for a command to count as part of an import.
 	minImportReports = 64
 )
 
 // importPace lets the leader delay imports while a follower lags behind. Raft waits only for a
-// majority, so a busy node would fall further and further behind, until its answers are stale.
-// Single reports, lifts, undos and all other commands are never delayed.
+// majority, so without the delay a busy follower would fall further and further behind, until its
+// answers were stale. Commands that are not part of an import, such as single reports, lifts and
+// undos, are never delayed.
 type importPace struct {
 	pausedUntil atomic.Int64 // Unix nanoseconds
 }

@@ -14,10 +14,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// After a network is recovered, nodes that were down may restart with their old data. If they form
-// a majority of the old voters, they elect a second leader, and two networks run under the same
-// name. To detect this, each node periodically asks the voters which leader they follow. The same
-// query explains why a node has no leader.
+// A network that has lost most of its voters can be recovered from one node. Afterwards, nodes that
+// were down may restart with their old data. If they form a majority of the old voters, they elect
+// a second leader, and two networks run under the same name. To detect this, each node periodically
+// asks the voters which leader they follow. The replies also help to explain why a node has no
+// leader.
 
 var (
 	errTwoNetworks = errors.New("two networks run under one name")
@@ -109,8 +110,8 @@ func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (le
 }
 
 // isLeftOut reports whether the network was recovered without this node. It assumes so if leader is
-// not in this node's raft configuration. It returns false if the alarm of ahead.go already covers
-// the situation.
+// not in this node's raft configuration, unless the alarm raised in ahead.go already covers the
+// situation.
 func (r *replication) isLeftOut(leader string) bool {
 	servers := r.raft.Servers()
 	isServer := func(id string) bool {

@@ -11,16 +11,17 @@ import (
 )
 
 const (
-	// growInterval is how often the table of habits is allowed to grow. A habit is a subject's
-	// usual range of amounts.
+	// growInterval is how often the table of habits is allowed to grow. A habit is the usual range
+	// of a subject's payment amounts.
 	growInterval = time.Second
-	// compareInterval is how often the memory is compared with the needs of the active rules.
+	// compareInterval is how often to check that the counters retain as much history as the active
+	// rules need.
 	compareInterval = time.Minute
 )
 
 // paymentMemory monitors the in-memory counters of each subject's recent payments. The counters
-// grow with the number of subjects, and old payments are evicted when they are full. paymentMemory
-// raises an alarm if an active rule needs the evicted payments.
+// grow with the number of subjects. When they reach their memory limit, old payments are evicted.
+// paymentMemory raises an alarm if an active rule needs the evicted payments.
 type paymentMemory struct {
 	*base
 	checker  *check.Checker

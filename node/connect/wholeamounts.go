@@ -8,10 +8,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Amounts are in minor units, so a caller who sends 50.00 probably means 50 yuan, but protojson
-// would read it as 50 fen. Services that can withhold money therefore reject any amount with a
-// decimal point. Other services reject only two or more decimals, because Python and Java may write
-// the integer 50 as 50.0.
+// Amounts are in minor units, such as fen (0.01 yuan). A caller who sends 50.00 probably means 50
+// yuan, but protojson would read it as 50 fen. Services that can withhold money therefore reject
+// any amount with a decimal point. Other services reject an amount only if it has two or more
+// decimal places, because Python and Java may write the integer 50 as 50.0.
 var (
 	amountWithPoint    = regexp.MustCompile(`"(amount|orderAmount|order_amount)"\s*:\s*"?([0-9]+\.[0-9]+)`)
 	amountInMajorUnits = regexp.MustCompile(`"\w*[aA]mount"\s*:\s*("?-?[0-9]+\.[0-9]{2,}"?)(?:[^0-9eE"]|$)`)

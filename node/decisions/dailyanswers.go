@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Once a day, the hub asks how many payments the active rules refused. The reply is called a daily
-// answer. Daily answers are stored in the questions log under a separate key, so that they do not
-// count towards the limit on the hub's questions.
+// Once a day, the hub (the institution that administers the network) asks how many payments the
+// active rules refused. The reply is called a daily answer. Daily answers are stored in the
+// questions log, but under their own index key, so that they do not count towards the limit on how
+// many questions the hub may ask.
 var dailyAnswerKey = hashKey('q', "daily answer")
 
 // RecordDailyAnswer stores a daily answer and reports whether it succeeded.

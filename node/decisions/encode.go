@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// encoder writes an apiv1.Decision in the protobuf wire format. It is hand-written because the
-// generated code would take longer than the check itself. The field numbers come from
+// encoder writes an apiv1.Decision in the protobuf wire format. It is hand-written because encoding
+// with the generated code would take longer than checking the payment. The field numbers come from
 // decisions.proto, check.proto and common.proto.
 type encoder struct{ data []byte }
 
@@ -151,8 +151,9 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
 }
 
-// writeFacts writes the facts that rules saw for one role or kind, given by name. It writes nothing
-// if there are neither listings nor counted payments.
+// writeFacts writes the facts that the rules saw about a payment's subjects. name is the role or
+// kind of those subjects. It writes nothing if they have neither listings nor counted payments
+// (facts.Moves).
 func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	if !facts.Listed && facts.Moves == (rules.Velocity{}) {
 		return

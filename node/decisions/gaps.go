@@ -31,7 +31,7 @@ func (r *gapRecorder) record(to int64, leftOut uint64) {
 		written := r.log.Append(to, [2]uint64{gapKey}, Gap{r.from, to, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
-			r.countedLost++ // the lost record was the gap, not an answer
+			r.countedLost++ // the lost record was the gap itself, not an answer
 			return
 		}
 		r.unrecorded = 0
@@ -62,7 +62,8 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	return nil
 }
 
-// gapReader reads the gaps since a given time. It caches them, so each log is read only once.
+// gapReader reads the gaps recorded since a given time. It caches the gaps, so each log is read
+// only once.
 type gapReader struct {
 	since int64
 	byLog map[*recordlog.Log][]Gap

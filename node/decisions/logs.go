@@ -39,9 +39,9 @@ type Logs struct {
 // answers at 20,000 per second.
 const advisedQueueBytes = 64 << 20
 
-// minQuestionsBytes is the minimum disk quota of the Questions log. It fits two days of
-// maximum-length questions at the highest permitted rate. The last day's questions must be
-// retained, because the node counts them to enforce that rate.
+// minQuestionsBytes is the minimum disk quota of the Questions log. It has room for two days of
+// maximum-length questions at the highest rate at which the hub may ask. The node enforces that
+// rate by counting the last day's questions, so these must not be evicted.
 const minQuestionsBytes = 32 << 20
 
 // Open opens the logs in a directory.
@@ -71,7 +71,7 @@ func Open(dir string, o Options) (*Logs, error) {
 }
 
 // unusedBytes returns the unused quota of the Outcomes and Advised logs. The much busier Allowed
-// log borrows this space until they need it.
+// log borrows this space until those two logs need it.
 func (l *Logs) unusedBytes() (bytes int64) {
 	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
 		stats := log.Stats()

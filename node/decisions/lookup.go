@@ -87,8 +87,8 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 	return nil, nil
 }
 
-// notKeptError returns an error that consists of message and the likely reason why the answer from
-// answeredAt is missing.
+// notKeptError returns the error for a missing answer that was given at answeredAt. Its text is
+// message, followed by the likely reason why the answer is missing.
 func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
 	reason := ""
 	lost, err := gaps.countMissing(ctx, a.logs.Advised, answeredAt, answeredAt+1)
@@ -247,9 +247,9 @@ func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isC
 	return recordCount < maxRecordsPerKey, nil
 }
 
-// findByOutcome looks up the matching outcomes first, and then their decisions. That is fast for
-// rare outcomes such as fraud. If there are too many, it returns false, and the caller must search
-// by time, which fills a page quickly for a frequent outcome.
+// findByOutcome looks up the matching outcomes first, and then their decisions. That is fast for a
+// rare outcome such as fraud. If too many outcomes match, it returns false and the caller must scan
+// by time instead. With so many matches, a scan soon fills a page.
 func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error) {
 	ids, recordCount := map[string]ID{}, 0
 	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(s.req.Outcome), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
@@ -282,8 +282,8 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 	return true, nil
 }
 
-// findNewestFirst scans backwards in time slices. The logs are only roughly ordered by id, so each
-// slice is sorted.
+// findNewestFirst scans the logs backwards, one slice of time after another. The logs are only
+// roughly ordered by id, so it sorts the answers of each slice.
 func (s *search) findNewestFirst(ctx context.Context) error {
 	// Look up to a day into the future, in case the clock was set back.
 	now, oldest := s.archive.now()+1, s.oldestTime()

@@ -23,8 +23,8 @@ func CutPage(page *apiv1.ListDecisionsResponse, limit int) {
 }
 
 // MergePages merges the pages that several nodes returned for the same request. Each node searched
-// only as far back as its own cursor, so the merged page ends at the newest cursor and drops older
-// decisions.
+// only as far back as the cursor that it returned, so the results are complete only back to the
+// newest of these cursors. The merged page ends there, and older decisions are dropped.
 func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDecisionsResponse {
 	merged := &apiv1.ListDecisionsResponse{}
 	for _, p := range pages {

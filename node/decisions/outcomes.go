@@ -27,11 +27,11 @@ func validateResult(field, result string) error {
 }
 
 const (
-	// dayMillis is one day. Searches use it as slack, so that an outcome is found even if the clock
-	// was set back after its answer.
+	// dayMillis is one day. A search for outcomes starts this much earlier than the answer, in case
+	// the clock was set back between the answer and its outcome.
 	dayMillis = int64(24 * 60 * 60 * 1000)
-	// maxPaymentAgeMillis is how far back an outcome's transaction id is searched. Card schemes
-	// accept chargebacks for up to 180 days.
+	// maxPaymentAgeMillis is how far back to search for the payment that an outcome refers to. Card
+	// schemes accept chargebacks for up to 180 days.
 	maxPaymentAgeMillis = 180 * dayMillis
 	// minTimeMillis is the earliest time that is accepted, in September 2001. A smaller number is
 	// probably a time in seconds.
@@ -149,7 +149,8 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	if count == 0 || a.OnFinding == nil || apiv1.EndsAuthorization(o.Result) {
 		return count, nil
 	}
-	// Rules count a payment once, using the last answer before its authorization.
+	// A payment can be checked several times, but rules count it only once. They use the last
+	// answer given before the payment was authorized.
 	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(preAuthorizationTime(a), preAuthorizationTime(b)) })
 	if earlierFinding := last.LastFinding(); earlierFinding == nil || o.AtMs == 0 || o.AtMs >= earlierFinding.AtMs {
 		a.OnFinding(last, o.Result)
@@ -253,8 +254,8 @@ func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcom
 	identifiesPaymentExactly := reported.DecisionId != "" || len(reported.Subjects) > 0 || hasPaymentTime(reported)
 	for _, existing := range d.Outcomes {
 		isLatest := existing == authorization || existing == finding
-		// An outcome without PaidFromMs was recorded by an earlier release, possibly for the wrong
-		// payment, so it is not treated as a duplicate.
+		// Earlier releases did not set PaidFromMs, and may have attached an outcome to the wrong
+		// payment. Such an outcome does not make the reported one a duplicate.
 		if identifiesPaymentExactly && existing.PaidFromMs == 0 {
 			continue
 		}

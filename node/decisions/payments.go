@@ -10,9 +10,9 @@ import (
 )
 
 // identifiesPayment reports whether an outcome is specific enough to be recorded while another node
-// is unreachable. For a fraud, a transaction id alone is not enough, because the other node may
-// have checked a different payment with the same id. The fraud would then be attributed to the
-// wrong payee and reported to the network.
+// is unreachable. For a fraud, a transaction id alone is not enough, because the fraudulent payment
+// may be one that the unreachable node checked under the same id. The fraud would then be
+// attributed to the wrong payee and reported to the network.
 func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 	return o.DecisionId != "" || apiv1.EndsAuthorization(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
 }

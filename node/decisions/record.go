@@ -24,8 +24,8 @@ const (
 // collide, so a lookup must compare the ids too.
 func TransactionKey(id string) uint64 { return hashKey('t', id) }
 
-// NumberKey is like [TransactionKey], but also returns zero for placeholders such as "null", which do
-// not identify a payment.
+// NumberKey is like [TransactionKey], but also returns zero if id is a placeholder such as "null",
+// which does not identify a payment.
 func NumberKey(id string) uint64 {
 	if token.IsMissingNumber(id) {
 		return 0

@@ -13,20 +13,21 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Recorder assigns ids to answers and writes the answers to the logs. It samples answers with the
-// advice allow, and stores all others. Each goroutine that answers checks needs its own [RequestState].
+// Recorder assigns ids to answers and writes the answers to the logs. It stores answers with the
+// advice allow only up to a rate limit, and all other answers without limit. Each goroutine that
+// answers checks needs its own [RequestState].
 type Recorder struct {
 	node      NodePart
 	logs      *Logs // nil if this node keeps no decisions
-	grantTime int64 // ns of the rate limit that one grant uses up
+	grantTime int64 // time in ns that one grant costs; see reservedUntil
 
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.
 	_          [64]byte
-	lastNumber atomic.Uint64 // the highest number that a RequestState has reserved
-	// reservedUntil implements the rate limit for allow answers. It is a Unix time in nanoseconds.
-	// Each grant advances it by grantTime, and a grant is denied if that would move it into the
-	// future.
+	lastNumber atomic.Uint64 // highest id counter value that a RequestState has reserved
+	// reservedUntil, a Unix time in nanoseconds, implements the rate limit for allow answers. A
+	// grant is permission to store grantSize such answers. Each grant advances reservedUntil by
+	// grantTime, and is denied if the result would lie in the future.
 	reservedUntil   atomic.Int64
 	leftOutSinceGap atomic.Uint64 // allow answers skipped since the last Gap
 	leftOutTotal    atomic.Uint64 // allow answers skipped in total

@@ -21,8 +21,8 @@ type Stats struct {
 // StoredAge describes how far back a log reaches.
 type StoredAge struct {
 	Now time.Duration // age of the oldest answer
-	// Expected is the value at which Now will level off under the current load. It is limited by
-	// both the retention period and the disk quota.
+	// Expected is the age that the oldest answer will eventually have if the load stays the same.
+	// It is limited by both the retention period and the disk quota.
 	Expected time.Duration
 }
 

@@ -88,8 +88,9 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	}
 }
 
-// The node warns if the expected age is too low. So the estimate must not be low just after
-// startup, but after a day it must reflect the small disk quota.
+// The node warns if it expects to keep answers for too short a time. So the expected age must not
+// be low merely because the node has just started. After a day, however, it must reflect the small
+// disk quota.
 func TestStatsEstimateAgeOfOldestAnswer(t *testing.T) {
 	node, recorder := newSmallNode(t)
 	node.recordAnswers(t, 2, 50, "allow") // 1 MB

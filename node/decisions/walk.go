@@ -26,17 +26,18 @@ type Walk struct {
 }
 
 const (
-	// A walk proceeds in short time stretches, and can end only between two of them.
-	// firstStretchMillis is the length of the first stretch.
+	// A walk reads one short period of time, called a stretch, after another. It can end only
+	// between stretches. firstStretchMillis is the length of the first stretch.
 	firstStretchMillis = int64(10_000)
 	// maxStretchRecords is the maximum number of records in a stretch, unless the stretch is a
-	// single millisecond. It is low because evaluating thousands of rules takes 100 microseconds
-	// per decision.
+	// single millisecond. The limit is low so that a walk can end promptly even if the caller
+	// evaluates thousands of rules, which takes 100 microseconds per decision.
 	maxStretchRecords = 10_000
 )
 
-// LockWalk waits until no other walk is running. Walks are serialised because each caller may collect
-// data on a million payments. Call leave after releasing that data.
+// LockWalk waits until no other walk is running. Walks are serialised to bound memory use, because
+// each caller may collect data on a million payments. After releasing that data, the caller must
+// call leave to let the next walk begin.
 func (a *Archive) LockWalk(ctx context.Context) (leave func(), err error) {
 	select {
 	case a.walks <- struct{}{}:
@@ -46,9 +47,9 @@ func (a *Archive) LockWalk(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. It returns the time back to which it read all
-// stored answers. For a complete walk that is w.From, or the time of the oldest answer if w.From is
-// zero. It is later if w.More ended the walk.
+// Walk calls w.See for the answers that w selects. It returns a time since which it has read every
+// stored answer. After a complete walk, that time is w.From, or the time of the oldest answer if
+// w.From is zero. If w.More ended the walk early, the time is later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestKept()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back

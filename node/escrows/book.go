@@ -17,11 +17,14 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// book is the in-memory state of escrows and orders, computed from the stored events and the holds. Its states and
-// views are immutable, so a caller can keep using them without the lock.
+// book is the in-memory state of escrows and orders, computed from the stored events and the holds.
+// The states and views that it hands out are immutable, so a caller can keep using them after
+// releasing the lock.
 type book struct {
 	holds Holds
-	// firstCursor is random. So a cursor of another node, or from before a restart, is recognised.
+	// Each change of an order gets a sequence number, called a cursor. The sequence starts at
+	// firstCursor, which is random so that a cursor from another node, or from before a restart,
+	// can be recognised as foreign.
 	firstCursor uint64
 
 	mu            sync.Mutex
@@ -32,12 +35,12 @@ type book struct {
 	unsaved       map[string]bool          // numbers of orders with unsaved events about holds
 	holdsPosition uint64
 	cursor        uint64
-	changed       chan struct{} // closed with the next change of an order
+	changed       chan struct{} // closed when an order next changes
 }
 
 type storedEscrow struct {
 	events []*escrow.Event
-	state  *escrow.State            // nil until the start has arrived from another node
+	state  *escrow.State            // nil until the start event has arrived from another node
 	orders map[string]*escrow.Order // by number
 	view   *apiv1.Escrow            // nil if it must be computed again
 	lastAt int64                    // time of the last event of the escrow or one of its orders
@@ -45,11 +48,11 @@ type storedEscrow struct {
 
 type storedOrder struct {
 	events []*escrow.Event
-	state  *escrow.Order // nil if it is in no escrow
+	state  *escrow.Order // nil if the order is in no escrow
 }
 
-// cursorBits is the number of bits of a cursor that count changes. Together with the 20 random bits above them, a
-// cursor fits a float64, so every JSON parser reads it exactly.
+// cursorBits is the number of low bits of a cursor that count changes. The 20 bits above them are
+// random. A cursor thus has 52 bits and fits in a float64, so every JSON parser reads it exactly.
 const cursorBits = 32
 
 func newBook(holds Holds) *book {
@@ -58,7 +61,8 @@ func newBook(holds Holds) *book {
 		staleOrders: map[string]bool{}, unsaved: map[string]bool{}, changed: make(chan struct{})}
 }
 
-// applyRecords adds or removes the events of records, which may come from another node and in any order.
+// applyRecords updates the book with records that add or remove events. The records may come from
+// another node, and in any order.
 func (b *book) applyRecords(records []shared.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -90,7 +94,7 @@ func (b *book) wakeReaders() {
 	b.changed = make(chan struct{})
 }
 
-// changeEvents changes the list of events to which e belongs.
+// changeEvents applies change to the list of events to which e belongs.
 func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*escrow.Event) {
 	if e.Order != "" {
 		if b.orders[e.Order] == nil {
@@ -192,7 +196,8 @@ func (b *book) computeOrder(number string) {
 
 // The following methods require the book to be locked.
 
-// lastAt returns the time of the latest event of e's escrow and order. e must get a later time.
+// lastAt returns the time of the latest event of e's escrow and order. The caller must give e a
+// later time than that.
 func (b *book) lastAt(e *escrow.Event) (at int64) {
 	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
 		at = stored.lastAt
@@ -235,7 +240,8 @@ func (b *book) list() (list []*storedEscrow) {
 	return list
 }
 
-// ordersAfter returns the wanted orders that have changed after a cursor, ordered by cursor.
+// ordersAfter returns the orders that have changed after cursor and satisfy isWanted, in cursor
+// order.
 func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (list []*apiv1.EscrowOrder) {
 	if cursor < b.firstCursor || cursor > b.cursor {
 		cursor = 0
@@ -249,7 +255,7 @@ func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (li
 	return list
 }
 
-// currentView returns the escrow with its sums.
+// currentView returns the escrow in its API form, with the totals of its orders.
 func (stored *storedEscrow) currentView() *apiv1.Escrow {
 	if stored.view == nil {
 		stored.view = stored.state.View(slices.Collect(maps.Values(stored.orders)))

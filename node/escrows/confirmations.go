@@ -22,17 +22,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A confirmation waits at the buyer's institution until a node of the acquirer has answered it. Each node of the
-// buyer's institution sends it meanwhile, so it arrives even if the node that first stored it is down.
+// A confirmation tells an acquirer that a buyer has received an order. It is pending at the buyer's
+// institution until a node of the acquirer answers it. Until then, every node of the buyer's
+// institution keeps sending it, so it arrives even if the node that first stored it is down.
 
-// retryDelay is the pause after an acquirer has not answered.
+// retryDelay is how long to wait before retrying an acquirer that did not answer.
 const retryDelay = 3 * time.Second
 
-// confirmationID returns the id of a confirmation's record. An order number has no spaces.
+// confirmationID returns the id of a confirmation's record. The id is unambiguous because order
+// numbers contain no spaces.
 func confirmationID(partner, order string) string { return partner + " " + order }
 
-// signedHash returns the hash that a node signs. No message about a hold begins with a zero byte, so a signed
-// confirmation cannot be mistaken for one.
+// signedHash returns the hash that a node signs for a confirmation. The same key also signs
+// messages about holds. To keep the two apart, the hashed bytes begin with a zero byte, which no
+// message about a hold does.
 func signedHash(message []byte) ledger.Hash {
 	return sha256.Sum256(append([]byte("\x00risknet delivery\n"), message...))
 }
@@ -77,8 +80,9 @@ func (s *Service) saveConfirmations(decide func() []*apiv1.DeliveryConfirmation)
 	})
 }
 
-// findAcquirer returns the name of the institution that a caller has named. It can be the caller's own institution,
-// because a buyer can be a customer of the merchant's acquirer.
+// findAcquirer resolves an acquirer's name, as written by a caller, to the name of an institution.
+// The result can be the caller's own institution, because a buyer can be a customer of the
+// merchant's acquirer.
 func (s *Service) findAcquirer(written string) (string, error) {
 	names, err := s.institutions()
 	if err != nil {
@@ -101,7 +105,7 @@ func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliv
 	err = s.saveConfirmations(func() (list []*apiv1.DeliveryConfirmation) {
 		for _, order := range req.Orders {
 			id := confirmationID(acquirer, order)
-			if old := s.confirmation(id); old == nil || old.State == escrow.UnknownOrder { // the acquirer may have added it since
+			if old := s.confirmation(id); old == nil || old.State == escrow.UnknownOrder { // the acquirer may know the order by now
 				list = append(list, &apiv1.DeliveryConfirmation{From: s.Institution(), Partner: acquirer, Order: order, AtMs: s.now(), By: s.Caller(ctx).Name, State: escrow.Waiting})
 			}
 			ids = append(ids, id)
@@ -141,8 +145,8 @@ func (s *Service) ListConfirmations(ctx context.Context, req *apiv1.ListConfirma
 	return response, nil
 }
 
-// sendWaiting sends the waiting confirmations. It does not wait for the acquirers, so one that does not answer delays
-// no other.
+// sendWaiting sends the pending confirmations in the background, so that an unresponsive acquirer
+// does not delay the others.
 func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
 	byAcquirer := map[string][]string{}
 	for key := range s.waiting.Range {
@@ -171,7 +175,8 @@ func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
 	}
 }
 
-// send signs the confirmations that still wait, sends them to the acquirer, and stores its answers.
+// send signs those of the given confirmations that are still pending, sends them to the acquirer,
+// and stores the acquirer's answers.
 func (s *Service) send(ctx context.Context, acquirer string, ids []string) error {
 	req, list, err := s.signWaiting(ids)
 	if err != nil || len(list) == 0 {

@@ -12,11 +12,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxEndedAge is how long after its end an escrow can still get the entry about its end.
+// maxEndedAge is how long after an escrow has ended an inbox entry may still be created to announce
+// that.
 const maxEndedAge = 7 * 24 * time.Hour
 
-// updateEntries makes, changes and closes the inbox entries of all escrows. It compares them with the state each
-// time, so a crash between a change and its entry loses nothing.
+// updateEntries creates, updates and closes the inbox entries of all escrows. Each call compares
+// the entries with the current state of the escrows, so an update missed because of a crash is made
+// on the next call.
 func (s *Service) updateEntries() error {
 	s.book.lock()
 	var views []*apiv1.Escrow
@@ -38,8 +40,9 @@ func (s *Service) updateEntries() error {
 	return errors.Join(errs...)
 }
 
-// setTask keeps an inbox entry open while its task exists, and closes it afterwards. If a person closes the entry too
-// early, it is reopened a day later. It is reopened at once if the task grows or is a pending decision.
+// setTask keeps an inbox entry open while its task exists, and closes it afterwards. If a person
+// closes the entry while the task still exists, the entry is reopened a day later. It is reopened
+// at once if the task's count grows, or if the task is to make a decision.
 func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *apiv1.InboxEntry) error {
 	id := prefix + v.Id
 	old := s.Inbox.Get(id)
@@ -47,7 +50,8 @@ func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *api
 		return s.closeEntry(old)
 	}
 	now := s.now()
-	// closeEntry resets SinceMs. A person who closes the entry does not, so the two cases can be told apart.
+	// SinceMs is zero if closeEntry closed the entry because its task had gone. It stays set if a
+	// person closed the entry.
 	isNewTask := old.GetSinceMs() == 0 || old.DueMs != task.DueMs
 	isOverdue := task.DueMs != 0 && now >= task.DueMs
 	needsAction := isNewTask || old.State == inbox.StateDone && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
@@ -80,8 +84,8 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 	})
 }
 
-// addEndedEntry reports that an escrow has ended with its listing. A person closes the entry after informing the
-// merchant.
+// addEndedEntry creates an inbox entry for an escrow that ended because the merchant's listing
+// ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
 	if v.State != escrow.Ended || v.EndReason == escrow.ByDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
@@ -94,20 +98,22 @@ func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	})
 }
 
-// candidate is a watched merchant that is listed.
+// candidate is a merchant that may need an escrow: the institution watches it, and it is listed.
 type candidate struct {
 	token *apiv1.AskedToken
 	// evaluatedAt is when its listings were last read; zero if they have changed since.
 	evaluatedAt int64
-	code        uint32 // the risk type if its listings permit an escrow, else zero
+	code        uint32 // risk type if the listings permit an escrow, else zero
 }
 
-// evaluationInterval is how often the listings of a candidate are read again, because they also change with time.
+// evaluationInterval is how often the listings of a candidate are reread. Rereading is needed
+// because the mere passage of time can change a listing.
 const evaluationInterval = time.Minute
 
-// updatePossibleEntries creates an inbox entry that suggests an escrow when the listings of a watched merchant begin
-// to permit one. The inbox changes the merchant's own entry with each new listing, so only changed entries need to be
-// read.
+// updatePossibleEntries creates an inbox entry that suggests an escrow when the listings of a
+// watched merchant begin to permit one. To find such merchants, it reads only the inbox entries
+// that have changed. That suffices because each new listing of a watched merchant changes the
+// merchant's entry.
 func (s *Service) updatePossibleEntries() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.MaxEntries, nil)
 	for _, e := range changed {
@@ -123,8 +129,9 @@ func (s *Service) updatePossibleEntries() error {
 	return errors.Join(errs...)
 }
 
-// isAboutWatchedSubject reports whether an entry shows that its subject is the institution's own. Entries about payments
-// and holds do not, because the institution of a buyer has them too.
+// isAboutWatchedSubject reports whether e is a kind of entry that only the subject's own
+// institution gets. Entries about payments and holds do not qualify, because a buyer's institution
+// gets those too.
 func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
@@ -160,7 +167,8 @@ func (s *Service) updatePossibleEntry(id string, c *candidate) error {
 	})
 }
 
-// hasDecidedAbout reports whether a merchant has an escrow, or a person has ended its last one.
+// hasDecidedAbout reports whether a merchant's latest escrow is still open, or was ended by a
+// person's decision.
 func (s *Service) hasDecidedAbout(tokens []*apiv1.AskedToken) bool {
 	s.book.mu.Lock()
 	defer s.book.mu.Unlock()

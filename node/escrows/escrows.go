@@ -20,7 +20,8 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// StartEscrow starts the escrow of one of the institution's merchants, if its listings permit that.
+// StartEscrow starts an escrow for one of the institution's merchants, if the merchant's listings
+// permit one.
 func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
 	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.validateLive()); err != nil {
 		return nil, withStatus(err)
@@ -60,8 +61,8 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 	return s.viewEscrow(event.Escrow)
 }
 
-// newID returns the id of a merchant's next escrow. If two colleagues start it at two nodes at once, both get the same
-// id, and so there is one escrow.
+// newID returns the id of a merchant's next escrow. The id is deterministic, so if two colleagues
+// start the escrow at different nodes at once, only one escrow results.
 func (s *Service) newID(tokens []*apiv1.AskedToken, earlier []*storedEscrow) string {
 	_, epoch := s.Merchants.Position()
 	token := tokens[max(0, slices.IndexFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch }))]
@@ -82,15 +83,17 @@ func (s *Service) escrowsOf(tokens []*apiv1.AskedToken) []*storedEscrow {
 	return slices.DeleteFunc(s.book.list(), func(stored *storedEscrow) bool { return !stored.state.IsAbout(tokens) })
 }
 
-// rekey returns the event that adds new tokens of the merchant to its escrow, if there are any.
+// rekey returns an event that adds the merchant's new tokens (hashes of its number) to its escrow.
+// It returns no event if nothing has changed.
 func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Event, error) {
 	state := stored.state
 	if !state.IsAbout(event.Tokens) {
 		if slices.ContainsFunc(event.Tokens, func(t *apiv1.AskedToken) bool { return state.HasEpoch(t.Epoch) }) {
 			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: is not the merchant of this escrow; check its number")
 		}
-		// The old token key is closed, so the tokens cannot prove that this is the same merchant. Check the listings
-		// instead, because a mistyped number would otherwise end the escrow.
+		// The given tokens and the escrow's tokens were made with different keys, so they cannot
+		// show whether this is the same merchant. Require suitable listings instead. Otherwise a
+		// mistyped merchant number, which has no listings, would end the escrow.
 		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
 			return nil, err
@@ -194,7 +197,7 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 	return s.admitAll(event, orders)
 }
 
-// ListEscrows returns escrows with their sums.
+// ListEscrows returns escrows with the totals of their orders.
 func (s *Service) ListEscrows(ctx context.Context, req *apiv1.ListEscrowsRequest) (*apiv1.ListEscrowsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withStatus(err)
@@ -226,7 +229,7 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	}
 	v = proto.CloneOf(v)
 	v.NeedsMerchant = s.needsMerchant(stored.state)
-	// followListings reads the same listings, and reports the error.
+	// An error is ignored here, because followListings reads the same listings and reports it.
 	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
 		v.ExpiresAtMs = listings.ExpireAt()
 	}
@@ -243,7 +246,7 @@ func (s *Service) viewEscrow(id string) (*apiv1.Escrow, error) {
 	return s.view(stored), nil
 }
 
-// GetEscrowNotice returns the text for the merchant.
+// GetEscrowNotice returns the text that informs a merchant of its escrow.
 func (s *Service) GetEscrowNotice(ctx context.Context, req *apiv1.GetEscrowNoticeRequest) (*apiv1.EscrowNotice, error) {
 	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("contact", req.Contact)); err != nil {
 		return nil, withStatus(err)

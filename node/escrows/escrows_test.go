@@ -27,7 +27,8 @@ import (
 
 const day = 24 * time.Hour
 
-// testNode is a node of the acquirer "bank" with one reported merchant. It plays the network and the holds itself.
+// testNode is a node of the acquirer "bank" with one reported merchant. It also serves as the fake
+// implementation of Merchants and Holds.
 type testNode struct {
 	*Service
 	t       *testing.T
@@ -38,7 +39,7 @@ type testNode struct {
 
 	ledgerSize uint64
 	epoch      uint32
-	states     []risk.ListingState // of the merchant's listings, each of another reporter
+	states     []risk.ListingState // states of the merchant's listings, each by a different reporter
 	expiries   map[int]int64       // by the index in states; other listings expire after more than a year
 	holds      []*apiv1.Hold
 	holdsAt    uint64
@@ -146,7 +147,8 @@ func (n *testNode) changeOrders(change, reference string, orders ...string) erro
 	return err
 }
 
-// after lets time pass, and compares the escrow's state, its open money and the open entries of the inbox.
+// after advances the clock by d. It then compares want with a summary of the escrow's state, its
+// unsettled money and the open inbox entries.
 func (n *testNode) after(d time.Duration, want string) {
 	n.t.Helper()
 	n.clock = n.clock.Add(d)
@@ -168,7 +170,7 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	n := newTestNode(t)
 	n.after(26*day, "running 2000")
 	n.after(day, "running 2000 escrow_decide")
-	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // a node of an older release allows that
+	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // older releases let a person close this entry
 	n.must(err)
 	n.after(10*day, "running 2000 escrow_decide")
 	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
@@ -191,7 +193,7 @@ func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli(), 1: n.clock.Add(25 * day).UnixMilli()}
 	n.after(12*day, "running 2000")
 	n.after(day, "running 2000 escrow_expiring")
-	n.states = append(n.states, risk.Active) // with a third origin, the second expiry counts
+	n.states = append(n.states, risk.Active) // with a third listing, the escrow lasts until the second expiry
 	n.after(0, "running 2000")
 	n.after(8*day, "running 2000 escrow_expiring")
 	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
@@ -306,7 +308,8 @@ func TestFeedMissesNoTaskAfterAHoldOrARestart(t *testing.T) {
 	next("T-1T-2")
 }
 
-// If two nodes have started the escrow and added its orders at once, their events give one escrow.
+// If two nodes start the same escrow and add its orders concurrently, their events must merge into
+// one escrow.
 func TestTwoNodesHaveOneEscrow(t *testing.T) {
 	a, b := newTestNode(t), newTestNode(t)
 	a.must(a.changeOrders(escrow.Refunded, "", "T-1"))

@@ -18,7 +18,8 @@ func (s *Service) states() (list []*escrow.State) {
 	return list
 }
 
-// followListings suspends, resumes and ends escrows as their listings change. Each node does that by itself.
+// followListings suspends, resumes and ends escrows as their merchants' listings change. Each node
+// does this independently.
 func (s *Service) followListings() error {
 	var errs []error
 	for _, state := range s.states() {
@@ -27,8 +28,8 @@ func (s *Service) followListings() error {
 	return errors.Join(errs...)
 }
 
-// followEscrow is like followListings for a single escrow, so that a call does not act on an escrow whose listing has
-// just ended.
+// followEscrow is like followListings, but for a single escrow. It keeps an API call from acting on
+// an escrow whose listing has just ended.
 func (s *Service) followEscrow(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)
@@ -53,7 +54,7 @@ func (s *Service) follow(state *escrow.State) error {
 		return err
 	}
 	return s.change(func() ([]*escrow.Event, error) {
-		if stored := s.book.escrows[event.Escrow]; stored == nil || stored.state != state { // it has changed meanwhile
+		if stored := s.book.escrows[event.Escrow]; stored == nil || stored.state != state { // the escrow has changed meanwhile
 			return nil, nil
 		}
 		return []*escrow.Event{event}, nil
@@ -75,8 +76,10 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	case listings.AreSuspended() && !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
 	case s.needsMerchant(state):
-		// A reporter moves its listing to a new token by withdrawing it under the old one. So wait until a person,
-		// prompted by the inbox, has entered the merchant again and the new token is known.
+		// The listings may only seem to have ended: a reporter moves a listing to the merchant's
+		// new token by withdrawing it under the old token. So wait until the escrow has the new
+		// token, which happens when a person, prompted by the inbox, enters the merchant's number
+		// again.
 		return nil, nil
 	case listings.AreSuspended():
 		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
@@ -100,8 +103,8 @@ func (s *Service) saveHoldEvents() error {
 	})
 }
 
-// removeExpired deletes the escrows that have ended, have no open money, and have not changed for
-// [escrow.Retention].
+// removeExpired deletes the escrows that have ended, have no unsettled money, and have not changed
+// for [escrow.Retention].
 func (s *Service) removeExpired() error {
 	if ids := s.expiredRecords(); len(ids) > 0 {
 		return s.events.Remove(ids...)
@@ -129,7 +132,8 @@ func (s *Service) expiredRecords() (ids []string) {
 	if len(isExpired) == 0 {
 		return nil
 	}
-	// The events about whole escrows come first. If a crash interrupts the deletion, no order becomes due again.
+	// Delete the events of the escrows before those of their orders, so that no order becomes due
+	// again if a crash interrupts the deletion.
 	var orderIDs []string
 	for id, e := range s.book.byRecord {
 		if isExpired[e.Escrow] && e.Order == "" {

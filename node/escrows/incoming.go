@@ -18,7 +18,7 @@ import (
 // maxSignedBytes is the maximum size of a confirmation with its signature.
 const maxSignedBytes = 2 << 10
 
-// isOrderOf reports whether a customer of an institution has paid an order, which may be nil.
+// isOrderOf reports whether o was paid by a customer of institution. o may be nil.
 func isOrderOf(o *escrow.Order, institution string) bool {
 	return o != nil && o.PaidBy == institution && o.PaidBy != escrow.OtherInstitution
 }
@@ -48,8 +48,9 @@ func (s *Service) SendConfirmations(ctx context.Context, req *apiv1.SendConfirma
 	return s.acceptConfirmations(ctx, s.Caller(ctx).Institution, req)
 }
 
-// acceptConfirmations answers in the same way for an order that does not exist and for an order of another
-// institution's customer. So the caller cannot find out whether such an order exists.
+// acceptConfirmations records the confirmations that the institution from has sent, and returns the
+// answers to them. An order of another institution's customer gets the same answer as an unknown
+// order, so the sender cannot find out whether such an order exists.
 func (s *Service) acceptConfirmations(ctx context.Context, from string, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
 	numbers, err := s.verifyConfirmations(from, req.Confirmations)
 	if err != nil {
@@ -102,7 +103,7 @@ func (s *Service) verifyConfirmations(from string, list []*apiv1.SignedConfirmat
 	return numbers, validateOrderNumbers(numbers, escrow.MaxConfirmationsPerCall)
 }
 
-// keysOf returns the log keys of an institution's nodes, by the id of the node.
+// keysOf returns the keys that verify the signatures of an institution's nodes, by node id.
 func (s *Service) keysOf(institution string) (map[string]ledger.Verifier, error) {
 	origin, err := s.Origin()
 	if err != nil {

@@ -20,9 +20,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Merchants looks up the tokens and listings of merchants. [Network] implements it.
+// Merchants looks up the tokens (keyed hashes of the merchant number) and the listings of
+// merchants. [Network] implements it.
 type Merchants interface {
-	// Identify returns the tokens of the merchant that a caller names, and the code of its acquirer as written.
+	// Identify returns the tokens of the merchant that a caller names, and the acquirer's code as
+	// the caller wrote it.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
@@ -32,7 +34,8 @@ type Merchants interface {
 	Code(acquirer string) string
 }
 
-// Checks validates the subjects of a request as a check does. [serving.Service] implements it.
+// Checks validates the subjects of a request in the same way as for a payment check.
+// [serving.Service] implements it.
 type Checks interface {
 	StrictestListingAdvice(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
@@ -69,7 +72,7 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	return tokens, merchant.Acquirer, nil
 }
 
-// tokensOf makes the tokens of a raw identifier, with all token keys of the node.
+// tokensOf hashes a raw identifier with each of the node's token keys.
 func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer string, err error) {
 	asked, err := n.Keys.ExactTokens(risk.KindMerchant, value)
 	if err == nil {
@@ -89,7 +92,7 @@ func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listi
 	listings, isRead := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
 	for _, t := range tokens {
 		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || isRead[risk.Token(t.Token)] {
-			continue // checks do not find the listings of a closed epoch either
+			continue // checks ignore closed epochs too
 		}
 		asked := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
 		list, _, err := reader.StandingAt(view.Version, asked.Kind, asked.Token, listings.Now)
@@ -130,9 +133,10 @@ func (n *Network) Code(acquirer string) string {
 	return cmp.Or(code, written)
 }
 
-// identify returns an event with the tokens of one of the institution's own merchants. The directory of institution
-// codes does not record which institutions run nodes. So identify rejects a merchant only if the directory maps its
-// acquirer and another institution with a node to the same code.
+// identify returns an event with the tokens of a merchant, which should be one of the institution's
+// own. It rejects the merchant only if the code of the merchant's acquirer clearly belongs to
+// another institution that runs a node. The directory of institution codes does not record who runs
+// nodes, so identify looks up the code of each institution that does.
 func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
 	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
 	if err != nil {
@@ -150,8 +154,9 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }
 
-// needsMerchant reports whether new listings of an escrow's merchant get a token that the escrow does not know. That
-// happens with a new token key, and with a new first code of the acquirer. The node cannot make that token, because it
+// needsMerchant reports whether a person must enter an escrow's merchant again, because new
+// listings of the merchant would get a token that the escrow lacks. That happens when the token key
+// or the acquirer's primary code changes. The node cannot compute the new token itself, because it
 // does not store the merchant's identifier.
 func (s *Service) needsMerchant(state *escrow.State) bool {
 	_, epoch := s.Merchants.Position()

@@ -62,7 +62,7 @@ func (s *Service) readNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersR
 			return nil, err
 		}
 		paidBy := findName(accepted, o.PaidBy)
-		if paidBy == "" { // after a typing error, the buyer's institution could never confirm the delivery
+		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
 			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
 				"paid_by: order %s names %.40q, which has no node in this network; write other, or one of %s", o.Order, o.PaidBy, listNames(names))
 		}
@@ -98,14 +98,16 @@ func (s *Service) admitNewOrders(id string, events []*escrow.Event) (added []*es
 	return added, stored.state.ValidateTakesOrders()
 }
 
-// ChangeEscrowOrders records what has happened to orders: to all of them, or to none if one is refused.
+// ChangeEscrowOrders records the same change for each of the given orders. If it is refused for one
+// order, no order changes.
 func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
 	req.Reference = strings.TrimSpace(req.Reference)
 	if err := cmp.Or(wire.KnownFieldsOnly(req), validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall), escrow.ValidateChange(req)); err != nil {
 		return nil, withStatus(err)
 	}
 	event := &escrow.Event{What: req.Change, By: s.Caller(ctx).Name, Reference: req.Reference, Amount: req.Amount}
-	// A single number is not masked, because two refunds could then get the same reference.
+	// Mask personal data in free text, but not in a bare reference number: masking could give two
+	// refunds the same reference.
 	if req.Change == escrow.Remove || strings.ContainsFunc(req.Reference, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		event.Reference = mask.Text(req.Reference)
 	} else if isPersonal(req.Reference) {
@@ -126,12 +128,13 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	return response, nil
 }
 
-// admitAll returns a copy of an event for each order that it changes. The book must be locked.
+// admitAll returns a copy of event for each of the given orders that the event would change. The
+// book must be locked.
 func (s *Service) admitAll(event *escrow.Event, numbers []string) (events []*escrow.Event, err error) {
 	for _, number := range numbers {
 		o := s.book.order(number)
 		if o == nil && event.What == escrow.Remove && s.book.orders[number] != nil {
-			continue // it was removed before
+			continue // the order was already removed
 		}
 		if o == nil {
 			return nil, unknownOrderError(number)
@@ -149,7 +152,8 @@ func (s *Service) admitAll(event *escrow.Event, numbers []string) (events []*esc
 	return events, nil
 }
 
-// ListEscrowOrders returns the orders that have changed after a cursor. If there are none, it can wait for one.
+// ListEscrowOrders returns the orders that have changed after a cursor. If there are none, the
+// request can ask it to wait for a change.
 func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withStatus(err)

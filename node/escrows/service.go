@@ -44,7 +44,8 @@ const (
 	// maxEscrows and maxOrders limit what an institution stores, including ended escrows and their orders.
 	maxEscrows = 2_000
 	maxOrders  = 100_000
-	// maxEscrowEvents limits how often people can change one escrow. It can always be ended.
+	// maxEscrowEvents limits how often people can change one escrow. Ending the escrow is allowed
+	// even beyond this limit.
 	maxEscrowEvents = 200
 	// maxConfirmations limits the confirmations of deliveries that a buyer's institution stores.
 	maxConfirmations = 100_000
@@ -55,7 +56,7 @@ const (
 	callTimeout  = 5 * time.Second
 )
 
-// Inbox has the entries that people of the institution read.
+// Inbox holds the entries that the institution's staff read.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
 	// Put adds or changes an entry. change returns true if a person has to act.
@@ -63,7 +64,8 @@ type Inbox interface {
 	After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool)
 }
 
-// Holds has the holds that partners have asked for. Package partners implements it.
+// Holds provides the holds, which are partners' requests not to pay out an order's money. Package
+// partners implements it.
 type Holds interface {
 	ReceivedHolds(order string) []*apiv1.Hold
 	OrdersWithChangedHolds(after uint64) (orders []string, next uint64)
@@ -75,10 +77,12 @@ type Dependencies struct {
 	Merchants Merchants
 	Inbox     Inbox
 	Holds     Holds
-	// Origin returns the name of the network's ledger. Signer signs under it with the node's log key.
+	// Origin returns the name of the network's ledger. Given that name, Signer returns a signer
+	// that uses the node's log key.
 	Origin func() (string, error)
 	Signer func(origin string) (ledger.Signer, error)
-	// IsLive reports whether the hub has made the institution live, and it has not left.
+	// IsLive reports whether the hub has admitted the institution to live operation, and the
+	// institution has not left the network.
 	IsLive func() bool
 	// Ready returns an error if the node's data or its clock may be wrong.
 	Ready func() error
@@ -100,7 +104,8 @@ type Service struct {
 
 	// Only Run uses the following fields.
 	inboxCursor uint64
-	// candidates has the tokens of watched merchants that are listed, by the id of their entry escrow_possible.
+	// candidates holds the watched merchants that are listed. The key is the id of the merchant's
+	// "escrow_possible" inbox entry.
 	candidates map[string]*candidate
 }
 
@@ -120,7 +125,8 @@ func Open(e *env.Env, records *shared.Store, parts Dependencies) (s *Service, er
 	return s, nil
 }
 
-// Run follows listings and holds, fills the inbox and sends confirmations, until the context ends.
+// Run updates the escrows as listings and holds change, fills the inbox, and sends confirmations,
+// until the context ends.
 func (s *Service) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
@@ -147,7 +153,7 @@ func (s *Service) tick() error {
 
 func (s *Service) now() int64 { return s.Now().UnixMilli() }
 
-// refresh copies the changes of colleagues from the institution's other nodes.
+// refresh fetches the changes made at the institution's other nodes.
 func (s *Service) refresh(ctx context.Context) {
 	var copies sync.WaitGroup
 	copies.Go(func() { s.Holds.RefreshHolds(ctx) })
@@ -179,8 +185,9 @@ func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
 	})
 }
 
-// withStatus adds a status code to an error that has none. An error about the field id or orders is about their
-// state, and not about the form of the request.
+// withStatus adds a status code to an error that has none. Errors about the request fields "id" and
+// "orders" concern the state of the escrow or its orders, so they get FailedPrecondition. All
+// others get InvalidArgument.
 func withStatus(err error) error {
 	if _, hasStatus := status.FromError(err); hasStatus {
 		return err
@@ -226,8 +233,8 @@ func findName(names []string, written string) string {
 
 func listNames(names []string) string { return strings.Join(names[:min(len(names), 20)], ", ") }
 
-// isPersonal reports whether a whole text is a phone number, an e-mail address or the number of a person. Card and
-// account numbers are not, because many order numbers look like them.
+// isPersonal reports whether text as a whole is a phone number, an e-mail address or a personal ID
+// number. It does not look for card and account numbers, because many order numbers resemble them.
 func isPersonal(text string) bool {
 	found := mask.Find(text)
 	return len(found) == 1 && found[0].From == 0 && found[0].To == len(text) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind)

@@ -60,8 +60,9 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expires}, nil
 }
 
-// identityKeysFor returns the keys under which an identity check is stored. Normally they bind the
-// payer to a device. At a terminal or store, they bind the payer to a single payment.
+// identityKeysFor returns the keys under which an identity check is stored. Normally the keys tie
+// the check to the payer and a device. For a payment at a terminal or in a store, they tie it to
+// the payer and that one payment.
 func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.IdentityCheck) ([]check.IdentityKey, error) {
 	keys := check.IdentityKeys(institution, subjects)
 	if slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {

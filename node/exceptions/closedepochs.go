@@ -98,8 +98,8 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 	for exception, tokenList := range tokens {
 		counts[contentKey(exception, exception.Epoch)] += len(tokenList)
 	}
-	// countUnmatched returns how many exceptions with this content have no counterpart in an open
-	// epoch.
+	// countUnmatched returns how many exceptions with the same content as exception have no
+	// counterpart in an open epoch.
 	countUnmatched := func(exception *check.Exception) int {
 		matches := 0
 		for _, epoch := range openEpochs {

@@ -10,8 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rotateEpoch rotates the key with which identifiers are hashed into tokens. Each key belongs to an
-// epoch. It opens the next epoch, calls whileBothOpen, and closes the old epoch.
+// rotateEpoch rotates the key with which identifiers are hashed into tokens. The lifetime of a key
+// is called an epoch. rotateEpoch opens the next epoch, calls whileBothOpen, and closes the old
+// epoch.
 func (node *testNode) rotateEpoch(whileBothOpen func()) {
 	node.t.Helper()
 	old := node.epochs.Live[0]

@@ -59,8 +59,8 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 }
 
 // add records an identity check under keys and returns the changes that took effect. The identity
-// check covers the listings up to ledger index lastLeaf. If expires is zero, add instead revokes
-// the identity checks stored under keys.
+// check applies only to listings made up to ledger index lastLeaf. If expires is zero, add instead
+// revokes the identity checks stored under keys.
 func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expires int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expires, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}

@@ -80,8 +80,8 @@ func (k *Keeper) load() error {
 	if err != nil {
 		return fmt.Errorf("overrides: %s: %w; repair or remove the file", k.overridesFile(), err)
 	}
-	// Legacy exceptions have no change time, so any later change supersedes them. This makes it
-	// safe to read the legacy file at every start.
+	// Exceptions from the legacy file have no change time, so every change in the current file
+	// supersedes them. This makes it safe to read the legacy file at every start.
 	var applied []check.ExceptionChange
 	k.set, applied = k.set.With(now, legacy)
 	scopes = scopes.union(requiredScopes(applied))

@@ -49,9 +49,9 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 	return nil
 }
 
-// put atomically adds a list of exceptions. An exception is either created manually or accompanies
-// a listing, for example in an import. An accompanying exception never replaces a manual exception
-// that is in force.
+// put atomically adds a list of exceptions. An exception is either manual, or created along with
+// one of the institution's listings, for example by an import. An exception of the second kind
+// never replaces a manual exception that is in force.
 func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {

@@ -39,7 +39,7 @@ func newSharedSet(e *env.Env, checker *check.Checker, fileName string) *sharedSe
 }
 
 // maxExceptions is the maximum number of tokens. It allows for a million identifiers with two
-// tokens each during a key rotation, plus half as many tombstones and changed tokens.
+// tokens each during a key rotation, plus another million tombstones and changed tokens.
 const maxExceptions = 3 << 20
 
 // loadFile loads the set from its file. It returns the scopes in use, and the size of an ignored

@@ -8,8 +8,8 @@ import (
 )
 
 // ReadEarlier is like [Read], but accepts a call signed up to maxAge ago. The caller must not
-// execute the call again. It serves only as proof of which institution is the hub, so that the
-// hub's nodes can make requests without access to a signing key.
+// execute such a call again. The old call only proves which institution is the hub, which lets the
+// hub's nodes make requests without access to a signing key.
 func ReadEarlier(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
 	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {

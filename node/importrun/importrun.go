@@ -79,7 +79,7 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 	return r
 }
 
-// Import is an import.
+// Import describes a series of commands with which one reporter created or revised listings.
 type Import struct {
 	Reporter risk.ID
 	From, To uint64 // the leaves [From, To)

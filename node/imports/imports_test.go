@@ -26,8 +26,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// fakeJournal reports the tokens (hashed identifiers) in paid as recently paid. A nil fakeJournal
-// means no journal.
+// fakeJournal pretends that the tokens (hashed identifiers) in its paid field appeared in recent
+// payments. A nil fakeJournal means no journal.
 type fakeJournal struct {
 	paid  []risk.Token
 	since time.Time

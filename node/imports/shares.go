@@ -20,7 +20,8 @@ const (
 	// entry of the imported blacklist. It is "paid" if it appeared in one of the institution's
 	// recent payments.
 	minUnusualPaid = 20
-	// unusualFactor is the increase over earlier imports that counts as unusual.
+	// unusualFactor is the factor by which an import must exceed earlier imports to count as
+	// unusual.
 	unusualFactor = 10
 	// maxSavedImports is the number of imports remembered per list. It is small so that a list's
 	// atypical first import soon drops out of the baseline.
@@ -63,9 +64,10 @@ func validateShare(share *apiv1.ImportShare) error {
 	return nil
 }
 
-// isUnusual reports whether the share or the number of paid subjects is unusualFactor times the
-// baseline. The number is checked too, because a share above a tenth cannot grow tenfold. Without a
-// baseline, any import with minUnusualPaid paid subjects is unusual.
+// isUnusual reports whether the proportion or the number of paid subjects is unusualFactor times
+// that of the baseline. The proportion alone would not do: if it is above a tenth in the baseline,
+// it can never grow tenfold. Without a baseline, any import with at least minUnusualPaid paid
+// subjects is unusual.
 func isUnusual(share *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
 	var subjects, paid, maxPaid uint64
 	for _, previous := range baseline {

@@ -35,7 +35,8 @@ func purposeNames(purposes risk.Purpose) []string {
 }
 
 // maxKeyAge is the age at which an auditor's key no longer produces an inbox entry. It must not
-// exceed DoneRetention, or a closed entry would be deleted and then recreated.
+// exceed DoneRetention. Otherwise a closed entry would be deleted while the key still counts as
+// new, and would then be created again.
 const maxKeyAge = 30 * 24 * time.Hour
 
 // auditorKeyEvents returns an event for each active auditor with a new encryption key. The

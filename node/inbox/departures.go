@@ -14,10 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A departure is the suspension or exit of an institution. The ledger records it under a pseudonym,
-// but partners know each other only by name, and no shared data links the two. Each node's status
-// reports whether its institution has departed. After a departure, this node therefore polls the
-// nodes of all other institutions to learn the name.
+// An institution departs when it is suspended or leaves the network. The ledger records the
+// departure under a pseudonym, but partners know each other only by name, and no shared data links
+// pseudonyms to names. However, each node's status says whether its own institution has departed.
+// So after a departure, this node polls the nodes of all other institutions to learn the name.
 
 const (
 	statusTimeout = 5 * time.Second

@@ -15,13 +15,13 @@ type knownImport struct {
 	importrun.Import
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
-	// endedFrom caches the progress of hasImportEnded: from this leaf on, none of the import's
-	// listings is in force. The value is valid only while endedInFill equals Keeper.fillCount,
-	// because the hub can resume suspended listings at any time.
+	// endedFrom caches the progress of hasImportEnded: none of the listings that the import made at
+	// or after this leaf is in force. The hub can resume suspended listings at any time, so the
+	// value is valid only for one call of fill, while endedInFill equals Keeper.fillCount.
 	endedFrom   uint64
 	endedInFill int
-	// subjects holds the institution's customers that are listed by this import alone. It is nil
-	// until they are counted.
+	// subjects holds the institution's customers that are listed by this import and no other. It is
+	// nil until they are counted.
 	subjects map[store.Key]bool
 }
 

@@ -99,7 +99,8 @@ func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An entry's payment count can precede the entry itself, so apply all records twice.
+	// The record with an entry's payment count can come before the entry's own record, so apply all
+	// records twice.
 	for range 2 {
 		for r := range b.shared.All() {
 			b.applyRecord(&r)

@@ -215,9 +215,9 @@ func (k *Keeper) findFirstRecentLeaf(size uint64) uint64 {
 // by the entry's What field.
 var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}, "hold_ending": {6}}
 
-// remind flags entries again as their deadline approaches, unless someone has taken them. It also
-// reloads complaints whose deadline has passed, because a missed deadline changes a complaint's
-// state.
+// remind flags entries again as their deadline approaches, unless someone is already working on
+// them. It also reloads complaints whose deadline has passed, because a missed deadline changes a
+// complaint's state.
 func (k *Keeper) remind(sizes ledgerSizes) error {
 	entries, _ := k.After(0, MaxEntries, nil)
 	now := k.Now().UnixMilli()

@@ -55,7 +55,7 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		return k.productEvents(params.Changes, sizes), nil
 	case *risk.StageRules:
 		if params.Stage != risk.RulesEverywhere && !slices.Contains(params.Institutions, k.Institution()) {
-			return nil, nil // the institution's answers do not change
+			return nil, nil // the staged rules do not apply to this institution
 		}
 		return []event{sizes.newRulesEvent(params.Version)}, nil
 	case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule:
@@ -230,8 +230,9 @@ func (k *Keeper) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) e
 	return k.putEvents(event{id: id, change: change})
 }
 
-// RecordPassedComplaints records complaints that the institution forwarded to the hub for filing.
-// The ledger does not show which institution forwarded a complaint.
+// RecordPassedComplaints records complaints that the institution has passed on to the hub for
+// filing. They must be recorded locally, because the ledger does not show which institution
+// forwarded a complaint.
 func (k *Keeper) RecordPassedComplaints(complaints, listings []string) error {
 	for i, id := range complaints {
 		if err := k.Put("complaint-"+id, func(e *apiv1.InboxEntry) bool {

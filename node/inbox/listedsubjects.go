@@ -35,7 +35,7 @@ type importedSubjects struct {
 }
 
 // mergeSubjects updates the shared entries of imports that list many watched subjects. It returns
-// the subjects that those entries cover, which need no separate entry.
+// the subjects that those entries cover. These subjects need no separate entry.
 func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
 	for key := range changedSubjects {

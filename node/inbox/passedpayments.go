@@ -189,7 +189,7 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 	return true
 }
 
-// isHandled reports whether somebody has taken or closed an entry, or has acted because of it.
+// isHandled reports whether someone has taken on or closed an entry, or has acted because of it.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew }
 
 // newEvent returns an event that adds payments to an entry. The payments argument is zero if the

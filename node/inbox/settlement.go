@@ -7,13 +7,14 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// settlement is the advice for the money of watched merchants. The zero value is no advice.
+// settlement is the advice on whether to pay out a watched merchant's money. The zero value means
+// no advice.
 type settlement struct {
 	advice risk.Advice
 	until  int64 // Unix milliseconds; zero if the advice has no fixed end
 }
 
-// settlementOf returns the advice for the money of a watched subject with these listings.
+// settlementOf returns the settlement advice for a watched subject that has the listings in list.
 func settlementOf(view *check.View, key store.Key, list []risk.ListingDetail, now int64) (s settlement) {
 	s.advice, s.until = view.Settlement(key.Kind, key.Token, list, now)
 	return s
@@ -40,7 +41,7 @@ func (s settlement) or(other settlement) settlement {
 	return s
 }
 
-// writeTo puts the advice into an entry. It reports whether the advice exceeds the entry's earlier one.
+// writeTo stores s in e. It reports whether s exceeds the advice that e had before.
 func (s settlement) writeTo(e *apiv1.InboxEntry) bool {
 	exceeds := s.exceeds(settlementIn(e))
 	if e.Settlement, e.SettlementUntilMs = "", s.until; s.advice != 0 {

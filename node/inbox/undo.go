@@ -39,8 +39,8 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	return report
 }
 
-// hasMeasure reports whether the institution has published a measure that has to be reversed. Observing a subject
-// needs no reversal.
+// hasMeasure reports whether the institution's published feedback on the listing names a measure
+// that must be reversed. Merely observing a subject needs no reversal.
 func (undone undoneReport) hasMeasure() bool { return undone.measure > risk.Observe }
 
 // writeTo records in e the reporter, the author of the undo, and the measure to reverse.

@@ -181,7 +181,7 @@ func (inbox *testInbox) wantUndoneBy(id string, reporter, author ledgertest.Auth
 	}
 }
 
-// handleSubject sets the state and result of a phone's entry on behalf of Li.
+// handleSubject sets the state and result of a phone's entry on behalf of Li, a member of staff.
 func (inbox *testInbox) handleSubject(i int, state, result string) {
 	inbox.t.Helper()
 	_, err := inbox.Handle(phoneEntryID(i), state, "Li", result)

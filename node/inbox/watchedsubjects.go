@@ -31,9 +31,9 @@ type watchedSubject struct{ epoch risk.Epoch }
 const maxWatched = 2_000_000
 
 // Nodes share watched subjects as records. A record stores the epoch (4 bytes) and the token (16
-// bytes) of each subject. Its id is KIND/TIME/NODE/NUMBER, where NODE is the node that added the
-// subjects. TIME is when the list for KIND was last replaced; records with an earlier TIME are
-// obsolete.
+// bytes) of each subject. The record's id has the form KIND/TIME/NODE/NUMBER, where NODE is the
+// node that added the subjects, and TIME is when the list for KIND was last replaced. Records with
+// an earlier TIME are obsolete.
 const (
 	subjectBytes = 4 + 16
 	// A record holds at most maxRecordSubjects subjects. New subjects are appended to the last
@@ -245,7 +245,7 @@ func (k *Keeper) scheduleListedSubjects() {
 
 // subjectChanges holds the watched subjects whose listings have changed.
 type subjectChanges struct {
-	epochs     map[store.Key]risk.Epoch // the subjects, each with the epoch of its token
+	epochs     map[store.Key]risk.Epoch // watch adds the subjects in req to the watch list for kind. If req.Anew is set, the subjects replace the list instead. watch returns the new size of the list.
 	ledgerSize uint64                   // changes by later commands are not included
 }
 
@@ -302,8 +302,9 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	if err := errors.Join(k.putEvents(events...), k.clearImportEntries(view, now)); err != nil {
 		return retryLater(err)
 	}
-	// readLedger may have read an undo that was applied after takeChangedSubjects. Keep its reports
-	// for the next call, which will see its subjects.
+	// readLedger may have read an undo that was applied after takeChangedSubjects ran, so the
+	// subjects affected by that undo are not in changes. Keep the undone reports for the next call,
+	// which will see those subjects.
 	maps.DeleteFunc(k.undoneReports, func(_ risk.ListingID, undone undoneReport) bool { return undone.undoLeaf < changes.ledgerSize })
 	return nil
 }

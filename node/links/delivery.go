@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// deliveryInterval is the time between two calls to the hub, while answers are pending.
+	// deliveryInterval is the time between two calls to the hub while answers are pending.
 	deliveryInterval = 3 * time.Second
 	deliveryTimeout  = 5 * time.Second
 	maxLinksPerCall  = 256
 )
 
-// needsDelivery reports whether the answer to a question must be sent to the hub. A "yes" is sent repeatedly until
-// the hub decides, because a refusal arrives only in the hub's response. A "no" is sent only if it retracts a "yes".
+// needsDelivery reports whether the institution's answer to a question must be sent to the hub. A
+// "yes" is sent repeatedly until the hub decides, because the hub can report a refusal only in its
+// response to such a call. A "no" is sent only if it retracts a "yes".
 func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
 }
@@ -55,7 +56,8 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 	}
 }
 
-// deliver sends answers to a node of the hub, and returns this node. If hub is nil, deliver searches for one.
+// deliver sends answers to a node of the hub, and returns the node that it used. If hub is nil,
+// deliver first searches for such a node.
 func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv1.MerchantLink) (_ *risk.PutNode, err error) {
 	if hub == nil && !k.isHubNode() {
 		if hub, err = k.findHub(ctx); err != nil {
@@ -79,7 +81,8 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv
 	return hub, nil
 }
 
-// send calls a node of the hub. If hub is nil, this node belongs to the hub.
+// send passes answers to the node hub. A nil hub means that the local node itself belongs to the
+// hub.
 func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()

@@ -42,7 +42,9 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error
 }
 
-// Keeper manages the institution's questions and, at the hub, the requests of acquirers.
+// Keeper manages links between merchant numbers and reported cases. At an acquirer, a possible link
+// is a question for the staff. At the hub, an acquirer's "yes" becomes a request to enter the link
+// into the ledger.
 type Keeper struct {
 	apiv1.UnimplementedLinksServer
 	apiv1.UnimplementedLinkNodesServer
@@ -53,7 +55,7 @@ type Keeper struct {
 	merchants *shared.Set
 	links     *shared.Set
 
-	onboarded chan merchant // from checks; if it is full, a merchant is dropped
+	onboarded chan merchant // merchants from onboarding checks; dropped if the channel is full
 	dropped   atomic.Uint64 // number of dropped merchants that were not logged yet
 
 	mustSearch     atomic.Bool   // listings of credit codes have changed since the last search
@@ -64,7 +66,8 @@ type Keeper struct {
 }
 
 const (
-	// updateInterval is the longest time between two updates, because listings also expire.
+	// updateInterval is the longest time between two updates. Periodic updates are needed because
+	// listings can expire without any command.
 	updateInterval = time.Minute
 	// searchInterval is the longest time between two searches of all merchants.
 	searchInterval = time.Hour
@@ -113,7 +116,7 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 // Run creates and updates questions, and passes answers to the hub, until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
 	var delivery sync.WaitGroup
-	delivery.Go(func() { k.deliverAnswers(ctx) }) // it waits for other nodes, which must not delay questions
+	delivery.Go(func() { k.deliverAnswers(ctx) }) // runs separately because it waits for other nodes
 	defer delivery.Wait()
 	updates, searches := time.NewTicker(updateInterval), time.NewTicker(searchInterval)
 	defer updates.Stop()

@@ -38,12 +38,13 @@ type oldState struct{ State }
 
 func (oldState) Network() (*risk.Network, error) { return &risk.Network{Protocol: 7}, nil }
 
-// testHub is a node of the hub. The directory has the code 0102 for acme, and 0203 for bolt.
+// testHub is a node of the hub. Its directory assigns the code 0102 to the acquirer acme, and 0203
+// to the acquirer bolt.
 type testHub struct {
 	*Keeper
 	t      *testing.T
 	ledger *ledgertest.Ledger
-	source risk.ListingID // the credit code of a case
+	source risk.ListingID // the listing of a case's credit code
 }
 
 func requireNoError(t *testing.T, err error) {
@@ -91,7 +92,8 @@ func newTestHub(t *testing.T) *testHub {
 	return &testHub{k, t, ledger, risk.ListingID{Leaf: ledger.Store.Head().Size - 1, Item: 1}}
 }
 
-// pass sends an answer of bolt, and returns the state and the reason in the hub's response.
+// pass sends the hub an answer from the acquirer bolt, and returns the state and the reason in the
+// hub's response.
 func (h *testHub) pass(answer string, number byte, acquirer string, source risk.ListingID, at int64) string {
 	h.t.Helper()
 	token := risk.Token{number}

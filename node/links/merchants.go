@@ -18,10 +18,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// merchant holds the tokens of a merchant's number and credit code, and the code of its acquirer. It has no
-// pointers, so that a check can queue it without an allocation. In records its layout is:
+// merchant holds the tokens (keyed hashes) of a merchant's number and credit code, and the code of
+// its acquirer. It has no pointers, so that a check can queue it without an allocation. In a
+// record, it is encoded as follows:
 //
-//	u32 epoch | number 16 | credit code 16 | u8 length | acquirer
+//	4 bytes   epoch of the tokens
+//	16 bytes  token of the merchant number
+//	16 bytes  token of the credit code
+//	1 byte    length of the acquirer's code
+//	n bytes   the acquirer's code
 type merchant struct {
 	epoch           risk.Epoch
 	number, company risk.Token
@@ -82,7 +87,8 @@ func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	}
 }
 
-// saveWatched adds watched merchants. If replaces is true, it removes the earlier ones in the same change.
+// saveWatched adds watched merchants. If replaces is true, it atomically removes all previously
+// watched merchants too.
 func (k *Keeper) saveWatched(list []merchant, replaces bool) error {
 	return k.merchants.Change(func() (changes []shared.Record, _ error) {
 		for r := range k.merchants.All() {
@@ -101,8 +107,9 @@ func (k *Keeper) saveWatched(list []merchant, replaces bool) error {
 	})
 }
 
-// RecordOnboarding queues the merchant of a check for onboarding. It ignores checks from other institutions, and
-// checks without exactly one merchant and one credit code. It neither blocks nor allocates.
+// RecordOnboarding queues the merchant of an onboarding check, which an acquirer makes before
+// signing up a merchant. It ignores checks from other institutions, and checks without exactly one
+// merchant and one credit code. It neither blocks nor allocates.
 func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	number, company := onlySubject(q, risk.KindMerchant), onlySubject(q, risk.KindCompany)
 	if number < 0 || company < 0 || caller.Institution != k.Institution() {
@@ -126,7 +133,8 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	signal(k.wakeSignal)
 }
 
-// onlySubject returns the index of the subject of a kind. It returns -1 if there is none, or more than one.
+// onlySubject returns the index of q's only subject of the given kind. It returns -1 if there is
+// none, or more than one.
 func onlySubject(q *check.Query, kind risk.Kind) int {
 	found := -1
 	for i := range q.Subjects {

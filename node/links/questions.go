@@ -30,8 +30,8 @@ func (k *Keeper) currentListings() listings {
 	return listings{view, k.state.Reader(), max(k.Now().UnixMilli(), view.Time)}
 }
 
-// findCase returns the listing of a link's credit code, or nil if it was removed. isKnown is false if this
-// node has not yet applied the command that created the listing.
+// findCase returns the listing of a link's credit code, or nil if the listing was removed. isKnown
+// is false if this node has not yet applied the command that created the listing.
 func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail, isKnown bool, err error) {
 	id, err := risk.ParseItemID(link.CaseListing)
 	if err != nil || id.Leaf >= l.view.Head.Size {
@@ -45,8 +45,9 @@ func (l listings) isCurrent(s *risk.ListingDetail) bool {
 	return s != nil && !s.Listing.StateAt(l.now).Terminal()
 }
 
-// findNumber returns the current link of a number to a case, if there is one. isReported is true if the
-// reporter of the case has itself listed the number with the same risk code, in this case or in another one.
+// findNumber returns the listing, if any, that currently links a merchant number to the case that
+// source belongs to. isReported is true if the reporter of the case has itself listed the number
+// with the same risk code, whether in this case or in another.
 func (l listings) findNumber(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
 	list, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
 	for i := range list {
@@ -61,7 +62,8 @@ func (l listings) findNumber(number []byte, source *risk.ListingDetail) (link *r
 	return link, isReported, err
 }
 
-// isCaseOfSuspect reports whether a listing is the credit code of a suspect in a case with several identifiers.
+// isCaseOfSuspect reports whether s lists a suspect's credit code as part of a case, which is a
+// report with several identifiers.
 func isCaseOfSuspect(s *risk.ListingDetail) bool {
 	return s.Listing.Item.Kind == risk.KindCompany && s.Listing.Case != nil && len(s.Listing.Case.Members) > 1 &&
 		s.Body.Part != risk.PartVictim && s.Body.Category != risk.CategoryName
@@ -81,8 +83,9 @@ func (k *Keeper) searchAll(ctx context.Context) error {
 	return errors.Join(err, k.ask(questions))
 }
 
-// findQuestions returns new questions about the merchants whose credit codes are in a case that lacks their
-// numbers. It looks the credit codes up as a check does, so nearly all of them need no read from disk.
+// findQuestions returns a new question for each merchant whose credit code appears in a case that
+// lacks the merchant's number. It looks up credit codes the same way as a payment check does, so
+// almost no lookup reads from disk.
 func (k *Keeper) findQuestions(merchants iter.Seq[merchant]) (questions []*apiv1.MerchantLink, err error) {
 	asked := []risk.TokenLookup{{Kind: risk.KindCompany}}
 	query := check.Query{Payment: risk.Payment{Purpose: risk.PurposeOnboarding}, Subjects: []check.Subject{{Kind: risk.KindCompany, Role: risk.RolePayee, Asked: asked}}}
@@ -177,7 +180,7 @@ func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
 	}
 	if !current.isCurrent(source) {
 		if link.State == stateNo && source != nil && source.Listing.State == risk.Withdrawn {
-			return nil // an undo can restore the case, and the answer is still valid then
+			return nil // keep the answer, because an undo can restore the case
 		}
 		return k.remove(link, "case_ended")
 	}

@@ -15,8 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A question and a request are both stored as a MerchantLink. Only a request has Institution set, to
-// its sender. Both are kept until their case ends.
+// A question asks an acquirer whether one of its merchants belongs to a reported case. A request is
+// an acquirer's "yes" as stored at the hub. Both are stored as a MerchantLink, and kept until their
+// case ends. Only a request has Institution set; it names the acquirer that sent the request.
 
 // The states of a question or request.
 const (
@@ -51,7 +52,8 @@ func decodeLink(r shared.Record) *apiv1.MerchantLink {
 	return link
 }
 
-// get returns a question or a request by its id, or by the id of its entry. It returns nil if there is none.
+// get returns a question or a request, given its id or the id of its inbox entry. It returns nil if
+// there is none.
 func (k *Keeper) get(id string) *apiv1.MerchantLink {
 	if r, exists := k.links.Get(strings.TrimPrefix(id, entryPrefix)); exists {
 		return decodeLink(r)
@@ -72,8 +74,8 @@ func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (list []*ap
 	return list
 }
 
-// changeOrigin distinguishes a change that every node computes independently from a change made at a single node. The
-// first kind never overwrites a later change of the second kind.
+// changeOrigin distinguishes a change that every node derives independently from a change made at a
+// single node. A derived change never overwrites a later change made at a single node.
 type changeOrigin bool
 
 const byEachNode, byThisNode changeOrigin = true, false
@@ -114,7 +116,8 @@ func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
 	return k.links.Put(shared.Record{ID: link.Id, IsRemoved: true, IsDerived: true})
 }
 
-// repairEntry updates an entry that is older than its link, and creates a missing entry in the states asked and yes.
+// repairEntry updates a link's inbox entry if the entry is older than the link. If the entry is
+// missing, repairEntry creates it only for a link in stateAsked or stateYes.
 func (k *Keeper) repairEntry(link *apiv1.MerchantLink) error {
 	entry := k.inbox.Get(entryPrefix + link.Id)
 	if entry == nil && link.State != stateAsked && link.State != stateYes || entry != nil && entry.MerchantLink.GetVersion() >= link.Version {
@@ -123,7 +126,8 @@ func (k *Keeper) repairEntry(link *apiv1.MerchantLink) error {
 	return k.putEntry(link, needsPerson(link))
 }
 
-// putEntry writes a link into its entry. If the state of the link has changed, the entry becomes new or done.
+// putEntry copies a link into its inbox entry. If isOpen is false, it closes the entry. Otherwise
+// it marks the entry as new if the link's state has changed.
 func (k *Keeper) putEntry(link *apiv1.MerchantLink, isOpen bool) error {
 	return k.inbox.Put(entryPrefix+link.Id, func(e *apiv1.InboxEntry) bool {
 		hasNewState := e.MerchantLink.GetState() != link.State

@@ -73,8 +73,9 @@ func validateAnswers(answers []*apiv1.MerchantLink) error {
 	return nil
 }
 
-// requestOf returns the request that follows from an answer. isNew is true if the request has to be saved. If
-// the request is nil, this node does not have the case yet. An automatically refused request is not saved.
+// requestOf converts an acquirer's answer into a request to the hub. isNew is true if the request
+// must be saved, which is never so for a request that is refused automatically. The request is nil
+// if this node does not have the case yet.
 func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
 	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
 	previous := k.get(id)
@@ -108,8 +109,9 @@ func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *
 	return request, true, nil
 }
 
-// earlierEnd returns the reason of a request whose link was entered and has ended, and otherwise an empty text. A new
-// request keeps this reason, so that the hub does not undo a complaint without knowing of it.
+// earlierEnd returns "link_ended" if the previous request's link was entered into the ledger and
+// has since ended, and "" otherwise. A new request for the same link inherits this reason. The link
+// may have ended because of a complaint, and the hub must not restore it unknowingly.
 func earlierEnd(previous *apiv1.MerchantLink) string {
 	if previous.GetReason() == "link_ended" {
 		return previous.Reason

@@ -54,7 +54,8 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 	})}, nil
 }
 
-// ListLinks returns questions and requests. They include the questions about checks that this node has just answered.
+// ListLinks returns questions and requests, including the questions that arise from checks that
+// this node has only just answered.
 func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*apiv1.LinkList, error) {
 	for _, state := range req.States {
 		if entryKinds[state] == "" {
@@ -73,7 +74,8 @@ func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*a
 	})}, nil
 }
 
-// AnswerLink saves the institution's answer. The answer can be changed until the hub has entered the link.
+// AnswerLink saves the institution's answer to a question. The answer can be changed until the hub
+// has entered the link into the ledger.
 func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (*apiv1.MerchantLink, error) {
 	if req.Answer != stateYes && req.Answer != stateNo {
 		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be yes or no", req.Answer)

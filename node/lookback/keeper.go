@@ -48,9 +48,9 @@ type Keeper struct {
 	dropped  atomic.Uint64
 	backlog  backlog
 
-	// cursorMu guards the journal's cursor, which is the ledger size that the search has processed.
-	// The lock is held while new notes are written and examined. Otherwise the cursor could skip a
-	// change that affects these notes.
+	// cursorMu guards the journal's cursor, which is the ledger size up to which the search has
+	// processed changes. The lock is held while new notes are written and examined. Otherwise the
+	// cursor could advance past a change that affects these notes.
 	cursorMu sync.Mutex
 }
 

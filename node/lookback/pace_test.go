@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A full search reaches the newest payment last. A new report about its payee must be handled after
-// one search step instead.
+// A full search reaches the newest payment last. A new report about that payment's payee must not
+// wait so long: it must be handled after one search step.
 func TestSingleReportDoesNotWaitForTheWholeSearch(t *testing.T) {
 	node := newTestNode(t)
 	for i := range 3 * notesPerStep {

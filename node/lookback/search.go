@@ -22,7 +22,7 @@ type backlog struct {
 	mu         sync.Mutex
 	keys       map[store.Key]struct{}
 	examineAll bool          // too many changes to track; examine all notes
-	ledgerSize uint64        // after the last change in the backlog
+	ledgerSize uint64        // size of the ledger after the last change in the backlog
 	wake       chan struct{} // capacity 1; wakes searchChanges
 
 	urgent       map[store.Key]struct{} // tokens of small transactions; see pace.go
@@ -251,8 +251,8 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 }
 
 // mergeCase merges the entries of list that belong to the same case as listing id. A case is a
-// group of listings created by one report. The result has their strictest advice and most severe
-// level, or is nil if there are no such entries.
+// group of listings created by one report. The merged entry has the strictest advice and the most
+// severe level of those entries. It is nil if there are none.
 func (e *examiner) mergeCase(list []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
 	var merged *store.NotifiedListing
 	for i := range list {

@@ -109,7 +109,7 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 	switch {
 	case searchedRules == "":
 		return s.journal.SetRules(current)
-	case current == searchedRules, current != previousRules: // if changed, wait a round for queued checks to be written
+	case current == searchedRules, current != previousRules: // after a change, wait one round so that queued checks get written
 		return nil
 	}
 	if err := s.searchStopped(ctx); err != nil {
@@ -119,8 +119,8 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 }
 
 // rulesFingerprint returns a string that identifies the active rules, and updates the rule fields
-// of s. The string includes change times, because a rule that was switched on and off between two
-// polls may have stopped payments.
+// of s. The string includes the times of changes, so that it differs even if a rule was switched on
+// and off again between two polls. Such a rule may have stopped payments.
 func (s *StoppedPayments) rulesFingerprint() (string, error) {
 	switches, err := s.state.RulesActivation()
 	if err != nil {
@@ -234,7 +234,8 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 	return strings.Join(ids, " "), cause
 }
 
-// isStopped reports whether advice is stricter than step_up.
+// isStopped reports whether advice is stricter than step_up, which only asks for further
+// verification.
 func isStopped(advice string) bool {
 	a, err := risk.ParseAdvice(advice)
 	return err == nil && a > risk.StepUp

@@ -17,14 +17,15 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// MaxBytes is the maximum size of all stored messages of partners, in bytes as [Box.Usage] counts them. A
-// node needs about three times as much memory for them.
+// MaxBytes is the maximum total size of the stored messages from partners, as counted by
+// [Box.Usage]. In memory, the messages take about three times as much space.
 const MaxBytes = 128 << 20
 
 // Hash identifies a message. It is the SHA-256 of its encoded bytes.
 type Hash = [sha256.Size]byte
 
-// Box is an open file with the messages between an institution and its partners. It is safe for concurrent use.
+// Box stores the messages between an institution and its partners in a file. It is safe for
+// concurrent use.
 type Box struct {
 	path string
 	now  func() time.Time
@@ -36,19 +37,19 @@ type Box struct {
 	groups      map[string][]*thread // threads by the group of their request; see partner.GroupOf
 	byHash      map[Hash]*storedMessage
 	undelivered map[Hash]*storedMessage // messages between institutions without a receipt
-	byCursor    []*storedMessage        // ordered by cursor; has replaced and deleted messages, too
-	bytes       map[string]int          // of messages and receipts, by sender
+	byCursor    []*storedMessage        // ordered by cursor; includes replaced and deleted messages
+	bytes       map[string]int          // size of messages and receipts, by sender
 	cursor      uint64                  // number of the last change
 	incarnation uint64                  // of the node's current data; see Open
 	isDamaged   bool                    // the file was damaged when it was opened
 
-	hasDeletedAcceptances bool // by Open, because the node's data was old or damaged
+	hasDeletedAcceptances bool // Open deleted them because the node's data was old or damaged
 
 	isIncomplete     bool          // a write has failed, so the file may lack a message
 	hasDeleted       bool          // the file still has deleted messages
 	compactedAt      time.Time     // when the file was last rewritten without its deleted messages
 	compactedRecords int           // number of records in the file at that time
-	changed          chan struct{} // closed with the next change
+	changed          chan struct{} // closed on the next change
 }
 
 // thread holds the messages about one hold, warning or acceptance; see [Thread].
@@ -59,9 +60,9 @@ type thread struct {
 	messages   []*storedMessage  // in the order of partner.Compare
 	list       []partner.Message // the same messages; a change replaces the whole list
 	cursor     uint64
-	state      string // the state at the last change of the cursor
+	state      string // the state when the thread's cursor last changed
 	endedAt    int64  // end of the hold or warning, Unix ms; 0 if open
-	nextChange int64  // when the state changes next without a message
+	nextChange int64  // when the state will next change if no message arrives
 	stateAt    int64  // the time for which state, endedAt and nextChange are valid
 }
 
@@ -72,9 +73,10 @@ type storedMessage struct {
 	cursor  uint64
 }
 
-// Open reads the file, or creates it if there is none. incarnation increases each time the node's data is rebuilt. If
-// it differs from the number in the file, the node's data was old or damaged. Open then deletes all acceptances. An
-// acceptance allows holds of a partner without a decision by a person, and may have been withdrawn since.
+// Open reads the file at path, creating it if necessary. incarnation is a number that increases
+// each time the node's data is rebuilt. If it differs from the number in the file, the node's data
+// was old or damaged, and Open deletes all acceptances. An acceptance approves a partner's holds
+// automatically, so it must not be used if its withdrawal may have been lost.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
@@ -93,7 +95,8 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	}
 	b.incarnation = incarnation
 	openedAt := now().UnixMilli()
-	// Cursors keep rising even if the file or its end is lost.
+	// Start the cursor at the current time or later, so that cursors keep increasing even if the
+	// file or its tail is lost.
 	b.cursor = max(b.cursor, uint64(openedAt))
 	for _, t := range b.threads {
 		t.updateState(openedAt)
@@ -237,13 +240,14 @@ func (t *thread) updateState(now int64) {
 	}
 }
 
-// isOver reports whether a thread is due for deletion.
+// isOver reports whether a thread ended so long ago that it is due for deletion.
 func (t *thread) isOver(now int64) bool {
 	return t.endedAt != 0 && t.endedAt+partner.Retention.Milliseconds() < now
 }
 
-// Put stores messages and receipts, and returns when they are on disk. It skips a message that is already stored,
-// unless the new copy adds a receipt. changed lists the ids of the holds and warnings that have changed.
+// Put stores messages and receipts, and returns once they are on disk. It skips a message that is
+// already stored, unless the new copy adds a receipt. changed lists the ids of the holds and
+// warnings that have changed.
 func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 	all := make([]*storedMessage, len(list))
 	for i, k := range list {
@@ -276,8 +280,9 @@ func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 	if len(changed) == 0 && err == nil {
 		return nil, nil
 	}
-	// If the sync fails, the messages are known, but perhaps they are not on disk. If a partner sent such a
-	// message again, it would get a receipt. So the next Put writes the whole file again.
+	// If the sync fails, the messages are in memory but may not be on disk. A partner that resent
+	// such a message would then get a receipt without anything being written. To prevent that, the
+	// next Put rewrites the whole file.
 	if err = errors.Join(err, b.file.Sync()); err != nil {
 		b.isIncomplete = true
 		return changed, fmt.Errorf("messages: %w", err)
@@ -286,7 +291,7 @@ func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 	return changed, nil
 }
 
-// appendRecord appends a record. It is on disk with the next sync.
+// appendRecord appends a record to the file, without syncing it.
 func (b *Box) appendRecord(r *apiv1.MessageRecord) error {
 	data, err := r.MarshalVT()
 	if err == nil {
@@ -337,7 +342,7 @@ func (b *Box) Tick(clockIsRight bool) (changed []string, err error) {
 		b.notifyReaders()
 	}
 	if (b.hasDeleted || b.file.RecordCount > 2*b.compactedRecords+1_000) && now.Sub(b.compactedAt) > compactInterval {
-		b.compactedAt = now // even if it fails, so that a full disk is not retried at once
+		b.compactedAt = now // set first, so that a failure on a full disk is not retried at once
 		if err := b.compact(); err != nil {
 			return changed, fmt.Errorf("messages: %w", err)
 		}
@@ -345,7 +350,7 @@ func (b *Box) Tick(clockIsRight bool) (changed []string, err error) {
 	return changed, nil
 }
 
-// compact replaces the file by a new one that has only the kept messages.
+// compact rewrites the file without the deleted messages.
 func (b *Box) compact() error {
 	newFile, err := recordfile.Create(b.path, b.records())
 	if newFile == nil {

@@ -17,7 +17,8 @@ type Thread struct {
 	About    string
 	Cursor   uint64
 	Messages []partner.Message
-	// Waiting is true if the last message from the node's own institution to its partner has no receipt yet.
+	// Waiting is true if the partner has not yet signed a receipt for this institution's last
+	// message.
 	Waiting bool
 }
 
@@ -42,16 +43,17 @@ func (b *Box) Thread(about, institution string) Thread {
 	return Thread{About: about}
 }
 
-// ThreadsAfter returns the threads that changed after a cursor and pass a filter, ordered by cursor. The filter gets the
-// first message. It must be quick, because the box is locked meanwhile.
+// ThreadsAfter returns the threads that changed after cursor and satisfy isWanted, in cursor order.
+// isWanted is called with a thread's first message. It must be fast, because it runs with the box
+// locked.
 func (b *Box) ThreadsAfter(cursor uint64, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return selectThreads(maps.Values(b.threads), institution, func(t *thread) bool { return t.cursor > cursor && isWanted(t.list[0].PartnerMessage) })
 }
 
-// ThreadsOfOrder returns the threads whose first message names an order and passes a filter, ordered by cursor. It looks at no
-// other threads.
+// ThreadsOfOrder returns the threads whose first message names order and satisfies isWanted, in
+// cursor order. It uses an index, so it does not read the threads of other orders.
 func (b *Box) ThreadsOfOrder(order, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -121,7 +123,8 @@ func (b *Box) Receipt(hash Hash) *apiv1.MessageReceipt {
 	return nil
 }
 
-// Undelivered returns an institution's messages to others that have no receipt, by receiver, the oldest first.
+// Undelivered returns the messages that institution has sent to others and that have no receipt
+// yet. They are grouped by receiver, oldest first.
 func (b *Box) Undelivered(institution string) map[string][]partner.Message {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -151,7 +154,8 @@ func byReceiver(list iter.Seq[*storedMessage], institution string) map[string][]
 		}
 	}
 	for _, list := range out {
-		// The order is by time, because a withdrawn request must not block the request after it.
+		// Sort by time, so that the withdrawal of a request is delivered before a later request.
+		// Otherwise the withdrawn request could block the later one.
 		slices.SortFunc(list, func(a, b partner.Message) int { return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), partner.Compare(a, b)) })
 	}
 	return out
@@ -167,10 +171,11 @@ func (b *Box) Signed(hash Hash) *apiv1.SignedMessage {
 	return nil
 }
 
-// Copy returns up to limit messages that were stored or got their receipt after the given cursor, ordered by cursor.
-// If about is not empty, it returns only messages of that thread. next is the cursor from which to continue. If a
-// partner is given, Copy returns only messages between the two institutions. It leaves out threads that are due for
-// deletion, so that no node gets them back.
+// Copy returns up to limit messages that were stored or got their receipt after the given cursor,
+// in cursor order. next is the cursor from which to continue. If about is not empty, Copy returns
+// only the messages of that thread. If partner is not empty, it returns only the messages exchanged
+// with that partner. Threads that are due for deletion are left out, so that a node that has
+// already deleted them does not get them back.
 func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,12 +8,14 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// byAcceptance is the author recorded for a permission that the node grants automatically. An acceptance allows a
-// partner's holds in advance, up to a limit. A hold stops the payout of an order's money.
+// byAcceptance is the author recorded when the node permits a hold automatically. A hold stops the
+// payout of an order's money, and normally needs a person's permission. With an acceptance, the
+// institution permits a partner's holds in advance, up to a limit.
 const byAcceptance = "acceptance"
 
-// allowWithoutPerson prepares the permission for a new hold that needs no person. The permission is stored together
-// with the request, so nobody sees the request without the permission.
+// allowWithoutPerson prepares the permission for a newly requested hold that an acceptance covers.
+// The permission is stored together with the request, so nobody sees the request without the
+// permission.
 func (d *delivery) allowWithoutPerson(m *apiv1.PartnerMessage, encoded []byte) error {
 	if m.What != partner.Ask || len(d.box.Thread(m.About, d.Institution()).Messages) > 0 {
 		return nil
@@ -36,7 +38,7 @@ func (d *delivery) allowWithoutPerson(m *apiv1.PartnerMessage, encoded []byte) e
 	return nil
 }
 
-// allowAccepted permits stored holds that need no person, because an acceptance covers them.
+// allowAccepted permits those of the given stored holds that an acceptance covers.
 func (s *Service) allowAccepted(threadIDs []string) error {
 	for _, id := range threadIDs {
 		if m := s.automaticPermission(s.box.Thread(id, s.Institution()).Messages); m != nil {
@@ -64,16 +66,18 @@ func (s *Service) automaticPermission(list []partner.Message) *apiv1.PartnerMess
 	return m
 }
 
-// hasEarlierHold reports whether the partner has another request about the order that waits for an answer, or for which
-// money is or was held. An acceptance covers only one request about an order.
+// hasEarlierHold reports whether the partner has made another request about the same order, and
+// that request is either unanswered or has led to money being held. An acceptance covers only one
+// request per order.
 func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {
 	return slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && (other.Held > 0 || other.State == partner.Asked)
 	})
 }
 
-// validateAutomaticHold refuses to hold money for the same order twice without a person. This can happen if two nodes
-// have allowed two requests about the order.
+// validateAutomaticHold returns an error if money of the same order would be held a second time
+// without a person's permission. This can happen if two nodes each permitted a different request
+// about the order.
 func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
 	if hold.AllowedBy == byAcceptance && hold.State == partner.Asked && slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && other.Held > 0

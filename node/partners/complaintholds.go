@@ -22,27 +22,30 @@ type Complaints interface {
 	Complaints(context.Context, func(*risk.Complaint)) error
 }
 
-// complaintWindow is how long a complaint's holds can still be found after the complaint ends. After that, the token
-// of a wrong listing is destroyed.
+// complaintWindow is how long after a complaint ends the holds that it concerns can still be found.
+// They are found by the listing's token, and the token of a wrong listing is destroyed after this
+// time.
 const complaintWindow = risk.TokenDays * 24 * time.Hour
 
-// complaintHolds lists this institution's hold requests that are affected by a complaint. It includes only requests
-// that were open when the complaint ended the merchant's listing, never later ones.
+// complaintHolds lists this institution's hold requests that are affected by a complaint against a
+// merchant's listing. It includes only the requests that were open when the complaint ended the
+// listing.
 type complaintHolds struct {
 	merchant  *apiv1.AskedToken
-	code      uint32        // of the listing
-	conceded  []*apiv1.Hold // the node withdraws them, or has done so
+	code      uint32        // risk code of the listing
+	conceded  []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost
 	kept      []*apiv1.Hold // not withdrawn, because of a police or court order
-	unmatched []*apiv1.Hold // same risk code, but the merchant cannot be compared
-	doubted   []*apiv1.Hold // on the merchant's orders, if this institution has not lost the complaint
+	unmatched []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
+	doubted   []*apiv1.Hold // same merchant, but this institution did not lose the complaint
 }
 
-// hasFreedSubject reports whether a complaint has ended its listing within the last complaintWindow.
+// hasFreedSubject reports whether c ended the listing that it disputed, no more than
+// complaintWindow ago.
 func hasFreedSubject(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.Since() < complaintWindow.Milliseconds()
 }
 
-// freedMerchants returns the ended listings of merchants in the case of a complaint.
+// freedMerchants returns the ended merchant listings that belong to the case that c disputed.
 func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.ListingDetail, err error) {
 	disputed, err := s.Listing(c.Listing)
 	if err != nil || disputed == nil {
@@ -68,9 +71,9 @@ func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.ListingDetail,
 	return list, nil
 }
 
-// requestsOpenAt returns the present state of the institution's requests that were open at a time. Requests from
-// older releases contain no merchant. For any request without one, the merchant is taken from the stored check
-// answers.
+// requestsOpenAt returns the current state of the institution's hold requests that were open at the
+// given time. If a request names no merchant, as in older releases, the merchant is taken from the
+// stored answers to payment checks.
 func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string

@@ -21,14 +21,14 @@ import (
 // The withdrawal is the same message that a person sends. It names neither the complaint nor the listing, and has its own
 // time, because the partner must not get a proof of the institution's reporting id.
 
-// turnLength is how long each node of the institution has to withdraw the holds before the next node takes over. The
-// nodes take turns, so that the partner gets each withdrawal once. The first turn is left to the command that has
-// conceded the complaint.
+// turnLength is how long each node of the institution has to withdraw the holds before the next
+// node takes over. The nodes take turns, so that the partner gets each withdrawal only once. The
+// first turn is reserved for the client that conceded the complaint; see WithdrawConcededHolds.
 const turnLength = 3 * time.Second
 
 // complaintScan is the private state of followComplaints.
 type complaintScan struct {
-	size     uint64  // of the ledger at the last scan
+	size     uint64  // size of the ledger at the last scan
 	reporter risk.ID // the institution's reporter id at the last scan
 	nextScan time.Time
 	freed    map[risk.ID]*freedComplaint
@@ -46,7 +46,7 @@ func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) err
 	hasOwnHolds, earliestAdded := s.schedule.takeOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
 	for _, c := range scan.freed {
-		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // an earlier request was copied late
+		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // e.g. a request older than the complaint arrived late
 			c.isHandled = false
 		}
 	}
@@ -83,8 +83,9 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 	return err
 }
 
-// isOwnTurn reports whether the nodes of the institution with lower ids have had their turn. A node that seems to be
-// down keeps its turn, because nodes that start together each consider the others to be down.
+// isOwnTurn reports whether this node's turn has come, that is, whether the institution's nodes
+// with lower ids have had theirs. A node that seems to be down is not skipped. Nodes that start
+// together each consider the others to be down, and would otherwise all act at once.
 func (s *Service) isOwnTurn(since time.Time) bool {
 	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
 	earlier := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
@@ -125,8 +126,8 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 		s.putComplaintEntry("holds_unmatched", c, found, found.unmatched), s.putComplaintEntry("holds_doubted", c, found, found.doubted))
 }
 
-// copyWithdrawals copies the withdrawals that another node of the institution may have sent. The partners have them even
-// if that node is down by now.
+// copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
+// The partners' nodes have these withdrawals even if the sending node is now down.
 func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
 	if err := s.copyFrom(ctx, func(record *risk.PutNode) bool {
 		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
@@ -166,8 +167,8 @@ func (s *Service) withdrawConceded(found *complaintHolds) error {
 	return nil
 }
 
-// putComplaintEntry makes an entry about holds that a complaint concerns. An entry that a person has closed becomes new
-// again only if more holds are found.
+// putComplaintEntry creates or updates the inbox entry about the holds that a complaint concerns.
+// If a person has closed the entry, it is reopened only if more holds are found.
 func (s *Service) putComplaintEntry(kind string, c *risk.Complaint, found complaintHolds, holds []*apiv1.Hold) error {
 	if len(holds) == 0 {
 		return nil

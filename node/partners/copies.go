@@ -17,20 +17,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Every second, and before a request or an answer is added, a node copies new messages from the institution's other
-// nodes. So two colleagues do not answer the same request differently. After each start, a node also copies the
-// messages between its institution and each partner from the partner's nodes, because its own disk may be new or have
-// old data.
+// A node copies new messages from the institution's other nodes every second, and before it adds a
+// request or an answer. This keeps two colleagues at different nodes from answering the same
+// request differently. After each start, a node also asks each partner's nodes for the messages
+// exchanged with that partner, because its own disk may be new or out of date.
 
 const maxCopiesPerCall = 500
 
-// copyProgress records up to which message each other node was read.
+// copyProgress records how far this node has read each other node's messages.
 type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
 	readToEnd map[risk.ID]bool // nodes that were read to the end
-	// changed lists, by node, the holds and warnings that may have duplicates. They are examined after the node was
-	// read to the end, because a later page may have more messages about them.
+	// changed lists, by node, the copied holds and warnings that may have duplicates. They are
+	// examined only after all of that node's messages have been read, because a later page may
+	// contain more messages about them.
 	changed map[risk.ID][]string
 }
 
@@ -96,9 +97,9 @@ func (s *Service) copySiblings(ctx context.Context) {
 	}
 }
 
-// copyAll copies new messages from the institution's other nodes, and reads each partner's nodes
-// once. While a node of this institution is down, it reads the partners' nodes each time, because
-// the missing node may have signed receipts for messages that no other node here has.
+// copyAll copies new messages from the institution's other nodes. Normally it reads each partner's
+// nodes only once after startup. While a node of this institution is down, it reads them on every
+// call, because the missing node may have signed receipts for messages that no other node here has.
 func (s *Service) copyAll(ctx context.Context) error {
 	nodes, err := s.Nodes()
 	if err != nil {
@@ -133,7 +134,7 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.PutNode) boo
 	var calls sync.WaitGroup
 	errs := make([]error, len(nodes))
 	for i, record := range nodes {
-		// A node that did not answer is left out for a while, so that it delays nobody.
+		// Skip a node that recently failed to answer, so that calls do not keep waiting for it.
 		if record.Node != s.ID && isWanted(record) && s.failures.isDue(record.Node.String(), s.Now()) {
 			calls.Go(func() {
 				if errs[i] = s.copyNode(ctx, record); !errors.Is(ctx.Err(), context.Canceled) {
@@ -166,7 +167,7 @@ func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
 		if err != nil {
 			return err
 		}
-		if response.Next < after { // the node's data is new, and so are its cursors
+		if response.Next < after { // the node has lost its data, and its cursors have restarted
 			after = 0
 			continue
 		}
@@ -180,13 +181,13 @@ func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
 	return s.resolveCopies(from)
 }
 
-// resolveCopies withdraws duplicate requests after a node was read to the end. If that fails, it tries
-// again the next time.
+// resolveCopies withdraws duplicate requests once all messages of a node have been read. If that
+// fails, the next call retries.
 func (s *Service) resolveCopies(from *risk.PutNode) error {
 	changed := s.copies.addOrTakeChanged(from.Node)
 	err := s.withdrawCopiedDuplicates(changed)
-	// A lost node of this institution may have signed receipts for these requests without allowing
-	// the holds that need no person.
+	// A node of this institution may have signed receipts for these requests and then been lost
+	// before it permitted the holds that an acceptance covers.
 	if err == nil && from.Institution != s.Institution() {
 		s.deliveryLock.Lock()
 		err = s.allowAccepted(changed)
@@ -216,8 +217,9 @@ func (s *Service) saveCopies(list []*apiv1.KeptMessage, from *risk.PutNode) erro
 	return errors.Join(err, s.updateEntries(changedThreads))
 }
 
-// isValidCopy reports whether a message from a partner's node is valid, and between the two institutions. It removes an
-// invalid receipt, so that the message is delivered again.
+// isValidCopy reports whether a message copied from a partner's node is valid, and was exchanged
+// between that partner and this institution. If the message has an invalid receipt, isValidCopy
+// removes the receipt, so that the message is delivered again.
 func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
 	message, err := partner.Read(k.GetSigned().GetMessage())
 	if err != nil || k.SizeVT() > partner.MaxBytes+2*maxSignature || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
@@ -238,8 +240,9 @@ func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
 	if _, signer, err := s.openMessage(k.Signed); err == nil && signer != nil {
 		return signer.Institution == message.From
 	}
-	// A former node of this institution has signed the message, and its key is no longer known here. An auditor can
-	// find it in the ledger. The partner's receipt is enough. A partner could invent such a message, but would gain
-	// nothing by that: it can refuse a hold or release the money anyway.
+	// The message was signed by a former node of this institution, whose key is no longer known
+	// here (an auditor can find it in the ledger). Rely on the partner's receipt instead. A partner
+	// could forge such a message, but would gain nothing, because it is free to refuse a hold or
+	// release the money anyway.
 	return message.From == s.Institution() && k.Receipt != nil
 }

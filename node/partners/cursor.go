@@ -1,8 +1,9 @@
 package partners
 
-// A cursor is the sequence number of a change to a hold or warning. Each node numbers its changes independently, so
-// the low cursorNodeBits bits identify the node. A client that switches to another node of the institution then
-// starts from the beginning and misses nothing.
+// A cursor is the sequence number of a change to a hold or warning. Each node numbers its changes
+// independently, so a cursor is meaningless at any other node. Its low cursorNodeBits bits
+// therefore identify the node. If a client switches to another node of the institution, that node
+// notices the foreign cursor and starts from the beginning, so the client misses nothing.
 const cursorNodeBits = 12
 
 // cursorNode returns the low bits of all cursors of this node.
@@ -10,10 +11,10 @@ func (s *Service) cursorNode() uint64 {
 	return (uint64(s.ID[0])<<8 | uint64(s.ID[1])) % (1 << cursorNodeBits)
 }
 
-// cursorFor returns the cursor that programs get for a position in this node's messages.
+// cursorFor converts a position in this node's messages into a cursor for clients.
 func (s *Service) cursorFor(position uint64) uint64 { return position<<cursorNodeBits | s.cursorNode() }
 
-// positionOf returns the position for a program's cursor, or 0 for a cursor of another node.
+// positionOf is the inverse of cursorFor. It returns 0 for a cursor of another node.
 func (s *Service) positionOf(cursor uint64) uint64 {
 	if cursor%(1<<cursorNodeBits) != s.cursorNode() {
 		return 0

@@ -20,11 +20,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A message about a hold (money of an order that is not paid out yet) or about a warning waits at its
-// sender until a node of the partner has signed a receipt. The node that has signed the message delivers it
-// at once. If there is no receipt after siblingDelay, the institution's other nodes also deliver it,
-// because that node may be gone. If a node gets a message twice, it stores it once and signs another
-// receipt.
+// A message about a hold (a stop on the payout of an order's money) or about a warning is pending
+// until a node of the partner has signed a receipt for it. The node that signed the message
+// delivers it at once. If there is no receipt after siblingDelay, the institution's other nodes
+// deliver it too, because the signing node may be gone. A node that receives a message twice stores
+// it once, but signs a receipt each time.
 
 const (
 	tickInterval       = time.Second
@@ -52,9 +52,9 @@ func (attempts *failedAttempts) reasonFor(threadID, institution string) error {
 	return cmp.Or(attempts.byTarget[threadID].reason, attempts.byTarget[institution].reason)
 }
 
-// reasonForWaiting returns the reason why a partner does not have the last message about a hold or warning yet. It
-// returns nil while the delivery is under way. At first, only the node that has signed the message delivers it, and
-// knows the reason.
+// reasonForWaiting returns the reason why a partner has not yet received the last message about a
+// hold or warning. It returns nil while the delivery is under way. At first, only the node that
+// signed the message knows the reason, because no other node has tried to deliver it.
 func (s *Service) reasonForWaiting(threadID, institution string, t messages.Thread) error {
 	if !t.Waiting {
 		return nil
@@ -93,16 +93,16 @@ func (attempts *failedAttempts) record(target string, now time.Time, err error) 
 	}
 }
 
-// sentMessages tracks which of this institution's messages have had a delivery attempt. Once a second, all waiting
-// messages are sent again. In between, only new messages are sent, so that many waiting messages do not slow down a
-// program that asks for many holds.
+// sentMessages tracks which of this institution's messages the node has already tried to deliver.
+// Once a second, all pending messages are sent again. In between, only new messages are sent, so
+// that a large backlog does not slow down a client that requests many holds.
 type sentMessages struct {
 	cursor    uint64
 	allSentAt time.Time // when all waiting messages were last sent
 }
 
-// deliverWaiting sends the waiting messages to each partner whose next attempt is due. It does not wait for the
-// partners, so a partner that does not answer delays no other.
+// deliverWaiting sends the pending messages to each partner whose next attempt is due. It sends
+// them in the background, so that an unresponsive partner does not delay the others.
 func (s *Service) deliverWaiting(ctx context.Context) error {
 	undelivered, last := s.box.UndeliveredSince(s.Institution(), s.sent.cursor)
 	if time.Since(s.sent.allSentAt) >= tickInterval {
@@ -192,8 +192,8 @@ func (s *Service) deliverList(ctx context.Context, to apiv1.PartnerNodesClient, 
 	return nil
 }
 
-// postpone delays all messages of a kind, such as requests for holds, because the partner cannot
-// store more of them yet. It returns the other messages.
+// postpone defers the messages in list that are of the given kind, such as hold requests, because
+// the partner has no room for more of that kind yet. It returns the remaining messages.
 func (s *Service) postpone(list []partner.Message, kind string, reason error) (rest []partner.Message) {
 	for _, m := range list {
 		if m.What == kind {
@@ -205,8 +205,9 @@ func (s *Service) postpone(list []partner.Message, kind string, reason error) (r
 	return rest
 }
 
-// deliverPart sends some messages to a node. If all messages begin holds, or all begin warnings, and the node cannot
-// store any of them yet, fullError is the reason.
+// deliverPart sends one batch of messages to a node. fullError is set if the messages are all new
+// holds, or all new warnings, and the node asked for every one of them to be sent again later. It
+// is the reason that the node gave.
 func (s *Service) deliverPart(ctx context.Context, to apiv1.PartnerNodesClient, record *risk.PutNode, list []partner.Message) (fullError, err error) {
 	req := &apiv1.DeliverMessagesRequest{}
 	for _, m := range list {
@@ -250,8 +251,9 @@ func (s *Service) deliverPart(ctx context.Context, to apiv1.PartnerNodesClient, 
 	return fullError, errors.Join(err, s.updateEntries(changedThreads))
 }
 
-// currentSignature returns a message of this institution with a signature that a partner can verify. If the signer has
-// left or has another key now, this node signs the message again.
+// currentSignature returns one of this institution's messages with a signature that a partner can
+// verify. If the node that signed the message has left the network or changed its key, this node
+// signs the message again.
 func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMessage, error) {
 	if _, signer, err := s.openMessage(signed); signer != nil && err == nil {
 		return signed, nil

@@ -54,11 +54,11 @@ type State interface {
 	Network() (*risk.Network, error)
 }
 
-// Inbox has the entries that people of the institution read.
+// Inbox holds the entries that the institution's staff read.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
-	// Put adds or changes an entry. change returns true if a person has to act, so that the entry becomes
-	// new again.
+	// Put adds or changes an entry. change returns true if a person has to act, in which case the
+	// entry is marked as new again.
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
@@ -66,20 +66,23 @@ type Inbox interface {
 type Dependencies struct {
 	State State
 	Inbox Inbox
-	// Signer signs with the node's log key, under the origin of the network.
+	// Signer returns a signer that uses the node's log key. origin is the name of the network's
+	// ledger.
 	Signer func(origin string) (ledger.Signer, error)
 	// HasLeft returns an error if the institution has left the network.
 	HasLeft func() error
-	// IsLive reports whether the hub has made the institution live.
+	// IsLive reports whether the hub has admitted the institution to live operation.
 	IsLive func() bool
 	// IsClockConfirmed reports whether other nodes have confirmed this node's clock.
 	IsClockConfirmed func() bool
-	// Answers names the merchants of orders. It may be nil.
+	// Answers provides the stored answers to checks, which reveal the merchant of an order. It may
+	// be nil.
 	Answers Answers
 	// Tokenize returns the tokens of an identifier under all token keys of the node.
 	Tokenize   func(risk.Kind, string) ([]risk.TokenLookup, error)
 	Complaints Complaints
-	// Listing returns a listing of the newest state, even if it has ended. It returns nil if there is none.
+	// Listing returns a listing from the latest state, even if the listing has ended. It returns
+	// nil if there is none.
 	Listing func(risk.ListingID) (*risk.ListingDetail, error)
 	// ReporterID returns the institution's reporter id. It is zero if the node does not know it yet.
 	ReporterID func() risk.ID
@@ -101,7 +104,7 @@ type Service struct {
 	schedule     holdSchedule
 	wakeSignal   chan struct{} // signals that there are messages to deliver
 	copies       copyProgress
-	// partnersToRecount has the partners whose mistaken requests must be counted again; see
+	// partnersToRecount holds the partners whose mistaken hold requests must be counted again; see
 	// updateNotTheirsEntries.
 	partnersToRecount sync.Map
 	failures          failedAttempts
@@ -166,7 +169,7 @@ func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, do func() er
 	}
 }
 
-// validateLive refuses an institution that is not live.
+// validateLive returns an error unless the institution is in live operation.
 func (s *Service) validateLive() error {
 	if err := s.HasLeft(); err != nil {
 		return wire.Refuse(codes.FailedPrecondition, err)
@@ -221,8 +224,9 @@ func maskWords(m *apiv1.PartnerMessage) {
 	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.WholeNumber(strings.TrimSpace(m.Reference))
 }
 
-// validateOrders refuses a missing order, such as null, and personal data given as an order number, such as a phone
-// number. It accepts card and account numbers, because many order numbers look like them.
+// validateOrders rejects an order number that is missing, is a placeholder such as "null", or is
+// personal data such as a phone number. It accepts card and account numbers, because many order
+// numbers look like them.
 func validateOrders(orders ...string) error {
 	for _, order := range orders {
 		if serving.IsMissingTransactionID(order) {
@@ -237,8 +241,8 @@ func validateOrders(orders ...string) error {
 	return nil
 }
 
-// validateRiskType refuses an unknown risk type. Partners accept every code, because a sender with
-// a newer version may know more codes.
+// validateRiskType rejects an unknown risk type in an outgoing message. Incoming messages may have
+// any code, because a sender with a newer version may know more codes.
 func validateRiskType(code uint32) error {
 	if _, isKnown := risk.RiskTypeOf(uint16(code)); !isKnown || code > 0xffff {
 		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", code))
@@ -255,8 +259,8 @@ func (s *Service) setTime(m *apiv1.PartnerMessage, earlier []partner.Message) {
 	}
 }
 
-// signAndStore signs messages and stores them, or none of them if one is not valid. They are delivered at once if the
-// partner can be reached.
+// signAndStore signs and stores messages. If any message is invalid, it stores none. The messages
+// are delivered at once if the partner can be reached.
 func (s *Service) signAndStore(list ...*apiv1.PartnerMessage) error {
 	kept := make([]*apiv1.KeptMessage, len(list))
 	for i, m := range list {

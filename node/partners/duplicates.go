@@ -13,11 +13,14 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// An institution must not request the same hold twice. Duplicates can arise if two colleagues use two nodes that have
-// not copied each other's request yet, or if somebody asks again at another node because the first node has stopped.
-// The nodes find duplicates when they copy messages from each other, and withdraw all of these requests but the
-// oldest. If money is held for one of them already, copying withdraws nothing, because the holder holds no money for
-// the others. In that case, only a node that has just sent a request withdraws it again.
+// An institution must not request the same hold twice. Duplicates can arise if two colleagues use
+// two nodes that have not yet copied each other's request, or if someone asks again at another node
+// because the first node has stopped. The nodes find duplicates when they copy messages from each
+// other, and withdraw all but the oldest request.
+//
+// If the partner already holds money for one of the requests, it will hold none for the others, so
+// nothing is withdrawn during copying. In that case, a duplicate is withdrawn only by the node that
+// has just sent it.
 
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {
@@ -25,8 +28,8 @@ func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 		a.Code == b.Code && a.Words == b.Words && a.Hours == b.Hours && a.Reference == b.Reference && a.UntilMs == b.UntilMs
 }
 
-// findSameRequests returns the open requests for the hold that a message asks for. Holds with money come first, then
-// the oldest ones.
+// findSameRequests returns the open requests for the same hold as m. Requests for which money is
+// held come first; otherwise the order is oldest first.
 func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.HoldState) {
 	for _, t := range s.requestsAbout(m) {
 		if h := partner.HoldOf(t.Messages, s.Now().UnixMilli()); isSameRequest(t.Messages[0].PartnerMessage, m) && h.IsOpen() && !h.Withdrawn {
@@ -39,17 +42,18 @@ func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.Hol
 	return open
 }
 
-// requestsAbout returns the requests that the institution has sent to the partner about the order of a message.
+// requestsAbout returns the hold requests that the institution has sent to m's receiver about m's
+// order.
 func (s *Service) requestsAbout(m *apiv1.PartnerMessage) []messages.Thread {
 	return s.box.ThreadsOfOrder(m.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == m.From && first.To == m.To
 	})
 }
 
-// validateNoOpenRequest refuses a request while another request about the order waits for an answer. If money is held,
-// it refuses a request with a reference, because such a request asks for a longer time, and the open hold can be
-// extended with the reference. A request for more money of the order is allowed. If the message was sent already, only
-// older requests count.
+// validateNoOpenRequest rejects the request m while another request about the same order awaits an
+// answer. If money is already held for the order, m may ask for more money, but must not cite a
+// reference (a police or court document). A reference asks for a longer hold, and should be used to
+// extend the existing hold instead. If m has already been sent, only older requests are considered.
 func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 	for _, t := range s.requestsAbout(m) {
 		first, h := t.Messages[0], partner.HoldOf(t.Messages, s.Now().UnixMilli())
@@ -67,7 +71,8 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-// keepOneRequest withdraws a request if a colleague's request takes precedence, and returns the hold that remains.
+// keepOneRequest withdraws the request m if a colleague's request takes precedence, and returns the
+// hold that remains.
 func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
@@ -75,7 +80,7 @@ func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 		return nil, err
 	}
 	if duplicates := s.findSameRequests(m); len(duplicates) > 0 && duplicates[0].Id != m.About {
-		if slices.ContainsFunc(duplicates, func(h *partner.HoldState) bool { return h.Id == m.About }) { // both requests are open, because money is held
+		if slices.ContainsFunc(duplicates, func(h *partner.HoldState) bool { return h.Id == m.About }) { // withdrawDuplicates kept m, because money is held
 			if err := s.withdraw(m.About); err != nil {
 				return nil, err
 			}
@@ -104,8 +109,8 @@ func (s *Service) withdrawCopiedDuplicates(changedThreads []string) error {
 	return nil
 }
 
-// withdrawDuplicates withdraws all requests for the same hold but the oldest. If money is held for one of them, it
-// withdraws nothing. So all nodes have the same result.
+// withdrawDuplicates withdraws all but the oldest of the requests for the same hold as m. If money
+// is held for one of them, it withdraws nothing. This way, all nodes reach the same result.
 func (s *Service) withdrawDuplicates(m *apiv1.PartnerMessage) error {
 	duplicates := s.findSameRequests(m)
 	if len(duplicates) == 0 || duplicates[0].State != partner.Asked {

@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxEndedAge is how long after its end a hold or a warning can still get a new entry in the inbox.
+// maxEndedAge is how long after a hold or warning has ended an inbox entry may still be created for
+// it.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // endedLongAgo reports whether the end of a hold, and any later return of its money, is older than maxEndedAge.
@@ -33,7 +34,7 @@ func (s *Service) updateEntries(changedThreads []string) error {
 			for _, related := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
 				other := partner.HoldOf(related.Messages, now)
 				groups[other.Group] = true
-				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // it may have left its group; see wasHeldBefore
+				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // other may have left its group; see wasHeldBefore
 					errs = append(errs, s.updateHoldEntries(related, other))
 				}
 			}
@@ -47,7 +48,8 @@ func (s *Service) updateEntries(changedThreads []string) error {
 	return errors.Join(errs...)
 }
 
-// updateHoldEntries changes the entries that are about one hold alone.
+// updateHoldEntries updates the inbox entries about a single hold, as opposed to those about its
+// group.
 func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) error {
 	hold := s.viewHold(t)
 	s.schedule.record(hold, s.Now().UnixMilli())
@@ -58,8 +60,9 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) err
 	return errors.Join(err, s.updateEndingEntry(hold.Id, []*apiv1.Hold{hold}, 0))
 }
 
-// updateOpenEntries allows accepted holds, and updates the entries of all open holds and warnings. These steps are
-// missing if the process was killed after it had stored a message.
+// updateOpenEntries permits the holds that an acceptance covers, and updates the entries of all
+// open holds and warnings. This completes the work of a process that was killed just after storing
+// a message.
 func (s *Service) updateOpenEntries() error {
 	var open []string
 	now := s.Now().UnixMilli()
@@ -75,7 +78,7 @@ func (s *Service) updateOpenEntries() error {
 	return errors.Join(s.allowAccepted(open), s.updateEntries(open))
 }
 
-// holdEntryKind returns the kind of the entry of a hold. It is empty if no person has to do anything.
+// holdEntryKind returns the kind of inbox entry that a hold needs, or "" if nobody has to act.
 func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	switch {
 	case hold.Received && hold.State == partner.Asked && waitsForPerson:
@@ -108,8 +111,8 @@ func dueOf(hold *apiv1.Hold, kind string) int64 {
 	return 0
 }
 
-// updateHoldEntry changes the entry of a hold. It closes the entry as soon as no person has to do anything. A hold of a
-// group has such an entry only if an older node of the institution has made it.
+// updateHoldEntry updates a hold's inbox entry, and closes the entry as soon as nobody has to act.
+// A hold in a group has an entry of its own only if a node running an older release created it.
 func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	id, kind := "hold-"+hold.Id, holdEntryKind(hold, waitsForPerson)
 	if endedLongAgo(hold, s.Now().UnixMilli()) && s.Inbox.Get(id) == nil {
@@ -128,7 +131,7 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 		}
 		hasNewState, amount := e.What != kind || e.Outcome != hold.State, cmp.Or(hold.Held, hold.Amount)
 		changed := !hold.Received && (hold.Longer != partner.Asked && e.Longer != hold.Longer || e.Amount != amount)
-		needsAction := hasNewState || changed || e.State == inbox.StateDone && partner.WaitsForAnswer(e) // the earlier answer has closed the entry
+		needsAction := hasNewState || changed || e.State == inbox.StateDone && partner.WaitsForAnswer(e) // closed by the answer to an earlier question
 		e.What, e.Outcome, e.Partner, e.Hold, e.Order, e.Code = kind, hold.State, hold.Partner, hold.Id, hold.Order, hold.Code
 		e.Amount, e.Currency, e.DueMs, e.Longer = amount, hold.Currency, dueOf(hold, kind), hold.Longer
 		e.Reason = hold.Reason
@@ -136,8 +139,9 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	})
 }
 
-// updateNotTheirsEntries makes one entry for each partner that has asked for holds on orders that its customers had not
-// paid, or that do not exist.
+// updateNotTheirsEntries maintains one inbox entry for each partner that has requested holds on
+// orders that are "not theirs": orders that do not exist, or that the partner's customers did not
+// pay.
 func (s *Service) updateNotTheirsEntries() error {
 	var errs []error
 	for name := range s.partnersToRecount.Range {

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// isInGroupEntry reports whether a hold is covered by its group's inbox entries. A hold gets separate entries once
-// police or a court request an extension.
+// isInGroupEntry reports whether a hold is covered by the inbox entries of its group (see
+// formGroups). A hold gets separate entries once the police or a court request an extension.
 func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
 
 func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.Hold {
@@ -47,9 +47,10 @@ func (s *Service) updateGroupEntries(group string) error {
 	}))
 }
 
-// groupEntryKind returns the kind of the entry of a group, and the holds that the entry is about. The kind is empty if
-// no person has to do anything. The holder sees its most urgent task. The asker is told when all holds have an answer,
-// and when all have ended.
+// groupEntryKind returns the kind of inbox entry that a group needs, and the holds that the entry
+// is about. The kind is empty if nobody has to act. The institution that holds the money is shown
+// its most urgent task. The institution that requested the holds is told when all have been
+// answered, and when all have ended.
 func groupEntryKind(holds []*apiv1.Hold) (kind string, concerned []*apiv1.Hold) {
 	if len(holds) == 0 {
 		return "", nil
@@ -81,7 +82,8 @@ func groupEntryKind(holds []*apiv1.Hold) (kind string, concerned []*apiv1.Hold) 
 	return "", nil
 }
 
-// commonState returns the state and the reason that all holds have. Each is empty if the holds differ in it.
+// commonState returns the state and the reason shared by all holds. Each result is empty unless it
+// is the same for every hold.
 func commonState(holds []*apiv1.Hold) (state, reason string) {
 	for i, h := range holds {
 		if i == 0 {
@@ -117,8 +119,9 @@ func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupS
 // about is the id of the hold or group.
 func (s *Service) updateEndingEntry(about string, holds []*apiv1.Hold, groupSize int) error {
 	id, now := "ending-"+about, s.Now().UnixMilli()
-	// The holds of a group were placed one after the other. The first notice counts all of them, so that the entry does
-	// not become new again for each order.
+	// The holds of a group were placed one after another, so they end at slightly different times.
+	// Once the notice for one hold is due, include all of them, so that the entry is not reopened
+	// for each order.
 	ending := selectHolds(holds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) != 0 })
 	if !slices.ContainsFunc(ending, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) <= now }) {
 		ending = nil

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// AskHolds asks for several holds, or for none if a request is wrong.
+// AskHolds requests several holds at once. If any request is invalid, none is sent.
 func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*apiv1.AskHoldsResponse, error) {
 	requests, err := s.readRequests(ctx, req)
 	if err != nil {
@@ -105,14 +105,14 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 	}
 }
 
-// wasHeldBefore reports whether money of the order was held for another request of the same partner. If so, the
-// holder removes this request from its group until it is answered. Otherwise one answer could prolong many holds
-// without anybody noticing.
+// wasHeldBefore reports whether money of the order was held for another request from the same
+// partner. If so, the institution that holds the money treats request as outside its group until it
+// is answered. Otherwise one answer to a group could prolong many holds without anyone noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
 	for _, t := range s.box.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About
 	}) {
-		// The times of the requests are not compared, because the partner chooses them.
+		// Do not check which request came first, because the partner chooses the timestamps.
 		if partner.HoldOf(t.Messages, s.Now().UnixMilli()).Held > 0 {
 			return true
 		}
@@ -170,8 +170,8 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 	return &apiv1.AnswerHoldGroupResponse{Holds: holds}, nil
 }
 
-// repeatedGroupAnswer answers a call about a group in which no hold waits. It returns the holds that already have the
-// answer, because programs send an answer again if they got no response.
+// repeatedGroupAnswer handles an answer to a group that has no unanswered holds. The call may be a
+// retry by a client that got no response, so it returns the holds that already have this answer.
 func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold) (*apiv1.AnswerHoldGroupResponse, error) {
 	if len(group) == 0 {
 		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: there is no group %q here; see risknet inbox tail", req.Group))

@@ -39,7 +39,7 @@ func (s *Service) readRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m
 	}
 	m = partner.NewHoldRequest(req)
 	m.From = s.Institution()
-	maskWords(m) // stored messages are masked too
+	maskWords(m) // before any comparison, because stored messages are masked
 	m.MerchantTokens, err = s.namedMerchant(ctx, req)
 	return m, err
 }
@@ -64,9 +64,9 @@ func (s *Service) AnswerHold(ctx context.Context, req *apiv1.AnswerHoldRequest) 
 	return s.addToHold(ctx, req.Id, req.Said, &apiv1.PartnerMessage{What: req.Answer, Amount: req.Amount, PaidBy: req.PaidBy, OrderAmount: req.OrderAmount, UntilMs: req.UntilMs, Reason: req.Reason, Words: req.Words})
 }
 
-// addToHold adds a message to a known hold. seenMessages is the number of messages about the hold that the
-// caller has seen. If there are more messages now, addToHold refuses the new message. Zero turns this check
-// off.
+// addToHold adds a message to a known hold. seenMessages is the number of messages about the hold
+// that the caller has seen. If the hold now has more messages, the caller's view is outdated and
+// addToHold refuses the new message. A seenMessages of zero disables this check.
 func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32, m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 	s.copySiblings(ctx) // a colleague may have answered at another node
 	if h, err := s.answerHold(ctx, id, seenMessages, m); h != nil || err != nil {
@@ -102,7 +102,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 		message.UntilMs = hold.DefaultEnd(message.AtMs)
 	}
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
-	maskWords(message) // stored messages are masked too
+	maskWords(message) // before any comparison, because stored messages are masked
 	if isRepeated(hold, t.Messages, message) {
 		return s.viewHold(t), nil
 	}
@@ -180,8 +180,9 @@ func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.Pa
 	return hold.Apply(message)
 }
 
-// validateLateReturn refuses to count the same money twice. That could happen if money of the order was held again
-// after the end of the hold.
+// validateLateReturn validates a return of money to the payer after the hold h has ended. It
+// returns an error if the same money is held or was returned under another request, because the
+// money would then be counted twice.
 func (s *Service) validateLateReturn(h *partner.HoldState) error {
 	rest := h.OrderAmount() - h.Held
 	for _, other := range s.otherRequests(h) {
@@ -208,9 +209,9 @@ func (s *Service) newerRequest(h *partner.HoldState) string {
 	return ""
 }
 
-// validateHeldMoney refuses to hold more than is left of the order's amount, and to hold money for a repeated request.
-// It also refuses to hold money of the order for a second institution, because only one of them can have the payer as
-// its customer.
+// validateHeldMoney refuses to hold more than is left of the order's amount, or to hold money for a
+// duplicate request. It also refuses to hold money of one order for two institutions, because the
+// payer can be a customer of only one of them.
 func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessage) error {
 	heldAmount := int64(0)
 	for _, other := range s.otherRequests(h) {
@@ -248,8 +249,8 @@ func (s *Service) otherRequests(h *partner.HoldState) (list []*apiv1.Hold) {
 	return list
 }
 
-// isRepeated reports whether a message repeats an earlier message that is in effect. Programs send a message again if
-// they got no answer.
+// isRepeated reports whether m repeats an earlier message that is still in effect. That happens
+// when a client retries because it got no response.
 func isRepeated(h *partner.HoldState, list []partner.Message, m *apiv1.PartnerMessage) bool {
 	switch m.What {
 	case partner.Allow:
@@ -304,8 +305,8 @@ const (
 	MaxWait = 30 * time.Second
 )
 
-// limitOf returns the maximum number of holds or warnings in an answer. limit is the number that the caller
-// wants, or zero.
+// limitOf returns the maximum number of holds or warnings in a response. limit is the number that
+// the caller asked for, or zero.
 func limitOf(limit uint32) int {
 	if limit == 0 {
 		return maxPerAnswer
@@ -370,8 +371,9 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]
 	return response
 }
 
-// threads returns the threads after a cursor. A thread has all messages about one hold or warning. With
-// newestFirst, it returns the newest threads first, and continues with the threads before the cursor.
+// threads returns the threads that changed after cursor. A thread consists of all messages about
+// one hold or warning. If newestFirst is set, the order is reversed and threads returns those that
+// changed before cursor.
 func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
 	position := s.positionOf(cursor)
 	if !newestFirst {
@@ -382,7 +384,8 @@ func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *
 	return list
 }
 
-// matchesPartner reports whether a first message is from or to a partner.
+// matchesPartner reports whether a thread's first message was exchanged with partner in the given
+// direction. An empty partner or direction matches any. own is the name of this institution.
 func matchesPartner(first *apiv1.PartnerMessage, own, partner, direction string) bool {
 	partnerName, isReceived := first.To, first.To == own
 	if isReceived {
@@ -425,7 +428,7 @@ func (s *Service) GetHoldNotice(_ context.Context, req *apiv1.GetHoldNoticeReque
 	return &apiv1.HoldNotice{Text: text}, nil
 }
 
-// withInvalidArgument adds the code of a bad request to an error that has no code.
+// withInvalidArgument adds the status code InvalidArgument to an error that has no code.
 func withInvalidArgument(err error) error {
 	if _, ok := status.FromError(err); ok {
 		return err

@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	// maxUnanswered is the maximum number of unanswered holds from one partner, and also the maximum number of its
-	// unanswered warnings. Each hold or warning has an entry in the inbox, which has space for ten times as many
-	// entries.
+	// maxUnanswered is the maximum number of unanswered holds from one partner. The same limit
+	// applies separately to the partner's warnings. Each hold or warning takes up an inbox entry,
+	// and the limit is a tenth of the inbox's capacity.
 	maxUnanswered = 2_000
 	// maxSignature is the maximum size of a signature or receipt in bytes.
 	maxSignature = 1 << 10
 )
 
-// tryLaterError is the reason why a message is not accepted now. The message can be accepted when it is
-// sent again.
+// tryLaterError is a temporary reason for not accepting a message. The sender should try again
+// later.
 type tryLaterError struct{ error }
 
 func tryLater(format string, args ...any) error { return tryLaterError{fmt.Errorf(format, args...)} }
@@ -41,7 +41,7 @@ type delivery struct {
 	newThreads                    map[string]bool // ids of the holds and warnings that begin with this call
 	orders                        map[string]bool // orders for which this call asks for a hold
 	permissions                   []*apiv1.KeptMessage
-	holds, warnings, partnerBytes int // of the partner: numbers of unanswered holds and warnings, and bytes
+	holds, warnings, partnerBytes int // the partner's unanswered holds and warnings, and its stored bytes
 	allBytes                      int // bytes of all partners
 }
 
@@ -51,7 +51,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 		return nil, status.Errorf(codes.InvalidArgument, "messages: %d are given; at most %d are allowed at a time", len(req.Messages), maxMessagesPerCall)
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, time.Second)
-	s.copySiblings(copyCtx) // another node may have a newer limit for holds without a person
+	s.copySiblings(copyCtx) // another node may have a newer limit for automatic holds
 	cancel()
 	s.deliveryLock.Lock()
 	defer s.deliveryLock.Unlock()
@@ -59,7 +59,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.box.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
-	var threadIDs []string // also of known messages, because a crash may have prevented the next steps
+	var threadIDs []string // includes repeated messages, in case a crash interrupted their handling
 	for _, signed := range req.Messages {
 		result := &apiv1.DeliveredMessage{}
 		m, receipt, err := call.accept(signed)
@@ -113,8 +113,9 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 	return message, receipt, err
 }
 
-// validateSpace decides whether a message can be stored. A partner is allowed to begin new holds and
-// warnings only while it uses fewer bytes than are free, so there is always some space for other partners.
+// validateSpace returns an error if m cannot be stored. A partner may begin new holds and warnings
+// only while its messages take up less space than remains free. That way, there is always some
+// space left for other partners.
 func (d *delivery) validateSpace(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.box.Thread(m.About, d.Institution()).Messages
 	switch {

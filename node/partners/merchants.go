@@ -43,8 +43,9 @@ func (s *Service) namedMerchant(ctx context.Context, req *apiv1.AskHoldRequest) 
 	return partner.MerchantTokens(tokens), nil
 }
 
-// addStoredMerchants adds the merchant from the stored answers to each request that names none. A hold is urgent, so
-// it is sent without its merchant if the answers cannot be read.
+// addStoredMerchants fills in the merchant of each request that names none, using the stored
+// answers to payment checks. Holds are urgent, so if the answers cannot be read, the request is
+// sent without a merchant.
 func (s *Service) addStoredMerchants(ctx context.Context, requests ...*apiv1.PartnerMessage) {
 	requests = slices.DeleteFunc(slices.Clone(requests), func(m *apiv1.PartnerMessage) bool { return len(m.MerchantTokens) > 0 })
 	orders := make([]string, len(requests))
@@ -83,8 +84,9 @@ func (s *Service) answeringSiblings() ([]*risk.PutNode, error) {
 	return slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
 }
 
-// addOtherEpochs adds the tokens that a merchant has under other token keys. A token cannot be converted. But checks
-// and holds made while two keys were in use contain both tokens, which shows that the tokens belong together.
+// addOtherEpochs adds the tokens (keyed hashes) that a merchant has under other token keys. A token
+// cannot be converted from one key to another. However, checks and holds made while two keys were
+// in use contain both tokens, which shows that the tokens belong together.
 func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
 	add := func(tokens []*apiv1.AskedToken) {
 		if partner.SameMerchant(merchant, tokens) {

@@ -29,8 +29,9 @@ func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest
 	return &apiv1.ListPartnersResponse{Partners: s.partnerRecords(names, "")}, nil
 }
 
-// partnerRecord returns the record of one partner: its acceptances (limits up to which its holds need no
-// person), and how the holds and warnings from it and to it have ended.
+// partnerRecord returns the record of one partner. The record contains the acceptances (limits up
+// to which the partner's holds are permitted automatically), and the results of the holds and
+// warnings exchanged with the partner.
 func (s *Service) partnerRecord(name string) *apiv1.Partner {
 	return s.partnerRecords([]string{name}, name)[0]
 }

@@ -12,8 +12,8 @@ import (
 // holds every second. It is only in memory. The node fills it from the stored messages when it starts.
 type holdSchedule struct {
 	mu         sync.Mutex
-	endNotices map[string]int64 // when people are told that a hold ends, Unix ms, by id
-	ownHolds   map[string]int64 // ends of the holds that this institution has asked for; 0 if open
+	endNotices map[string]int64 // by hold id: when to announce the hold's end, in Unix ms
+	ownHolds   map[string]int64 // end times of the holds that this institution requested; 0 if open
 	// earliestAdded is the time of the earliest request that was added to ownHolds since takeOwnHolds was called.
 	// It is zero if none was added.
 	earliestAdded int64

@@ -34,7 +34,7 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && first.Words == m.Words && slices.Equal(first.Orders, m.Orders)
 	}) {
-		if w := s.viewWarning(t); w.EndedAtMs == 0 { // a program that got no answer sends the warning again
+		if w := s.viewWarning(t); w.EndedAtMs == 0 { // a retry by a client that got no response
 			return w, nil
 		}
 	}
