@@ -44,8 +44,9 @@ func (p process) startTime() string {
 	return time.UnixMilli(p.started).UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-// A node that opens a raft connection sends its process as an ALPN protocol name in the TLS
-// handshake. processProtocol is the prefix of that name. Older releases ignore the name.
+// processProtocol is the prefix of an ALPN protocol name that identifies a process. A node that
+// opens a raft connection offers this name in the TLS handshake, to tell the peer which process is
+// calling. Older releases ignore the name.
 const processProtocol = "risknet-process/"
 
 func (p process) protocol() string { return processProtocol + p.String() }

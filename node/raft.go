@@ -64,7 +64,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 // readOnlyReason returns the reason why this node rejects new commands, or nil.
 func (r *replication) readOnlyReason() error {
 	if loadError(&r.recovery.ahead) != nil {
-		return errAhead // shorter than the alarm's text
+		return errAhead // instead of the alarm, whose text is too long
 	}
 	return r.disk.readOnlyReason()
 }
@@ -101,14 +101,14 @@ func (r *replication) dialRaft(ctx context.Context, address string) (net.Conn, e
 	return tlsConn, nil
 }
 
-// The leader stamps each entry with the current time and its own id. maxStampAhead is how far that
-// time may be ahead of the local clock.
+// maxStampAhead is how far an entry's timestamp may be ahead of the local clock. The leader stamps
+// each entry with its current time and its own id.
 const maxStampAhead = 30 * time.Second
 
 // admitEntry validates an entry before it is appended to the log. It rejects an entry that cannot
 // be decoded, is not stamped with the leader's id, or has a time too far in the future. The id lets
-// an auditor prove which leader issued a false timestamp. An entry from the future is accepted on a
-// retry, once the local clock is close enough.
+// an auditor prove which leader issued a false timestamp. An entry that was rejected for its time
+// is accepted when the leader retries, once the local clock has caught up.
 //
 // Signatures are not verified here. Package risk verifies them later, with the same result on every
 // node.

@@ -15,19 +15,22 @@ import (
 )
 
 const (
-	// recordInterval is how often a node compares itself with its membership record.
+	// recordInterval is how often a node compares its addresses with those in its membership
+	// record.
 	recordInterval = 3 * time.Second
 	// alarmInterval is how often an unresolved alarm is repeated.
 	alarmInterval = 24 * time.Hour
-	// A node's record may contain a different host than its configuration, for example behind NAT.
-	// The node tolerates this for maxTranslationWait after startup. If it is still not ready by
-	// then, the recorded address is probably wrong.
+	// maxTranslationWait is how long after startup a node tolerates that its record and its
+	// configuration name different hosts. Network address translation (NAT) can explain the
+	// difference. But if the node is still not ready by then, the recorded address is probably
+	// wrong.
 	maxTranslationWait = 20 * time.Second
 )
 
 // watchRecord periodically verifies that this node is reachable at its recorded addresses, and that
 // its certificate covers the recorded hosts. If not, peers cannot connect, so it raises an alarm.
-// While the node is not ready, watchRecord also asks the peers whether the node is running twice.
+// While the node is not ready, watchRecord also asks the peers whether a second process is running
+// as this node.
 func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNode, ready func() error) error {
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)

@@ -62,9 +62,9 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 	return store.ReplaceState(filepath.Join(cfg.Data, "state"), newState)
 }
 
-// findSource returns the named peer's ledger, or an error if the peer cannot prove that it extends
-// the local ledger. It returns nil if the peer has nothing new, for example because an earlier call
-// already fetched its data.
+// findSource returns the named peer's ledger, or an error if the peer cannot prove that its ledger
+// extends the local ledger. It returns nil if the peer has nothing new, for example because an
+// earlier call already fetched its data.
 func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
@@ -155,8 +155,8 @@ func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, cre
 	return nil
 }
 
-// reservingFile is a file that fails writes that would leave fewer than reserve bytes free on the
-// disk. It protects against a peer that sends too much data.
+// reservingFile is a file that keeps reserve bytes of the disk free. A write that would leave less
+// fails. It protects against a peer that sends too much data.
 type reservingFile struct {
 	*os.File
 	reserve uint64

@@ -33,8 +33,8 @@ type recovery struct {
 	misdirected  misdirected
 	wrongAddress atomic.Pointer[error] // alarm: the record has a wrong address; see recordedaddress.go
 	ahead        atomic.Pointer[error] // alarm: the network lacks commands; see ahead.go
-	otherLeader  atomic.Pointer[error] // alarm: others follow another leader; see otherleader.go
-	runsTwice    atomic.Pointer[error] // alarm: this node runs twice; see duplicatequery.go
+	otherLeader  atomic.Pointer[error] // alarm: peers follow a different leader; see otherleader.go
+	runsTwice    atomic.Pointer[error] // alarm: two processes run as this node; see duplicatequery.go
 }
 
 // newRecovery must be called before the store is opened, because openIdentity may move the store's

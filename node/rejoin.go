@@ -52,7 +52,7 @@ type RejoinInfo struct {
 }
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
-// returns the result of that call.
+// returns the result of that Rejoin.
 func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -73,8 +73,8 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 }
 
 // Rejoin moves the replicated data of a stopped node aside, so that the node joins the network
-// empty at its next start. The institution's local data, such as its overrides, stays in place. If
-// Rejoin is interrupted, the next call completes it.
+// without data at its next start. The institution's local data, such as its overrides, stays in
+// place. If Rejoin is interrupted, the next call completes it.
 func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // the record is the commit point: after a crash, the next node start or the next Rejoin completes
 // the remaining steps.
 type rejoinRecord struct {
-	Number   uint64         `json:"number"` // the node's next incarnation; see datacheck.go
+	Number   uint64         `json:"number"` // number of the node's next incarnation; see datacheck.go
 	Done     bool           `json:"done"`   // no steps remain
 	Commands int            `json:"commands"`
 	Others   []MissingCount `json:"others,omitempty"`
@@ -163,7 +163,8 @@ func finishRejoin(cfg *Config, log *slog.Logger) error {
 	return nil
 }
 
-// removeUndecided cleans up after a Rejoin that was interrupted before it wrote its record.
+// removeUndecided cleans up after a Rejoin that was interrupted before its commit point, the
+// writing of the rejoinRecord.
 func removeUndecided(dataPath string) error {
 	entries, err := os.ReadDir(dataPath)
 	if err != nil {

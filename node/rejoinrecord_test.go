@@ -51,7 +51,7 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 	if err != nil || current == nil || anchored == nil || *current != *anchored || current.Number < 2 {
 		return fmt.Errorf("incarnations %v and %v, %w", current, anchored, err)
 	}
-	remaining, err := filepath.Glob(filepath.Join(cfg.Data, "[ad]*")) // files "ahead", "doubt", "aside-…"
+	remaining, err := filepath.Glob(filepath.Join(cfg.Data, "[ad]*")) // matches "ahead", "doubt" and "aside-…"
 	if err != nil || len(remaining) > 0 {
 		return fmt.Errorf("files of the old incarnation: %v, %w", remaining, err)
 	}

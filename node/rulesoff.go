@@ -59,7 +59,7 @@ func (r *rulesOff) watch(ctx context.Context) error {
 }
 
 // alarms returns an alarm for each disabled rule. The text is identical on every node, so that
-// operators can tell that the alarms are duplicates.
+// operators can tell that the alarms of several nodes have the same cause.
 func (r *rulesOff) alarms() (list []string) {
 	for _, rule := range r.checker.RulesOff() {
 		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
@@ -76,7 +76,7 @@ func (r *replication) validateRule(p *risk.SwitchRule) error {
 	}
 	parsed, err := rules.Parse(source)
 	if err != nil {
-		return nil // the rule set needs a newer release
+		return nil // this release cannot read the rule set
 	}
 	var ids []string
 	for _, rule := range parsed.Rules {

@@ -12,7 +12,7 @@ import (
 )
 
 // permitStep validates one change of the raft configuration. It returns an error unless the change
-// is justified by the node records, the network's replicated membership list. It evaluates the
+// is justified by the node records (the network's replicated membership list). It evaluates the
 // records as they will be once the pending entries are applied.
 func (r *replication) permitStep(before, after []consensus.Server, pending []consensus.Entry) error {
 	nodes, err := r.store.PreviewNodes(statemachine.Entries(pending))
@@ -26,8 +26,9 @@ func (r *replication) permitStep(before, after []consensus.Server, pending []con
 	return verifyStep(nodes, before, after)
 }
 
-// requireVoters rejects a change that removes a voter and leaves no majority of the recorded
-// voters. Otherwise a leader could remove the voters one by one and then decide alone.
+// requireVoters rejects a change that removes a voter if the remaining voters would not be a
+// majority of the voters in the node records. Otherwise a leader could remove the voters one by one
+// and then decide alone.
 func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) error {
 	recordedVoters, votersBefore, votersAfter := 0, 0, 0
 	for _, record := range nodes {
@@ -58,7 +59,7 @@ func hasVote(list []consensus.Server, node risk.ID) bool {
 
 // verifyStep returns an error if a change contradicts the node records. Removing a server is always
 // allowed, even if its node still has a record. This is necessary because a node that loses its
-// data rejoins under a new server id.
+// data rejoins under a new server id, and its old server must then be removed.
 func verifyStep(nodes []*risk.PutNode, before, after []consensus.Server) error {
 	if len(nodes) == 0 {
 		return nil // the network is being founded
@@ -95,8 +96,9 @@ func findServer(list []consensus.Server, id string) (consensus.Server, bool) {
 	return list[index], true
 }
 
-// hasAddress reports whether list already contains node at address. A node stays at its old address
-// while its new address is in use by another node.
+// hasAddress reports whether list already contains node at address. That address can differ from
+// the recorded one: a node that moves keeps its old address while another node still uses the new
+// address.
 func hasAddress(list []consensus.Server, node risk.ID, address string) bool {
 	return slices.ContainsFunc(list, func(s consensus.Server) bool {
 		id, _, err := splitServer(s.ID)

@@ -36,8 +36,9 @@ func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result s
 	}
 }
 
-// stopReason returns why an answer stopped its payment. Once the payer has passed an identity
-// check, the answer still lists the original reasons, but the amount no longer stops the payment.
+// stopReason returns why an answer stopped its payment. An answer given after the payer has passed
+// an identity check still lists the original reasons, although it may let the payment pass. So a
+// rule about the amount counts only if the answer's own advice stops the payment.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {

@@ -103,7 +103,7 @@ func (r *recovery) alarm(err error) {
 }
 
 // watchDamage verifies the whole store periodically, and whenever a payment check suspects
-// corruption. The suspicion is often just a collision of short hashes.
+// corruption. Such a suspicion is often a false alarm, caused by two short hashes that collide.
 //
 // If the store really is damaged, the node keeps running until it can be rebuilt from its peers.
 // Meanwhile it denies payments whose records are damaged, and answers all other checks correctly.
@@ -122,7 +122,7 @@ func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) err
 			r.log.Error("alarm", "error", err)
 		}
 		if !errors.Is(err, store.ErrDamaged) {
-			env.Pause(ctx, min(r.cfg.Disk.VerifyEvery, time.Minute)) // the same false alarm may recur
+			env.Pause(ctx, min(r.cfg.Disk.VerifyEvery, time.Minute)) // rate limit: the same false alarm may recur
 			continue
 		}
 		if r.awaitRebuildSources(ctx, raft); ctx.Err() == nil {

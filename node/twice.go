@@ -17,12 +17,12 @@ import (
 
 // If a machine is cloned, two processes run as the same node. The clone may even appear under the
 // original's IP address, for example behind NAT. It can connect to peers, but connections from
-// peers reach only the original. So when a process opens a raft connection, we ask the node's
-// recorded address which process answers there.
+// peers reach only the original. So when a process opens a raft connection, we call the address in
+// that node's membership record, and compare the process that answers there with the caller.
 //
 // A mismatch alone proves nothing, because the node may have restarted while connections of the old
-// process linger. But a process that was replaced by a restart never sends anything again. So if
-// two processes alternate, one of them is a clone.
+// process linger. But a process that was replaced by a restart never sends anything again. So if we
+// see one process, then another, and then the first again, one of them is a clone.
 
 // processHistory tracks the order in which the processes of one node were seen alive. A process is
 // seen alive when it opens a connection or answers a request.
@@ -32,7 +32,7 @@ type processHistory struct {
 	earlier   map[process]bool // processes seen before newest
 
 	recorded process    // the process that answers at the recorded address
-	assumed  bool       // recorded is a guess, because the address is silent
+	assumed  bool       // recorded is a guess, because nobody answered at the address
 	askedAt  time.Time  // when the recorded address was last queried
 	conns    []net.Conn // recent connections opened by recorded
 
@@ -45,14 +45,14 @@ const (
 	maxEarlierProcesses = 64
 	maxRecordedConns    = 16 // the per-peer limit of package consensus
 	// duplicateConnTime is how long a clone's connection stays open, so that the clone receives the
-	// error. Reconnecting afterwards proves that the clone is still alive.
+	// error. If the clone reconnects afterwards, that proves that it is still alive.
 	duplicateConnTime = time.Second
 )
 
 var errDuplicate = errors.New("another process of this node answers at the address of its record")
 
-// nextMoment advances and returns a logical clock. Unlike wall-clock times, its values ("moments")
-// order events without ties.
+// nextMoment advances a logical clock and returns its new value. Unlike wall-clock times, its
+// values ("moments") order events without ties.
 func (c *copies) nextMoment() uint64 { return c.moments.Add(1) }
 
 // recordAlive records that p was alive at some moment between began and ended. It reports whether p

@@ -20,8 +20,8 @@ const (
 	velocityBytesPayment = 64
 	velocityBytesHabit   = 128
 
-	// By default, the number of habits is chosen so that all counters together use 1/memoryShare of
-	// the node's memory.
+	// memoryShare determines the default number of habits, which is chosen so that all counters
+	// together use 1/memoryShare of the node's memory.
 	memoryShare = 8
 )
 

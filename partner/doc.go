@@ -1,10 +1,12 @@
-// Package partner defines the messages that two institutions can send each other about single orders, and what these
-// messages change. With a hold, the payer's institution asks the merchant's institution not to pay out the money of
-// an order. With a warning, an institution informs another one about suspicious orders.
+// Package partner defines the messages that two institutions exchange about individual orders.
+// There are two kinds of exchange. In a hold, the payer's institution (the asker) asks the
+// merchant's institution (the holder) not to pay out the money for an order. In a warning, one
+// institution tells another about suspicious orders.
 //
 // The messages are signed, and both institutions keep them. The state of a hold or warning depends
-// only on its messages and the time ([HoldState], [WarningState]). So both institutions and an auditor
-// compute the same state. A message that breaks the rules has no effect on this state.
+// only on its messages and the current time; see [HoldState] and [WarningState]. So both
+// institutions, and an auditor, compute the same state. A message that breaks the rules has no
+// effect on the state.
 package partner
 
 import (
@@ -18,10 +20,10 @@ import (
 const (
 	// AnswerWithin is how long the holder has to answer a request for a hold. After that, the request lapses.
 	AnswerWithin = 2 * time.Hour
-	// MaxHours is the longest hold, in hours, without an order of the police or a court.
+	// MaxHours is the longest hold, in hours, without a police or court order.
 	MaxHours = 72
-	// MaxReference is the longest hold by order of the police or a court. They can extend it later.
-	// For example, a bank's deposits are frozen for a year at a time.
+	// MaxReference is the longest hold that cites a police or court order (its reference). The
+	// order can be extended later. For comparison, bank deposits are frozen for a year at a time.
 	MaxReference = 366 * 24 * time.Hour
 	// WarningAnswerPeriod is how long a warning can be answered.
 	WarningAnswerPeriod = 30 * 24 * time.Hour
@@ -36,40 +38,40 @@ const (
 	MaxNoteBytes, MaxOrderNumberBytes, MaxBytes = 500, 64, 4 << 10
 )
 
-// Messages about a hold. The asker is the payer's institution. The holder is the merchant's
-// institution, which has the money.
+// Messages about a hold, each with its sender and its meaning. The asker is the payer's
+// institution. The holder is the merchant's institution, which has the money.
 const (
 	Ask      = "ask"      // asker: please hold this money
 	Withdraw = "withdraw" // asker: the hold is no longer needed
-	Extend   = "extend"   // asker: police or a court want the hold to end later
+	Extend   = "extend"   // asker: a police or court order extends the hold
 	Allow    = "allow"    // holder, to itself: the money may be held
 	Held     = "held"     // holder: the money is held
-	Refused  = "refused"  // holder: the money is not held, or a later end is refused
+	Refused  = "refused"  // holder: the hold, or its extension, is refused
 	Released = "released" // holder: the merchant gets the money
-	Returned = "returned" // holder: the payer gets the money back, also after the end
+	Returned = "returned" // holder: the payer gets the money back, even after the hold ended
 )
 
 // Messages about a warning.
 const (
 	Warn         = "warn"          // sender: these orders are suspicious
-	Seen         = "seen"          // receiver: a person looks at the orders
+	Seen         = "seen"          // receiver: a person is reviewing the orders
 	Done         = "done"          // receiver: the warning was right
 	NotConfirmed = "not_confirmed" // receiver: nothing suspicious was found
 )
 
-// Accept is a message that an institution sends to itself. It allows a partner's holds in advance, up to an amount
-// and a number of hours.
+// Accept is a message that an institution sends to itself. It approves a partner's hold requests in
+// advance, up to a given amount and duration.
 const Accept = "accept"
 
-// Further states of holds and warnings.
+// States of holds and warnings. Some of the message names above serve as states too.
 const (
 	Asked      = "asked"       // there is no answer yet
 	PartlyHeld = "partly_held" // less than the requested amount is held
 	Lapsed     = "lapsed"      // the request was not answered in time, or was withdrawn
 	Expired    = "expired"     // the hold has reached its end
-	Sent       = "sent"        // the warning has no receipt yet
-	Delivered  = "delivered"   // the warning has a receipt
-	Granted    = "granted"     // police or a court wanted a later end, and it was accepted
+	Sent       = "sent"        // the receiver has not acknowledged the warning yet
+	Delivered  = "delivered"   // the receiver has acknowledged the warning
+	Granted    = "granted"     // the holder has accepted an extension
 )
 
 // Tasks for the settlement system of the holder; see apiv1.Hold.ToDo.
@@ -80,19 +82,19 @@ const (
 	ToRelease = "release"
 )
 
-// Reasons for refusing a hold, and for releasing the money.
+// Refusals lists the reasons for refusing a hold, and Releases the reasons for releasing the money.
 var (
 	Refusals = []string{"already_settled", "no_balance", "unknown_order", "not_your_customer"}
 	Releases = []string{"delivered", "refunded", "cleared", "court"}
 )
 
-// HoldStates and WarningStates are all states of a hold and of a warning.
+// HoldStates and WarningStates list the possible states of a hold and of a warning.
 var (
 	HoldStates    = []string{Asked, Held, PartlyHeld, Refused, Lapsed, Released, Returned, Expired}
 	WarningStates = []string{Sent, Delivered, Seen, Done, NotConfirmed}
 )
 
-// Message is a message with its encoded bytes. The bytes are needed to sort messages with the same
+// Message is a message with its encoded bytes. The bytes break ties when messages are sorted by
 // time.
 type Message struct {
 	*apiv1.PartnerMessage
@@ -122,14 +124,15 @@ func IsClosing(m *apiv1.PartnerMessage) bool {
 	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Done, NotConfirmed}, m.What)
 }
 
-// CanAddMessage reports whether m can be added to a hold or warning that already has count messages. The limit is
-// MaxMessages. It is doubled if m ends the hold or warning.
+// CanAddMessage reports whether m can be added to a hold or warning that already has count
+// messages. The limit is MaxMessages. It is doubled for a closing message, so that a hold or
+// warning at the limit can still be ended.
 func CanAddMessage(m *apiv1.PartnerMessage, count int) bool {
 	return count < MaxMessages || IsClosing(m) && count < 2*MaxMessages
 }
 
-// WaitsForAnswer reports whether an entry of the inbox is about a hold or warning that needs an
-// answer to the partner. Such an entry is settled only by the answer.
+// WaitsForAnswer reports whether an inbox entry is about a hold or warning that the partner expects
+// an answer to. Only sending that answer closes the entry.
 func WaitsForAnswer(e *apiv1.InboxEntry) bool {
 	return slices.Contains([]string{"hold_asked", "hold_allowed", "hold_longer", "hold_withdrawn", "warning_received"}, e.GetWhat())
 }

@@ -17,11 +17,12 @@ import (
 // MaxGroup is the largest number of holds that an institution can ask for in one request.
 const MaxGroup = 2_000
 
-// GroupOf returns the group id of a request, or "" if it has no group. A request that cites a police or court order
-// is never in a group, because a person must read each such document.
+// GroupOf returns the group id of a request, or "" if it has no group. A request that cites a
+// police or court order is never in a group, because a person must read each such document.
 //
-// The id depends on all terms that a person sees when answering the group. So a sender cannot add a hold with other
-// terms to a group, or join the group of another institution.
+// The id is a hash of the two institutions and of all terms that a person sees when answering the
+// group. So a sender can neither slip a hold with different terms into a group, nor add a hold to
+// another institution's group.
 func GroupOf(request *apiv1.PartnerMessage) string {
 	if request.What != Ask || request.Group == "" || request.Reference != "" {
 		return ""
@@ -30,22 +31,22 @@ func GroupOf(request *apiv1.PartnerMessage) string {
 	return hex.EncodeToString(sum[:IDBytes])
 }
 
-// Answerable returns the holds of a group to which answer applies. answer is [Allow] or [Refused]. An allowed hold
-// can still be refused while no money is held.
+// Answerable returns the holds of a group to which answer applies. answer is [Allow] or [Refused].
+// A hold that was allowed can still be refused until the money is actually held.
 func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""
 	})
 }
 
-// Sum returns the sum of holds in minor units. Each hold counts with the held amount, or with the requested amount if
-// no money was held. The sum is zero if the holds have different currencies.
+// Sum returns the sum of holds in minor units. Each hold contributes the amount held, or the amount
+// requested if no money was held. The sum is zero if the holds have different currencies.
 func Sum(holds []*apiv1.Hold) (minor int64, currency string) {
 	for _, h := range holds {
 		if h.Currency != holds[0].Currency {
 			return 0, ""
 		}
-		minor, currency = minor+min(cmp.Or(h.Held, h.Amount), math.MaxInt64-minor), h.Currency // a partner chooses the amounts
+		minor, currency = minor+min(cmp.Or(h.Held, h.Amount), math.MaxInt64-minor), h.Currency // avoid overflow: the amounts come from a partner
 	}
 	return minor, currency
 }

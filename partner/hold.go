@@ -9,30 +9,34 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// HoldState is the state of a hold (money that the merchant's institution does not pay out yet). It is computed from
-// the messages about the hold and the time.
+// HoldState is the state of a hold, under which the merchant's institution withholds the money for
+// an order. It is computed from the hold's messages and the current time.
+//
+// A police or court order can extend a hold. The embedded field Longer is the state of that
+// extension: [Asked], [Granted], [Refused] or empty.
 type HoldState struct {
 	apiv1.Hold
 	// Asker is the institution that wants the money held. Holder is the institution that has the
 	// money.
 	Asker, Holder string
 
-	grantedTerms       terms  // terms of the hold before the asker wanted a later end
-	refusedTerms       terms  // terms of the later end that was refused last
+	grantedTerms       terms  // the terms before the extension was requested
+	refusedTerms       terms  // the terms of the last refused extension
 	latestEnd          int64  // latest end that the holder may still choose
-	hoursWithoutPerson uint32 // limit of an automatic permission; 0 means none
+	hoursWithoutPerson uint32 // hours allowed automatically, without a person; 0 means none
 	orderAmount        int64  // whole amount of the order; 0 until money is held
-	isAllowedAgain     bool   // a person has allowed the hold after a refusal
+	isAllowedAgain     bool   // a person has allowed the hold or extension after a refusal
 }
 
-// terms holds the end time of a hold, the police or court reference behind it, and the person who allowed it.
+// terms describes a hold's end: its time, the reference of the police or court order that demands
+// it, and the person who allowed it.
 type terms struct {
 	reference, allowedBy string
 	until                int64
 }
 
-// HoldOf applies the messages about one hold, which must be sorted. It returns nil if the first
-// message is not a request for a hold.
+// HoldOf returns the state of a hold at the time now. list holds the hold's messages and must be
+// sorted. It returns nil if the first message is not a request for a hold.
 func HoldOf(list []Message, now int64) *HoldState {
 	if len(list) == 0 || list[0].What != Ask {
 		return nil
@@ -53,8 +57,9 @@ func HoldOf(list []Message, now int64) *HoldState {
 	return h
 }
 
-// ValidateEffect returns nil if the encoded message takes effect on the hold, and otherwise an error that describes the
-// broken rule. list must contain all messages about the hold, sorted.
+// ValidateEffect returns an error if the encoded message has no effect on the hold because it
+// breaks a rule. list must contain all messages about the hold, including this one, and must be
+// sorted.
 func ValidateEffect(list []Message, encoded []byte) error {
 	for i, m := range list {
 		if i > 0 && bytes.Equal(m.Encoded, encoded) {
@@ -117,8 +122,9 @@ func (h *HoldState) nextTask() string {
 	return ""
 }
 
-// ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now until the given time. Only the
-// holder can call it, because the permission is a message that the holder sends to itself.
+// ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now
+// until the given time. The result is meaningful only at the holder, because the permission is a
+// message that the holder sends to itself and the asker never sees.
 func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 	if h.Withdrawn && !h.isHeld() {
 		return h.wrongState(h.Holder)
@@ -138,8 +144,8 @@ func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 	return nil
 }
 
-// RequestedEnd returns the end that police or a court want for the hold, even if the holder has refused it. It returns 0 if
-// they want none.
+// RequestedEnd returns the end time that a police or court order demands, even if the holder has
+// refused it. It returns 0 if there is no such order.
 func (h *HoldState) RequestedEnd() int64 {
 	if h.isHeld() && h.Longer == Refused {
 		return h.refusedTerms.until
@@ -152,19 +158,20 @@ func (h *HoldState) IsFullyAllowed() bool {
 	return h.IsOpen() && h.AllowedBy != "" && (h.hoursWithoutPerson == 0 || h.hoursWithoutPerson >= h.Hours) && (!h.isHeld() || h.Longer != Refused || h.isAllowedAgain)
 }
 
-// WaitsForPerson reports whether a person of the holder's institution has to decide.
+// WaitsForPerson reports whether the hold is waiting for a decision by the holder's staff.
 func (h *HoldState) WaitsForPerson() bool {
 	return h.AllowedBy == "" && (h.State == Asked || h.WantsLonger() && !h.Withdrawn)
 }
 
-// WantsLonger reports whether police or a court want a later end, and the holder has neither accepted nor refused it
-// yet.
+// WantsLonger reports whether an extension has been requested that the holder has neither accepted
+// nor refused yet.
 func (h *HoldState) WantsLonger() bool { return h.isHeld() && h.Longer == Asked }
 
-// DefaultEnd returns the end of a hold that is placed at the given time, if the holder chooses no other end.
+// DefaultEnd returns the end time of a hold placed at the given time, for a holder that does not
+// choose one.
 func (h *HoldState) DefaultEnd(at int64) int64 {
 	switch {
-	case h.isHeld() && h.nextTask() != ToExtend: // only the amount is corrected
+	case h.isHeld() && h.nextTask() != ToExtend: // the money is already held; a correction keeps the end
 		return h.HeldUntilMs
 	case h.isHeld() && h.Longer == Refused:
 		return h.refusedTerms.until
@@ -178,7 +185,7 @@ func (h *HoldState) DefaultEnd(at int64) int64 {
 // It uses only facts that both institutions know, so that both compute the same end.
 func (h *HoldState) latestPermittedEnd(at int64) int64 {
 	switch {
-	case h.isHeld() && h.Longer == Refused && !h.Withdrawn: // the holder can still accept the later end
+	case h.isHeld() && h.Longer == Refused && !h.Withdrawn: // the holder can still accept the extension
 		return max(h.latestEnd, h.refusedTerms.until)
 	case h.isHeld() && (!h.WantsLonger() || h.Withdrawn):
 		return h.latestEnd
@@ -203,9 +210,12 @@ func (h *HoldState) advance(now int64) {
 	}
 }
 
-// Apply applies a message. If the message breaks the rules, Apply returns an error for its sender. The hold then
-// changes only if a deadline has passed. If the money was held before a withdrawal arrived, the hold is valid, and
-// the holder has to release the money.
+// Apply applies a message. If the message breaks the rules, Apply returns an error addressed to its
+// sender, and ignores the message. Deadlines that have passed by the time of the message take
+// effect either way.
+//
+// A withdrawal does not end a hold whose money is already held. The holder must then release the
+// money.
 func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 	h.advance(m.AtMs)
 	switch m.What {
@@ -276,7 +286,7 @@ func (h *HoldState) recordAllowed(m *apiv1.PartnerMessage) error {
 	if h.State == Refused && m.Hours != 0 {
 		return bilingual.Errorf("该请求已被拒绝，只能由人工重新批准", "id: the hold was refused, so only a person can allow it now")
 	}
-	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // the asker has changed its request since
+	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // this allows an older request, for an earlier end
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was allowed; look at the hold again")
 	}
 	if h.State == Refused || h.isHeld() && h.Longer == Refused {
@@ -310,8 +320,8 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	switch {
 	case !h.isHeld():
 		h.latestEnd = latest
-	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // the asker now wants an even later end
-		h.latestEnd, h.grantedTerms.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // still unanswered
+	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // this grants an older request, for an earlier end
+		h.latestEnd, h.grantedTerms.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // the newer request is still unanswered
 	case (h.Longer == Asked || h.Longer == Refused) && m.UntilMs > h.HeldUntilMs:
 		if h.Longer == Refused {
 			h.Reference, h.WantedUntilMs = h.refusedTerms.reference, h.refusedTerms.until
@@ -325,13 +335,14 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-// isReversible reports whether the holder has refused the hold, but can still place it.
+// isReversible reports whether the holder has refused the hold, but can still change its mind and
+// hold the money.
 func (h *HoldState) isReversible(now int64) bool {
 	return h.State == Refused && !h.Withdrawn && now < h.AnswerByMs
 }
 
 func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
-	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // the asker has changed its request since
+	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // this refuses an older request, for an earlier end
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was refused; look at the hold again")
 	}
 	if h.WantsLonger() { // the hold continues with its old end
@@ -339,7 +350,7 @@ func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 		h.Reference, h.AllowedBy, h.WantedUntilMs = h.grantedTerms.reference, h.grantedTerms.allowedBy, h.grantedTerms.until
 		return nil
 	}
-	if h.isHeld() && h.isAllowedAgain { // the later end stays refused
+	if h.isHeld() && h.isAllowedAgain { // the extension stays refused
 		h.isAllowedAgain = false
 		return nil
 	}

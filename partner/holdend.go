@@ -36,9 +36,10 @@ func IsPaidBack(h *apiv1.Hold) bool {
 // money was held.
 func (h *HoldState) OrderAmount() int64 { return h.orderAmount }
 
-// recordLateReturn records that the money was returned to the payer after the hold ended. It leaves the end time
-// unchanged, because older nodes ignore this message, and both institutions must delete the hold's messages on the
-// same day.
+// recordLateReturn records that the money was returned to the payer after the hold ended. It leaves
+// the end time unchanged. That time determines when the hold's messages are deleted, and both
+// institutions must delete them on the same day, even if one runs an older release that ignores
+// this message.
 func (h *HoldState) recordLateReturn(m *apiv1.PartnerMessage) {
 	h.State, h.EndedAs, h.Reason, h.AnswerWords, h.ReturnedAtMs = Returned, h.State, "", m.Words, m.AtMs
 }

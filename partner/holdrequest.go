@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NewHoldRequest returns the message that requests a hold from a partner. If the request has neither a duration nor a
-// reference nor an end, the message requests MaxHours.
+// NewHoldRequest returns the message that requests a hold from a partner. If in specifies no
+// duration, no end time and no police or court order, the duration is MaxHours.
 func NewHoldRequest(in *apiv1.AskHoldRequest) *apiv1.PartnerMessage {
 	currency, _ := risk.Currencies.Canonical(in.Currency)
 	m := &apiv1.PartnerMessage{To: in.Partner, What: Ask, Orders: []string{in.Order}, Amount: in.Amount, Currency: cmp.Or(currency, in.Currency),

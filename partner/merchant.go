@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxMerchantTokens is the maximum number of merchant tokens in a hold request.
+// MaxMerchantTokens is the maximum number of merchant tokens in a hold request. A token is a keyed
+// hash of the merchant's identifier, and its epoch says which key was used.
 const MaxMerchantTokens = 16
 
 // MerchantTokens normalizes tokens for a hold request. It removes duplicates, sorts the newest epoch first, and keeps
@@ -25,15 +26,16 @@ func MerchantTokens(tokens []*apiv1.AskedToken) (list []*apiv1.AskedToken) {
 	return list[:min(len(list), MaxMerchantTokens)]
 }
 
-// SameMerchant reports whether two lists have a token in common.
+// SameMerchant reports whether two token lists identify the same merchant, that is, have a token in
+// common.
 func SameMerchant(a, b []*apiv1.AskedToken) bool {
 	return slices.ContainsFunc(a, func(x *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(b, func(y *apiv1.AskedToken) bool { return bytes.Equal(x.Token, y.Token) })
 	})
 }
 
-// ShareEpoch reports whether two lists have tokens of the same token key. Only then do different tokens show that the
-// merchants are different.
+// ShareEpoch reports whether both lists have a token made with the same key. If they do not, their
+// tokens differ even for the same merchant.
 func ShareEpoch(a, b []*apiv1.AskedToken) bool {
 	return slices.ContainsFunc(a, func(x *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(b, func(y *apiv1.AskedToken) bool { return x.Epoch == y.Epoch })
@@ -57,8 +59,9 @@ func PaidMerchant(answer *apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	return tokens
 }
 
-// MerchantOfOrder returns the tokens of the merchant in the stored answers about one order. It returns nil if the
-// answers may name different merchants, because several payments can have the same number.
+// MerchantOfOrder returns the tokens of the merchant in the stored answers about one order.
+// Unrelated payments can share an order number, so the answers may name different merchants. In
+// that case it returns nil.
 func MerchantOfOrder(answers []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	for _, answer := range answers {
 		paid := PaidMerchant(answer)

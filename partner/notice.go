@@ -18,12 +18,13 @@ func Amount(minor int64, currency string) string {
 // beijing is the time zone used throughout China.
 var beijing = time.FixedZone("北京时间", 8*60*60)
 
-// Notice returns the text with which the holder (the institution that has the money) informs the merchant: how much
-// money is held, until when, why, and how to object. It does not name the institution that requested the hold. The
-// English text has times in the time zone of now, the Chinese text has Beijing time.
+// Notice returns the text with which the holder (the institution that has the money) informs the
+// merchant: how much money is held, until when, why, and how to object. It does not name the
+// institution that requested the hold. The English text gives times in now.Location(), and the
+// Chinese text in Beijing time.
 func Notice(holding *HoldState, holder, contact string, now time.Time, chinese bool) (string, error) {
 	h, reference := holding.ViewFor(holder), holding.Reference
-	if holding.Longer == Asked { // the holder has not accepted the new reference yet
+	if holding.Longer == Asked { // the extension is not accepted yet, so cite the earlier order
 		reference = holding.grantedTerms.reference
 	}
 	switch {

@@ -277,8 +277,8 @@ func TestWarningStateFollowsMessages(t *testing.T) {
 	}
 }
 
-// If police or a court want a later end, the holder must answer this request separately: a correction of the held
-// amount does not accept the later end. After a refusal, the holder can still accept the later end.
+// The holder must answer a request for an extension separately: correcting the held amount does not
+// accept the extension. After refusing the extension, the holder can still accept it.
 func TestLaterEndNeedsSeparateAnswer(t *testing.T) {
 	held := []*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 73), extendMessage(2, 200)}
 	refused := append(slices.Clone(held), acquirerMessage(3, Refused, ""))

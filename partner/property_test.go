@@ -34,8 +34,8 @@ func drawMessage(t *rapid.T) *message {
 	return m
 }
 
-// messagesSeenBy draws the messages from and to one institution. It repeats some, shuffles them, and returns
-// them sorted.
+// messagesSeenBy returns the messages that one institution sent or received. It duplicates some,
+// shuffles them, and sorts them again.
 func messagesSeenBy(t *rapid.T, own string, list []Message) []Message {
 	var got []Message
 	for _, m := range list {

@@ -2,12 +2,14 @@ package partner
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// AcceptanceID returns the id of the [Accept] message for a partner institution and a currency. Ids of holds and
-// warnings never have this form, so a partner cannot change the message.
+// AcceptanceID returns the id of the [Accept] message for a partner institution and a currency. Ids
+// of holds and warnings never have this form, so a partner's message cannot replace an Accept
+// message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
-// Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. The message covers only
-// holds that were requested later. The money is then held for at most the hours in the message.
+// Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. The
+// message covers only holds that were requested after it was written. Such a hold lasts at most the
+// number of hours that the message specifies.
 func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }

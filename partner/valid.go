@@ -30,8 +30,8 @@ func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 	return m, Validate(m)
 }
 
-// Validate validates the form of a message. [HoldState.Apply] and [WarningState.Apply] validate whether the
-// message fits the state of its hold or warning.
+// Validate returns an error if a message is malformed. Whether the message fits the state of its
+// hold or warning is checked by [HoldState.Apply] and [WarningState.Apply].
 func Validate(m *apiv1.PartnerMessage) error {
 	if id, err := hex.DecodeString(m.About); m.What != Accept && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
 		return bilingual.Errorf("编号无效", "id: %q is not %d hex digits in small letters", m.About, 2*IDBytes)

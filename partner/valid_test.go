@@ -22,7 +22,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		"id: ": {
 			editMessage(askMessage(), func(m *message) { m.About = "" }),
 			editMessage(askMessage(), func(m *message) { m.About = strings.ToUpper(holdID) }),
-			editMessage(askMessage(), func(m *message) { m.About = AcceptanceID(wallet, "CNY") }), // only for [Accept]
+			editMessage(askMessage(), func(m *message) { m.About = AcceptanceID(wallet, "CNY") }), // this form of id is valid only for [Accept]
 			editMessage(acceptMessage(), func(m *message) { m.About = holdID }),
 		},
 		"at_ms: ": {editMessage(askMessage(), func(m *message) { m.AtMs = 0 }), editMessage(askMessage(), func(m *message) { m.AtMs = 1 << 60 })},

@@ -8,15 +8,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// WarningState is the state of a warning (a message about suspicious orders). It is computed from the messages about the
-// warning and the time.
+// WarningState is the state of a warning (a message about suspicious orders). It is computed from
+// the warning's messages and the current time.
 type WarningState struct {
 	apiv1.OrderWarning
 	Sender, Receiver string
 }
 
-// WarningOf applies the messages about one warning, which must be sorted. It returns nil if the
-// first message is not a warning.
+// WarningOf returns the state of a warning at the time now. list holds the warning's messages and
+// must be sorted. It returns nil if the first message is not a warning.
 func WarningOf(list []Message, now int64) *WarningState {
 	if len(list) == 0 || list[0].What != Warn {
 		return nil
@@ -46,8 +46,8 @@ func (w *WarningState) ViewFor(institution string) *apiv1.OrderWarning {
 	return out
 }
 
-// Apply applies a message. If the message breaks the rules, Apply returns an error for its sender,
-// and the warning does not change.
+// Apply applies a message. If the message breaks the rules, Apply returns an error addressed to its
+// sender, and the warning does not change.
 func (w *WarningState) Apply(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.From != w.Receiver || m.To != w.Sender:

@@ -8,5 +8,5 @@ var chineseWords = map[Word]string{
 	"done": "已处理", "not_confirmed": "未发现异常",
 }
 
-// Chinese returns the word in Chinese, or an empty text if there is none.
+// Chinese returns the word in Chinese, or "" if there is no translation.
 func (w Word) Chinese() string { return chineseWords[w] }

@@ -11,8 +11,8 @@ import (
 )
 
 // `risknet decision report` chooses the risk code and the evidence tier of a report automatically,
-// unless --code or --tier override them. No override should catch more frauds without also stopping
-// more good payments.
+// unless --code or --tier override them. The automatic choice should be the best: any override that
+// catches more frauds must also stop more good payments.
 func TestReportsWithoutFlagsAreBest(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600

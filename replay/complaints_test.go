@@ -204,9 +204,9 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	return simulation.tallies[Default]
 }
 
-// In most scenarios, 5% of the reports blame an innocent terminal. Their evidence tier is high
-// enough for a single report to make its customers verify their payments. Set RISKNET_REPLAY_SEEDS
-// to sum the results over several simulations.
+// In most scenarios, 5% of the reports blame an innocent terminal. The reports claim such strong
+// evidence that a single one makes the terminal's customers verify their payments. Set
+// RISKNET_REPLAY_SEEDS to sum the results over several simulations.
 func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 	seeds := 1
 	if text := os.Getenv("RISKNET_REPLAY_SEEDS"); text != "" {

@@ -9,8 +9,8 @@ import (
 
 const (
 	hourMillis    = day / 24
-	studio        = 1 // the terminal of the honest merchant
-	otherTerminal = 2 // another identifier of it
+	studio        = 1 // the terminal of the honest merchant, a studio
+	otherTerminal = 2 // a second terminal of the same merchant
 )
 
 // rival is institution 0, which reports the studio.
@@ -19,7 +19,8 @@ type rival struct {
 	t *testing.T
 }
 
-// report reports a terminal with the highest proof, and returns the leaf of the report.
+// report reports a terminal with the highest evidence tier, and returns the report's leaf (its
+// index in the ledger).
 func (r rival) report(terminal uint32, item risk.Item, body risk.ListingBody) uint64 {
 	r.t.Helper()
 	body.Tier = 3
@@ -33,7 +34,8 @@ func (r rival) lift(leaf uint64, reason risk.LiftReason) {
 	r.command(&risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: risk.ItemID{Leaf: leaf}, Reason: reason, Commitment: body.Commit()}}, body)
 }
 
-// undo undoes the rival's changes of some listings since a leaf.
+// undo reverts the changes that the rival made at or after the leaf from. It affects only the
+// listings that were created at the given leaves.
 func (r rival) undo(from uint64, leaves ...uint64) {
 	r.t.Helper()
 	undo := &risk.Undo{Reporter: r.members[0].reporter, From: from, To: r.store.Head().Size}
@@ -70,8 +72,9 @@ func (r rival) payment() *risk.Verdict {
 
 var closure = risk.Item{Code: 9}
 
-// furtherReports are the ways in which the rival reports again. first is the leaf of its first report,
-// and suspicion that of an earlier report without proof, which it has withdrawn.
+// furtherReports are the ways in which the rival reports again. first is the leaf of the rival's
+// first report. suspicion is the leaf of an earlier report without evidence, which the rival has
+// withdrawn.
 var furtherReports = map[string]func(r rival, first, suspicion uint64){
 	"extends by an import": func(r rival, _, _ uint64) { r.report(studio, closure, risk.ListingBody{}) },
 	"revises, with false dates": func(r rival, _, _ uint64) {
@@ -128,8 +131,9 @@ var furtherReports = map[string]func(r rival, first, suspicion uint64){
 	},
 }
 
-// A competitor reports that an honest studio has closed. That delays the studio's money for 72 hours,
-// whatever the competitor does next. The report of another institution still has its own delay.
+// A competitor reports that an honest studio has closed. That delays the studio's settlement for 72
+// hours, and nothing the competitor does next can prolong the delay. A report by another
+// institution still starts a delay of its own.
 func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 	for name, reportAgain := range furtherReports {
 		t.Run(name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // stoppedAtPlace is a payment that was stopped because its terminal was reported as a place where
 // stolen cards are used.
 type stoppedAtPlace struct {
-	blame.StoppedPayment // End is not set
+	blame.StoppedPayment // Outcome is not set
 	isFraud              bool
 	outcomeKnownAt       int64 // when the institution learns the outcome
 }
@@ -123,8 +123,8 @@ func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) 
 	return places, err
 }
 
-// paymentsAt returns one institution's stopped payments at a place. End is set only for outcomes
-// that the institution knows by now.
+// paymentsAt returns one institution's stopped payments at a place. A payment's Outcome is set only
+// if the institution knows it by now.
 func (d *desk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
 	for _, s := range d.stopped[place] {

@@ -19,8 +19,8 @@ type CaseMember struct {
 
 // Case links a listing to the other listings of its case.
 //
-// In the listing's record, the case follows the [MeasureCounts] counters, which are then written even if
-// they are all zero. The layout is:
+// In the listing's record, the case follows the [MeasureCounts] counters, which are then written
+// even if they are all zero. The layout is:
 //
 //	u8 flags; flag 1 is Beside
 //	with flag 2, Says: u64 leaf | u16 item
@@ -29,20 +29,20 @@ type CaseMember struct {
 //	with flag 8, the listing's [Dispute]
 //	with flag 16, the listing's [VersionHistory]: u64 leaf | u8 count
 //
-// If the listing has no case, cause, dispute or version history, this section is omitted, and the
-// record is the same as under protocol 2.
+// If the listing has no case, cause, dispute or version history, all of these bytes are omitted,
+// and the record is the same as under protocol 2.
 type Case struct {
 	// Members holds all listings of the case, including this listing. It is empty if there is no
 	// case.
 	Members []CaseMember
-	// Says is the id of a later report that revised the case but omitted this listing's identifier.
-	// The listing keeps its token and takes all other fields from the body of the later report.
-	// Says is zero if there was no such report.
+	// Says identifies the report that speaks for this listing: a later report that revised the case
+	// but omitted this listing's identifier. The listing keeps its token and takes all other fields
+	// from the body of the later report. Says is zero if there was no such report.
 	Says ItemID
 	// Beside is set if the reporter already had a current listing with the same [ListingKey] when
 	// this listing was created. For example, two merchants with the same owner are two cases, so
-	// the owner is listed twice. The second listing is indexed under a separate key; see
-	// [ListingKey.Beside].
+	// the owner is listed twice. The second listing stands beside the first and is indexed under a
+	// separate key; see [ListingKey.Beside].
 	Beside bool
 }
 

@@ -9,7 +9,7 @@ const firstProtocolWithCauses = 3
 
 // Cause is the record that tracks a stored reason. It is also used for the encrypted texts of
 // complaints. A cause is kept at least as long as the listings that refer to it, unless [Erase]
-// destroys it.
+// destroys it. The byte layout of the record's key and value is:
 //
 //	key C u64 leaf u16 item | commitment 32 | i64 until
 type Cause struct {
@@ -38,7 +38,7 @@ func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item
 	if s.net.Protocol < firstProtocolWithCauses {
 		return apply(item, body)
 	}
-	if s.cause.Until == 0 { // no earlier item was accepted
+	if s.cause.Until == 0 { // no earlier item was accepted, so this one provides the cause
 		s.cause = Cause{ID: id, Commitment: item.Commitment}
 	}
 	s.statesCause = true
@@ -74,7 +74,7 @@ func (s *step) saveCause() error {
 // extendCauseRetention ensures that a listing's cause is kept as long as the listing. It is needed
 // after the listing's expiry changes.
 func (s *step) extendCauseRetention(l *Listing) error {
-	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // saveCause will save this one
+	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // no cause, or one that saveCause has yet to save
 		return nil
 	}
 	c := &Cause{ID: l.Cause}

@@ -33,7 +33,7 @@ func (w *Weight) Chinese() string {
 	return string(append(text, "）"...))
 }
 
-// The default appeal instructions, used if the reporter of a listing provides none.
+// The default appeal instructions (an [Exit]), used if the reporter of a listing provides none.
 var (
 	defaultExit = Exit{
 		How:    "Ask for the report to be looked at again, and say what is wrong with it.",

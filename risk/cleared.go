@@ -6,15 +6,16 @@ import "time"
 // Clearing has two phases. The listing's text, meaning everything in its body but the hashed
 // identifier (the token), is destroyed at once. The token is destroyed after [TokenDays].
 //
-// Three values remain, so that the network can recognise an import that repeats the mistake. The
-// first is the mark, a hash of token, reporter and source. The others are four bytes of the hash of
-// the reporter's reference, and the day of the last fraud. In the listing's record, these remains
-// replace the commitment to the body:
+// Three values remain, so that the network can recognise an import that repeats the mistake. They
+// are called the remains. The first is the mark, a hash of the token, the reporter and the source.
+// The second is four bytes of the hash of the reporter's reference. The third is the day of the
+// last fraud. In the listing's record, the remains take the place of the body's hash (the
+// commitment), with this byte layout:
 //
 //	mark 16 | reference 4 | u16 day | u8 phase | zeros 9
 //
-// The remains are also written to the command's outcome in the ledger, because a replay may lack
-// the body needed to compute them.
+// The remains are also written to the command's outcome in the ledger, because anyone who replays
+// the ledger later may lack the body from which they are computed.
 //
 // An [Undo] destroys the text too. But the reporter may send an undone report again, so no remains
 // are needed, and the whole record is removed after [TokenDays]. If the undo flags the report as
@@ -62,8 +63,9 @@ func fraudDay(body *ListingBody) uint16 {
 	return uint16(max(0, min(max(body.OccurredFrom, body.OccurredTo)/dayMillis, 1<<16-1)))
 }
 
-// clearedPhase returns phaseToken or phaseMark, or zero if the listing is not cleared. The
-// commitment of an uncleared listing is a real hash, so its last nine bytes are not all zero.
+// clearedPhase returns phaseToken or phaseMark, or zero if the listing is not cleared. It
+// recognises a cleared listing by the nine zero bytes at the end of its commitment. The commitment
+// of any other listing is a real hash, which does not end that way.
 func (l *Listing) clearedPhase() uint8 {
 	c := &l.Item.Commitment
 	if [9]byte(c[remainsBytes+1:]) != [9]byte{} {
@@ -130,7 +132,8 @@ func (s *step) destroyCaseText(id ListingID) (allRemains string, err error) {
 }
 
 // destroyText destroys the text of one listing and returns its remains. A replay that lacks the
-// body copies the remains from the recorded outcome, where position is their index.
+// body copies the remains from the recorded outcome. The outcome has remains for each listing of
+// the case, and position is the index of l among them.
 func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remainsBytes]byte, err error) {
 	body, err := s.Body(l.Rev)
 	if err != nil {
@@ -208,7 +211,7 @@ func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) erro
 		}
 		s.authorHasErrors = new(r.Errors > 0)
 	}
-	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link does not count as an error
+	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link is not counted in Errors, so links always need the lookup
 		return nil
 	}
 	key.Token = computeMark(key.Token, key.Reporter, item.Origin)
@@ -223,7 +226,8 @@ func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) erro
 	return s.refuseRepeated(l, item, body)
 }
 
-// Erase destroys the content of ended listings and of complaints, on every node.
+// Erase destroys the content of ended listings and of complaints, on every node. Its byte layout
+// is:
 //
 //	u16 n { u64 leaf | u16 item } | u16 n { complaint 16 }
 type Erase struct {

@@ -14,7 +14,8 @@ type DayCommitment struct {
 	Hash    Hash
 }
 
-// CloseDays publishes its author's commitments for one or more days; see [DayCommitment].
+// CloseDays publishes its author's commitments for one or more days; see [DayCommitment]. Its byte
+// layout is:
 //
 //	u16 n { u32 day | u16 version | hash 32 }
 type CloseDays struct{ Days []DayCommitment }
@@ -60,8 +61,8 @@ func (p *CloseDays) read(r *reader) {
 	}
 }
 
-// ClosedDay is an institution's newest [DayCommitment] for one day. It is unrelated to
-// [Holidays], which lists holidays.
+// ClosedDay is an institution's newest [DayCommitment] for one day. It is unrelated to the closed
+// periods in [Holidays]. The byte layout of the record's key and value is:
 //
 //	key M reporter 16 | u32 day | u16 version | hash 32 | i64 at
 type ClosedDay struct {

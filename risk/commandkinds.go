@@ -11,10 +11,10 @@ type CommandKind uint8
 // The kinds of commands.
 const (
 	KindFoundNetwork  CommandKind = 1  // found a network; the first leaf of its ledger
-	KindAdmit         CommandKind = 2  // admit an institution under a reporting id
+	KindAdmit         CommandKind = 2  // admit an institution under a pseudonymous reporting id
 	KindAddKey        CommandKind = 3  // add a key of an institution
 	KindRetireKey     CommandKind = 4  // retire a key of an institution
-	KindPutNode       CommandKind = 5  // add a node, or change its address or suffrage
+	KindPutNode       CommandKind = 5  // add a node, or change its address or its right to vote
 	KindRemoveNode    CommandKind = 6  // remove a node
 	KindListings      CommandKind = 7  // report, revise, suspend, resume and lift listings
 	KindPublishRules  CommandKind = 8  // publish a rule set, without activating it
@@ -55,7 +55,7 @@ const (
 	// From protocol 7 on:
 	KindSetProducts CommandKind = 32 // add products that need a permission
 	KindPermits     CommandKind = 33 // grant, refuse and revoke these permissions
-	KindCloseDays   CommandKind = 34 // commit an institution to its daily totals
+	KindCloseDays   CommandKind = 34 // publish hashes of an institution's daily totals
 
 	// From protocol 8 on:
 	KindUndo           CommandKind = 35 // revert a reporter's changes to listings

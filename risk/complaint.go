@@ -6,9 +6,9 @@ import "slices"
 // that opens it is the filer. The listing's reporter must answer. If the reporter insists on the
 // listing, the hub decides.
 //
-// If the reporter or the hub misses a deadline, the listing's advice becomes milder. There is no
-// timer. Each state change computes the deadlines and saves them in the listing's record, where
-// payment checks read them; see [Dispute].
+// If the reporter or the hub misses a deadline, the listing's advice becomes milder. No timer is
+// involved. Instead, the deadlines are saved in the listing's record whenever the complaint
+// changes, and payment checks compare them with the current time; see [Dispute].
 
 // firstProtocolWithComplaints is the first protocol that has complaints.
 const firstProtocolWithComplaints = 6
@@ -29,8 +29,8 @@ const (
 	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing's
 	// advice is capped at step_up.
 	HubLateDays = 30
-	// RepeatComplaintDays is how long after a complaint ends a new complaint about the same listing is
-	// refused, unless the listing was revised.
+	// RepeatComplaintDays is the waiting period after a complaint ends. During this period, a new
+	// complaint about the same listing is refused, unless the listing was revised.
 	RepeatComplaintDays = 90
 	// SealedTextDays is how long a complaint's encrypted texts are kept after it ends.
 	SealedTextDays = 30
@@ -88,7 +88,7 @@ func ParseBasis(name string) (Basis, error) {
 // ComplaintState is the state of a complaint.
 type ComplaintState uint8
 
-// The states. From [Conceded] on, the complaint is closed.
+// The states. In [Conceded] and all states listed after it, the complaint is closed.
 const (
 	Open       ComplaintState = 1  // the reporter has to answer
 	MorePapers ComplaintState = 2  // the reporter waits for papers
@@ -136,7 +136,7 @@ func (s ComplaintState) WaitsFor() string {
 
 // Complaint is the record of a complaint. Its texts are sealed, that is, encrypted for the
 // institutions that may read them. Each text is tracked by a separate [Cause] record, keyed by the
-// id of the item that carried the text.
+// id of the item that carried the text. The byte layout of the record's key and value is:
 //
 //	key K complaint 16 | u64 leaf u16 item of the listing | reporter 16 | filer 16 |
 //	u8 ground | u8 state | u8 basis | i64 by | i64 ends | i64 papers | i64 next |
@@ -174,8 +174,8 @@ func (c *Complaint) Since() int64 {
 	return 0 // unreachable: the filing is always a step
 }
 
-// Due returns the deadline of the party that must act at time t; see [ComplaintState.WaitsFor]. It
-// returns zero if the complaint is closed by then.
+// Due returns the deadline that is running at time t, for the party named by
+// [ComplaintState.WaitsFor]. It returns zero if the complaint is closed by then.
 func (c *Complaint) Due(t int64) int64 {
 	switch state := c.StateAt(t); {
 	case state.Closed():
@@ -187,7 +187,7 @@ func (c *Complaint) Due(t int64) int64 {
 	}
 }
 
-// ComplaintID derives a complaint's id from the random bytes of the complainant's receipt.
+// ComplaintID derives a complaint's id from its receipt, a random code that the complainant holds.
 func ComplaintID(receipt [16]byte) ID {
 	sum := hashUnder(domainReceipt, receipt[:])
 	return ID(sum[:16])
@@ -256,8 +256,8 @@ func LoadComplaint(st State, id ID) (*Complaint, error) {
 	return c, nil
 }
 
-// OpenComplaintCount counts the open complaints that an institution has filed. The hub's complaints are not
-// counted.
+// OpenComplaintCount counts the open complaints that an institution has filed. The hub's complaints
+// are not counted. The byte layout of the record's key and value is:
 //
 //	key Q reporter 16 | u16 open
 type OpenComplaintCount struct {
@@ -276,7 +276,8 @@ type Filing struct {
 	Ground    Ground
 }
 
-// Complain opens complaints. The command's item i carries the sealed text of Filings[i].
+// Complain opens complaints. The command's item i carries the sealed text of Filings[i]. The byte
+// layout is:
 //
 //	u16 n { u64 leaf | u16 item | complaint 16 | u8 ground }
 type Complain struct{ Filings []Filing }
@@ -337,10 +338,11 @@ type ComplaintAnswer struct {
 	Complaint ID
 	Act       ComplaintAct
 	Basis     Basis  // only for [Confirm]
-	AtMost    Advice // only for [Amend]: strictest advice; zero marks a victim
+	AtMost    Advice // only for [Amend]: cap on the advice; zero rules the subject a victim
 }
 
 // AnswerComplaints acts on complaints. The command's item i carries the sealed text of Answers[i].
+// The byte layout is:
 //
 //	u16 n { complaint 16 | u8 act | u8 basis | u8 at_most }
 type AnswerComplaints struct{ Answers []ComplaintAnswer }
@@ -369,13 +371,14 @@ func (p *AnswerComplaints) read(r *reader) {
 // and To are Unix milliseconds, and To is exclusive.
 type ClosedPeriod struct{ From, To int64 }
 
-// Holidays lists the closed periods in chronological order. The hub sets them.
+// Holidays lists the closed periods in chronological order. The hub sets them. The byte layout of
+// the record's key and value is:
 //
 //	key D | u8 n { i64 from | i64 to }
 type Holidays struct{ Periods []ClosedPeriod }
 
 // SetHolidays replaces the list of closed periods. Deadlines that were computed earlier do not
-// change.
+// change. The byte layout is:
 //
 //	u8 n { i64 from | i64 to }
 type SetHolidays struct{ Periods []ClosedPeriod }

@@ -2,19 +2,25 @@ package risk
 
 import "cmp"
 
-// One report that prepaid money is in danger delays a merchant's settlement for [FirstDelayMillis]. The reporter must
-// not be able to restart this period. The dates of a listing cannot prevent a restart, because a new listing replaces
-// an ended one in the index, and a revision replaces the body. So from protocol 8 on, a listing has the start of its
-// delay in [Listing.DelayFrom]. It is never set to a later time, and a new listing takes it from the listing that it
-// replaces. Listings with other keys stay in the index, and [DelayEnd] compares them.
+// A single report that customers' prepayments are at risk delays the merchant's settlement for
+// [FirstDelayMillis]. The reporter must not be able to restart this delay by reporting again. The
+// delay therefore cannot be computed from the listing's dates: a new listing replaces an ended one
+// in the index, and a revision replaces the body, so the old dates are lost.
 //
-// The start depends on the body, which a replay may lack. So the outcome of the item has it too.
+// Instead, from protocol 8 on, a listing stores the start of its delay in [Listing.DelayFrom]. The
+// start never moves to a later time, and a new listing inherits it from the listing that it
+// replaces. A listing with a different [ListingKey] replaces nothing, so both stay in the index,
+// and [DelayEnd] uses the earlier start.
+//
+// The start depends on the report's body, which a replay of the ledger may lack. So the start is
+// also recorded in the item's outcome.
 
-// delayMark begins [Listing.DelayFrom] in a listing's record. It differs from cleanMark, and the
-// flags of a [Case] are smaller.
+// delayMark is the byte that precedes [Listing.DelayFrom] in a listing's record. It cannot be
+// confused with cleanMark, or with the flags byte of a [Case], which is always smaller.
 const delayMark = 0x81
 
-// delayFollows is added to the status of an outcome if [Outcome.DelayFrom] follows the status.
+// delayFollows is a flag in the status byte of an encoded outcome. It means that
+// [Outcome.DelayFrom] comes next.
 const delayFollows = 0x80
 
 func appendDelayStart(dst []byte, from int64) []byte {
@@ -24,7 +30,7 @@ func appendDelayStart(dst []byte, from int64) []byte {
 	return putI64(append(dst, delayMark), from)
 }
 
-// readDelayStart reads the bytes of appendDelayStart.
+// readDelayStart reads what appendDelayStart wrote.
 func readDelayStart(r *reader) int64 {
 	if len(r.rest) == 0 || r.rest[0] != delayMark {
 		return 0
@@ -41,10 +47,10 @@ func readDelayTime(r *reader) int64 {
 	return from
 }
 
-// earlierStart returns the earlier of two times, of which zero means none.
+// earlierStart returns the earlier of two times, ignoring a time that is zero.
 func earlierStart(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// canStartDelay reports whether an item with this status wrote the content of a listing.
+// canStartDelay reports whether an item with this status created a listing or replaced its body.
 func (s Status) canStartDelay() bool {
 	return s == Created || s == CreatedParallel || hasReplacedBody(s)
 }
@@ -93,9 +99,10 @@ func (s *step) findDelayStart(report *Item, kind Kind, body Body) (int64, error)
 	return earlierStart(from, previous.DelayFrom), nil
 }
 
-// mayBeCredible reports whether a report can lead to step_up by itself. A mere suspicion cannot, so it does not use
-// up the delay of a later, proven report. The replicated state depends on the result, so this function must stay the
-// same even if [Policy.Weigh] changes.
+// mayBeCredible reports whether a report can lead to step_up by itself. A mere suspicion cannot,
+// and so starts no delay. Otherwise the delay might be over before a later report with evidence
+// arrives. The replicated state depends on the result, so this function must stay the same even if
+// [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	tier := b.Tier
 	if b.Part == PartLinked {
@@ -104,14 +111,15 @@ func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	return b.Part != PartVictim && b.Action >= StepUp && b.Category != CategoryName && p.Tiers[tier] >= p.StepUp
 }
 
-// startDelay gives a listing the start that findDelayStarts has found for an item.
+// startDelay sets l.DelayFrom to the start that findDelayStarts found for the item, unless l has an
+// earlier start.
 func (s *step) startDelay(l *Listing, id ItemID) {
 	if s.delayStarts != nil {
 		l.DelayFrom = earlierStart(l.DelayFrom, s.delayStarts[id.Item])
 	}
 }
 
-// recordDelayStarts writes the starts into the outcomes of the command.
+// recordDelayStarts copies the start of each item's delay into the item's outcome.
 func (s *step) recordDelayStarts() {
 	for i := range s.outcomes {
 		out := &s.outcomes[i]
@@ -121,9 +129,10 @@ func (s *step) recordDelayStarts() {
 	}
 }
 
-// delayStartAfterUndo returns the start of the delay that a listing has after an undo. An undo puts an ended listing
-// back into the index, possibly replacing a later listing whose delay has already elapsed. So the delay of such a
-// listing counts as started.
+// delayStartAfterUndo returns the start of the delay that a listing has after an undo. An undo puts
+// an ended listing back into the index, possibly replacing a later listing whose delay has already
+// elapsed. That must not allow a fresh delay. So if the ended listing has no start, its delay
+// counts as having started when it was reported.
 func (l *Listing) delayStartAfterUndo(now int64) int64 {
 	if l.DelayFrom == 0 && EndangersPrepayments(l.Item.Code) && l.StateAt(now).Terminal() {
 		return l.ReportedAt

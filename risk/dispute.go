@@ -2,14 +2,14 @@ package risk
 
 // Dispute holds the effect of complaints on a listing. It is stored in the listing's record, so a
 // payment check needs no extra read. All listings of a [Case] have the same Dispute. In the record,
-// it follows the case's members:
+// it follows the case's members, with this byte layout:
 //
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
 	Late      int64 // when the advice becomes milder; zero if no complaint is open
-	Ends      int64 // when the listing ends without an answer, or zero
-	Expiry    int64 // the reporter's expiry; zero if Ends is zero
+	Ends      int64 // when the listing ends if the reporter does not answer, or zero
+	Expiry    int64 // the expiry that the reporter set; zero if Ends is zero
 
 	AtMost Advice // the hub's cap on the advice; zero means no cap
 	Victim bool   // the hub ruled that the subject is a victim

@@ -13,7 +13,7 @@ const firstProtocolWithEarlierVersions = 8
 const EarlierVersionMillis = 7 * dayMillis
 
 // EarlierVersion is a listing as it was before a command changed it. A leaf is the index of a
-// command in the ledger.
+// command in the ledger. The byte layout of the record's key and value is:
 //
 //	key B u64 leaf u16 item of the listing | u64 leaf of the command |
 //	i64 until | u8 has_words | the listing's record
@@ -24,7 +24,7 @@ type EarlierVersion struct {
 	ID       ListingID
 	Leaf     uint64
 	Until    int64 // when the record can be removed
-	HasWords bool  // the command replaced the listing's body
+	HasWords bool  // the command replaced the body ("words"), so this record owns the old one
 	Listing  Listing
 }
 
@@ -33,7 +33,7 @@ type EarlierVersion struct {
 // points to the next older version. Older versions may already have been removed.
 type VersionHistory struct {
 	Leaf  uint64
-	Count uint8 // upper bound of the number of records
+	Count uint8 // upper bound on the number of versions in the list
 }
 
 func (e *EarlierVersion) key() []byte { return putU64(keyOf(tableEarlier, e.ID.AppendTo(nil)), e.Leaf) }
@@ -138,7 +138,7 @@ func (s *step) loadEarlierVersions(l *Listing, firstLeaf uint64) (versions []*Ea
 }
 
 // dropOldestVersions removes the oldest versions of a listing, so that another one can be saved,
-// and corrects their count.
+// and corrects the count in l.VersionHistory.
 func (s *step) dropOldestVersions(l *Listing) error {
 	versions, _, err := s.loadEarlierVersions(l, 0)
 	if err != nil {
@@ -195,7 +195,7 @@ func (s *step) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) e
 }
 
 // sweepEarlierVersions removes expired records. Each command can remove more records than it adds,
-// so they do not pile up, even if a list revises many listings every night.
+// so they do not pile up, even if an import revises many listings every night.
 func (s *step) sweepEarlierVersions(now int64) error {
 	keys, err := s.Due(tableEarlier, now, MaxRemovals+s.savedVersions)
 	if err != nil {

@@ -2,7 +2,7 @@ package risk
 
 // Extend sets new dates on the author's listings and leaves their content unchanged. It has the
 // same effect as publishing the listings again, but takes only about one bit of the ledger per
-// listing. The author finds the unchanged listings with a [Comparison].
+// listing. The author finds the unchanged listings with a [Comparison]. The byte layout is:
 //
 //	u64 size | i64 time | i64 expiry | i64 source_date | u16 leaves { u64 leaf | u16 n | n bytes }
 //
@@ -131,9 +131,9 @@ func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, er
 	return out, nil
 }
 
-// mayHaveChanged reports whether a listing's content may have changed since the comparison.
-// Checking the content's leaf is not enough, because an [Undo] restores older content. An undo
-// counts as a revision, so the time of the last revision is checked too.
+// mayHaveChanged reports whether a listing's content may have changed since the comparison. It is
+// not enough to check which ledger entry holds the content, because an [Undo] restores content from
+// an older entry. An undo counts as a revision, so the time of the last revision is checked too.
 func (p *Extend) mayHaveChanged(l *Listing) bool {
 	return max(l.Rev.Leaf, l.ContentItem().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
 }

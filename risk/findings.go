@@ -48,9 +48,10 @@ func (f FindingResult) Valid() bool {
 	return f == FoundRight || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandling
 }
 
-// confirms reports whether the result implies that the report was right. Besides FoundRight, only
-// measures too severe to be a precaution count. For example, suspending settlement or rejecting a
-// merchant may be a reaction to the listing alone, so it confirms nothing.
+// confirms reports whether the result implies that the report was right. That is true of
+// FoundRight, and of measures that are too severe to be a mere precaution. For example, suspending
+// settlement or rejecting a merchant may be a reaction to the listing alone, so it confirms
+// nothing.
 func (f FindingResult) confirms() bool {
 	const contractEnded, terminalTakenBack, suspiciousTransaction FindingResult = 1, 9, 11 // see [HandlingResults]
 	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == suspiciousTransaction
@@ -77,7 +78,7 @@ type Finding struct {
 	Result FindingResult
 }
 
-// Findings reports its author's findings about listings.
+// Findings reports its author's findings about listings. Its byte layout is:
 //
 //	u16 n { u64 leaf | u16 item | u16 result }
 type Findings struct{ List []Finding }
@@ -103,7 +104,7 @@ func (p *Findings) read(r *reader) {
 }
 
 // FindingRecord is an institution's newest finding about a listing. It is removed once the listing
-// is gone.
+// is gone. The byte layout of the record's key and value is:
 //
 //	key F u64 leaf u16 item reporter 16 | u16 result | i64 at | i64 until
 type FindingRecord struct {

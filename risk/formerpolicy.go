@@ -3,6 +3,7 @@ package risk
 const firstProtocolWithFormerPolicy = 8
 
 // FormerPolicy is the sharing policy that preceded the active policy. [RollbackPolicy] restores it.
+// The byte layout of the record's key and value is:
 //
 //	key W | u8 rolled_back | as in [SetPolicy]
 type FormerPolicy struct {
@@ -12,7 +13,7 @@ type FormerPolicy struct {
 
 // RollbackPolicy swaps the active policy with the [FormerPolicy]. The restored policy gets a new
 // version number, so that a version always identifies the same parameters. One hub key is enough,
-// because a quorum of hub keys has already approved both policies.
+// because a quorum of hub keys has already approved both policies. The byte layout is:
 //
 //	u32 from
 type RollbackPolicy struct {

@@ -6,12 +6,12 @@ import (
 )
 
 // ReplaceHubKeys installs new keys for the hub after it has lost too many keys to sign commands.
-// The operator of every voting node must consent, by signing with the node's checkpoint key. The
-// nodes of a single institution, normally the hub, may be absent, as long as the consenting nodes
-// are a majority.
+// The operator of every voting node must consent, by signing with the node's checkpoint key. As an
+// exception, the nodes of a single institution, normally the hub, may be listed as absent, as long
+// as the consenting nodes are a majority.
 //
 // The command itself is signed with the new keys. It needs the number of hub signatures that was
-// set when the network was founded.
+// set when the network was founded. The byte layout is:
 //
 //	i64 until | keys | u8 n { ended key 16 } | u8 n { absent node 16 } |
 //	u8 n { node 16 | signature 64 }
@@ -93,9 +93,10 @@ func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 	return p.appendSignedPart(append([]byte(domainHubKeys), network[:]...))
 }
 
-// verifyConsent verifies the nodes' consent. It must run together with the verification of the
-// command's signatures. Otherwise anybody could sign with made-up keys, and the refused command
-// would be recorded in the ledger under the hub's name.
+// verifyConsent verifies the nodes' consent. It must run as part of verifying the command's
+// signatures, which alone prove nothing: the command supplies its own keys. If the consent were
+// verified later, anybody could sign with made-up keys, and the refused command would be recorded
+// in the ledger under the hub's name.
 func (s *step) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
 	var voters []ID

@@ -9,7 +9,7 @@ import (
 // InstitutionCodes is the directory of institution codes, sorted by code. In a merchant, terminal
 // or store identifier, the code is the part before the slash. In an account identifier, the code
 // identifies the bank. The directory does not contain the pseudonyms under which institutions
-// report.
+// report. The byte layout of the record's key and value is:
 //
 //	key j | as in [SetInstitutionCodes]
 type InstitutionCodes struct {
@@ -53,7 +53,7 @@ const (
 
 // SetInstitutionCodes changes the directory. Each entry in Change replaces the existing entry with
 // the same code. An entry without kinds removes the existing entry. Change.Version must be the
-// current version plus one, so the second of two concurrent changes is refused.
+// current version plus one, so the second of two concurrent changes is refused. The byte layout is:
 //
 //	u32 version | bool closed | u16 n { u32 kinds | u8 n { text name | i64 retired } }
 type SetInstitutionCodes struct{ Change InstitutionCodes }

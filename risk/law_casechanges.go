@@ -7,8 +7,9 @@ import (
 
 // A case is the group of listings created by one report. If a command lifts, suspends, resumes,
 // extends or revises one listing of a case, the other listings change in the same way. Feedback on
-// measures taken also applies to the whole case. A single listing can end in only two ways: through
-// [step.leaveCase], or because a newer report omits its identifier (see law_cases.go).
+// measures taken also applies to the whole case. A listing can end without the rest of its case in
+// only two ways: through [step.leaveCase], or because a newer report omits its identifier (see
+// law_cases.go).
 
 // loadMember reads a listing of a case. A missing record is an error, because the listings of a
 // case are always removed together.
@@ -30,8 +31,8 @@ func (l *Listing) others() []CaseMember {
 }
 
 // reserveChanges counts the listings that change together with l: the rest of its case, and the
-// case's links (see [Listing.IsLink]). It refuses the item if the command would change too many
-// listings. Call it before the first write.
+// listings that the hub has linked to the case (see link.go). It refuses the item if the command
+// would change too many listings. Call it before the first write.
 func (s *step) reserveChanges(l *Listing) error {
 	return s.reserveCaseChanges(len(l.others()), l.members())
 }

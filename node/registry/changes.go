@@ -25,7 +25,7 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 	if err := s.authorizeExport(stream.Context()); err != nil {
 		return err
 	}
-	if err := wire.KnownFieldsOnly(req); err != nil { // ignoring an unknown filter could undo too much
+	if err := wire.KnownFieldsOnly(req); err != nil { // with a filter ignored, the caller could undo too much
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
 	reporter, err := env.ParseReporter(req.Reporter)
@@ -187,9 +187,9 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	return reader.describeListings(command, ids, statuses, listings)
 }
 
-// describeListings returns the details of changed listings. It skips listings of other reporters,
-// which appear when the hub lifts them. If req.OneSource is set, it also skips listings from other
-// sources.
+// describeListings returns the details of changed listings. It skips listings of other reporters.
+// These occur if the command's author is the hub, which may lift anyone's listings. If
+// req.OneSource is set, it also skips listings from other sources.
 func (reader *changeReader) describeListings(command *risk.Command, ids []risk.ListingID, statuses []risk.Status, listings []*risk.Listing) (changes []*apiv1.ListingChange, err error) {
 	isFirstCommand := reader.sources == nil
 	for i, listing := range listings {
@@ -253,7 +253,7 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 }
 
 // endCause returns who or what ended a listing. For a lifted listing, that is the author of the
-// command that listing.Cause refers to.
+// command that lifted it. listing.Cause points to that command.
 func (reader *changeReader) endCause(listing *risk.Listing, state risk.ListingState) (string, error) {
 	switch {
 	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends:

@@ -123,7 +123,7 @@ func (f *listingFilter) matches(record *risk.ListingDetail, now int64) bool {
 		(f.req.Epoch == 0 || uint32(record.Body.Epoch) == f.req.Epoch)
 }
 
-// pageBuilder builds one page from a single version of the state.
+// pageBuilder builds one page. All its reads see the same version of the state.
 type pageBuilder struct {
 	listingFilter
 	view     *check.View
@@ -132,7 +132,7 @@ type pageBuilder struct {
 
 	resp           apiv1.FindListingsResponse
 	size           int
-	weighedSubject store.Key   // cache key for weight
+	weighedSubject store.Key   // the subject for which weight was computed
 	weight         risk.Weight // combined weight of weighedSubject's listings
 }
 

@@ -168,7 +168,8 @@ func (s *Service) ExportListings(req *apiv1.ExportListingsRequest, stream grpc.S
 }
 
 // An export scans at most exportBuffer listings ahead of the client. It is aborted if the client
-// reads nothing for exportTimeout, because a running scan pins an old version of the state.
+// reads nothing for exportTimeout, because the store must keep an old version of the state while
+// the scan runs.
 const (
 	exportBuffer  = 256
 	exportTimeout = time.Minute
@@ -270,7 +271,8 @@ func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesRespo
 	return response, nil
 }
 
-// Protections returns the subjects that are protected from being blocked by reports alone.
+// Protections returns the subjects that are protected, meaning that reports alone cannot block
+// their payments.
 func (s *Service) Protections(context.Context, *apiv1.ProtectionsRequest) (*apiv1.ProtectionsResponse, error) {
 	view := s.checker.Load()
 	list, _, err := s.store.Protections()

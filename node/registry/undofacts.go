@@ -32,8 +32,8 @@ func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes [
 }
 
 // readExtension is like repeatedListings for a command that extends listings. It returns nil if
-// there are no such listings. The command does not record its source, so the source is read from
-// the first listing.
+// there are no such listings. The command does not record which source list it was imported from,
+// so the source is taken from its first listing.
 func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend *risk.Extend) (*apiv1.ListChangesResponse, error) {
 	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(extend, leaf.Outcomes))}
 	if len(msg.Changes) == 0 {
@@ -49,8 +49,8 @@ func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend 
 	return msg, nil
 }
 
-// recordForUndo adds a listing to olderListings if it predates the range. Otherwise it applies the
-// effect of undoing the listing to reputationAfterUndo.
+// recordForUndo adds a listing to olderListings if it predates the range. Otherwise it updates
+// reputationAfterUndo as if the listing were undone.
 func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, listing *risk.Listing) {
 	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
 	case listing.ID.Leaf < reader.from:

@@ -61,7 +61,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // reloader reloads the certificate files. It raises an alarm only if the same error occurs twice in
-// a row, because one attempt may see a half-finished replacement.
+// a row, because a single attempt may read the files while they are being replaced.
 type reloader struct {
 	lastError  string
 	isReported bool

@@ -20,8 +20,8 @@ func newLoggedKeeper() (*Keeper, *bytes.Buffer) {
 	return New(&env.Env{Log: slog.New(slog.NewTextHandler(log, nil)), Now: time.Now}, nil, dialTCP), log
 }
 
-// The first failed reload may be a half-finished replacement, so it raises no alarm. The second
-// failure raises an alarm, and the third does not repeat it.
+// A reload can fail because the files are being replaced, so the first failure raises no alarm. The
+// second failure raises an alarm, and the third does not repeat it.
 func TestUnusableFilesAreReportedOnce(t *testing.T) {
 	ca, err := identity.NewAuthority("net", time.Now())
 	if err != nil {

@@ -32,7 +32,7 @@ type peerChecks struct {
 	*Keeper
 
 	restarted chan struct{}           // signaled when certificates are reloaded
-	accepted  map[nodeAddress]bool    // verified since the last reload; nil before the first
+	accepted  map[nodeAddress]bool    // verified since the last reload; nil until there was a reload
 	refused   map[nodeAddress]refusal // result of the last round
 }
 
@@ -40,7 +40,7 @@ type peerChecks struct {
 type refusal struct {
 	isLocalCertificate bool // the peer rejected our certificate
 	err                string
-	isConfirmed        bool // seen in two rounds, so not transient
+	isConfirmed        bool // seen in two rounds, so not a transient failure
 }
 
 type nodeAddress struct{ institution, name, api string }
@@ -99,7 +99,7 @@ func (pc *peerChecks) checkAll(ctx context.Context) {
 			case rejection != nil:
 				rejection.isConfirmed = wasRefused
 				refused[address] = *rejection
-			case wasRefused: // down now; assume that it still refuses
+			case wasRefused: // the peer is down; assume that it still refuses
 				refused[address] = previous
 			}
 			return nil

@@ -70,10 +70,10 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 			return status.Error(codes.InvalidArgument, err.Error())
 		}
 		// Listings are looked up by tokens, which are keyed hashes of identifiers. An IP address or
-		// a domain needs one token per scope, that is, per prefix length or parent domain level in
-		// use. s.keys learns of a new scope or key before s.checker gets the listing that needs it.
-		// So if no key is missing and the scopes did not change during the check, the query had all
-		// necessary tokens. Otherwise, retry.
+		// a domain needs one token for each scope in use (a prefix length or a parent domain
+		// level). A new listing may have introduced a key or a scope while the check ran. s.keys
+		// learns of those before s.checker sees the listing. So if no key is missing and the scopes
+		// are unchanged, the query had all the tokens it needed. If the scopes changed, retry.
 		if err := s.keys.Err(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
@@ -138,9 +138,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; give the identifier or its tokens")
 
 // subjectTokens returns a subject's tokens, either from the request or computed from its
-// identifier. An error without a gRPC status means that only the identifier is invalid. Tokens can
-// accompany such an error, because earlier releases listed some identifiers that are rejected
-// today.
+// identifier. An error without a gRPC status means that only the identifier is invalid. Tokens may
+// be returned along with such an error: earlier releases accepted some identifiers that are invalid
+// today, and their listings must still be found.
 func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.TokenLookup, error) {
 	decoded := &scratch.decoded
 	switch {

@@ -14,8 +14,8 @@ func NewResponseCodes(c *config.ResponseCodes) ResponseCodes {
 		risk.DelaySettlement: c.DelaySettlement, risk.HoldFunds: c.HoldFunds, risk.Deny: c.Deny}
 }
 
-// codeFor returns the code for an advice. If unenforced is true, it returns the code for allow,
-// because a caller may act on the code alone.
+// codeFor returns the code for an advice. If the answer must not be enforced, it returns the code
+// for allow, because a caller may look only at the code and miss the Unenforced flag.
 func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 	switch {
 	case unenforced:
@@ -39,8 +39,9 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	s.config.Decisions.Record(&scratch.turn, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isIdentified(&scratch.verdict))
 }
 
-// isIdentified reports whether the payer's identity check overrode a step_up. Such an answer is
-// stored like a stricter answer, even if its advice is allow.
+// isIdentified reports whether a step_up advice was waived because the payer's identity had been
+// verified. Even if the resulting advice is allow, such an answer is stored like one that stopped
+// the payment.
 func isIdentified(v *risk.Verdict) bool {
 	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity
 }

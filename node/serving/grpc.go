@@ -90,12 +90,14 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 
 // Batch answers the checks of a CheckBatchRequest and returns their number. An invalid or forbidden
 // check gets an error as its answer, without affecting the others. The whole batch fails if ctx is
-// done or if the node cannot answer, for example because it has not reached min_size.
+// done or if the node cannot answer, for example because it has not reached the ledger size that a
+// check demands in min_size.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
 	return s.answerBatch(ctx, request, caller, false, response)
 }
 
-// answerBatch is Batch. If isShort is true, it writes short answers; see [apiv1.ShortAnswersHeader].
+// answerBatch implements Batch. If isShort is true, it writes short answers; see
+// [apiv1.ShortAnswersHeader].
 func (s *Service) answerBatch(ctx context.Context, request []byte, caller identity.Identity, isShort bool, response *wire.RawResponse) (count int, err error) {
 	var shortener answerShortener
 	started := time.Now()

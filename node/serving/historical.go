@@ -81,8 +81,8 @@ func (h *Historical) AnswerAs(institution string) error {
 }
 
 // BrakeRules reverts the given rules to their versions in the previous rule set. A live node does
-// this automatically if a new rule stops too many payments. An id of the form RULE@VERSION
-// specifies which rule set to revert to.
+// this automatically if a new rule stops too many payments. An id may have the form RULE@VERSION,
+// where VERSION is the rule set to revert to.
 func (h *Historical) BrakeRules(ruleIDs []string) error {
 	program := h.checks.checker.Load().Program
 	if len(ruleIDs) == 0 || program == nil {

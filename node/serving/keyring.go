@@ -38,9 +38,9 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	return keyring, nil
 }
 
-// completeKeyring adds the scopes that only this institution's local overrides (exceptions) use.
-// For a client of another institution, it instead removes the count of those scopes from the
-// version.
+// completeKeyring adapts a keyring to its client. For a client of this node's institution, it adds
+// the scopes that only the institution's local overrides (exceptions) use. Other clients do not get
+// those scopes, so it clears the bits of the version that count them; see ownScopesShift.
 func (s *KeyState) completeKeyring(isOwn bool, keyring *apiv1.KeyringResponse) {
 	if !isOwn {
 		keyring.ScopesVersion &= 1<<ownScopesShift - 1

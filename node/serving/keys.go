@@ -38,7 +38,7 @@ type KeyState struct {
 	ScopesVersion uint64 // see risk.Scopes and ownScopesShift; at least 1
 
 	keys             []TokenKey
-	codes            *token.Codes // built from directory; nil if that is empty
+	codes            *token.Codes // built from directory; nil if directory is empty
 	directory        *risk.InstitutionCodes
 	ownScopes        []risk.Scope // scopes used by the institution's local overrides
 	unspecificTokens *unspecificTokens
@@ -177,15 +177,15 @@ func (s *KeyState) addOwnScopes(ownScopes []risk.Scope) {
 }
 
 // covers reports whether tokens computed with the given keyring version cover all scopes in use.
-// isOwn is true if the caller belongs to the institution that runs this node. Other callers need
-// not cover that institution's local scopes.
+// isOwn is true if the caller belongs to the institution that runs this node. The tokens of other
+// callers need not cover the scopes of that institution's local overrides.
 func (s *KeyState) covers(version uint64, isOwn bool) bool {
 	const networkBits = 1<<ownScopesShift - 1
 	return version&networkBits >= s.ScopesVersion&networkBits && (!isOwn || version>>ownScopesShift >= s.ScopesVersion>>ownScopesShift)
 }
 
-// mayHaveNoTokens reports whether a valid identifier of this kind can yield no tokens. That is the
-// case for addresses and domains while no scope is in use.
+// mayHaveNoTokens reports whether a valid identifier of this kind can yield no tokens. Addresses
+// and domains get one token per scope, so they have none while no scope is in use.
 func (s *KeyState) mayHaveNoTokens(kind risk.Kind) bool {
 	return (kind == risk.KindIP || kind == risk.KindDomain) && s.Scopes == token.ScopesInUse{}
 }

@@ -43,7 +43,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 			return 0, 0, status.Error(codes.InvalidArgument, err.Error())
 		}
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
-			break // the scopes did not change meanwhile; see answer
+			break // the scopes did not change meanwhile; see Service.answer
 		}
 	}
 	if v := &scratch.verdict; v.Stale {

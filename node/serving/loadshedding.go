@@ -18,8 +18,8 @@ import (
 )
 
 // loadShedder refuses checks that would wait longer than limits.check_wait. The remaining checks
-// are then answered in time, and a refused caller can try another node at once. A check is refused
-// at the earliest of these points:
+// are then answered in time, and a refused caller can try another node at once. There are three
+// points at which a check can be refused:
 //
 //	on arrival of its headers, if the queue will probably take too long
 //	when it is dequeued, if it waited too long or its caller gave up
@@ -52,11 +52,13 @@ const (
 	minWaiting = 64
 	// A refused caller is told to retry after retryWaits times maxWait.
 	retryWaits = 5
-	// maxRefusedDeadline is the longest deadline for which a call is refused on arrival. gRPC keeps
-	// a 300-byte timer for such a call until its deadline. A call with a longer deadline is refused
-	// when it is dequeued, which is slower but frees the timer at once.
+	// maxRefusedDeadline is the longest deadline with which a call is refused on arrival. gRPC
+	// keeps a 300-byte timer for a call refused that early, until the call's deadline passes. So a
+	// call with a longer deadline is refused only when it is dequeued, which is slower but frees
+	// the timer at once.
 	maxRefusedDeadline = 5 * time.Second
-	// A batch checks for cancellation every callerCheckInterval checks.
+	// callerCheckInterval is the number of checks after which a batch tests whether its caller has
+	// given up.
 	callerCheckInterval = 8
 )
 
@@ -116,8 +118,9 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 	return &arrival{Context: ctx, arrivedAt: now, serial: l.arrived.Add(1), ahead: ahead}, nil
 }
 
-// isOverloaded reports whether an arriving call must be refused. It must be if the queue will
-// probably take more than half of maxWait, which leaves the other half for later delays.
+// isOverloaded reports whether an arriving call must be refused. That is the case if the calls
+// ahead of it will probably take more than half of maxWait. The other half is a margin for later
+// delays.
 //
 // If no call has started for maxWait, the estimate is stale: the queued callers may be gone, or the
 // process may have stalled. New calls are then accepted, and the next call to start corrects the

@@ -14,7 +14,7 @@ type Metrics struct {
 	answersByAdvice [risk.Deny + 1]prometheus.Counter
 	answersByPhase  [risk.Phases][risk.Deny + 1]prometheus.Counter
 	answersByCause  [len(causeNames)]prometheus.Counter // indexed like causeNames
-	stale           prometheus.Counter                  // answers from data that may be old
+	stale           prometheus.Counter                  // answers based on stale data
 	rules           atomic.Pointer[ruleCounts]
 	failed          prometheus.Counter     // checks without an answer
 	errors          *prometheus.CounterVec // checks without an answer, by code and field

@@ -125,7 +125,8 @@ func (q *decodedRequest) readAmount() error {
 
 // validateCodes validates the amount and the format of the payment's codes. It converts lower case
 // to upper case instead of refusing it, because a refused check protects nobody. hasKnownCodes is
-// true if the previous valid payment had the same currency and countries.
+// true if the currency and the countries are known to be valid, because the previous valid payment
+// had the same ones.
 func validateCodes(p *risk.Payment, hasKnownCodes bool) error {
 	switch {
 	case p.Amount < 0:

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Permits records which products, such as App payment, each acquirer may offer to its merchants.
+// Permits records which products, such as in-app payment, each acquirer may offer to its merchants.
 // Lookups run during checks, so they neither lock, allocate nor read from disk.
 type Permits struct {
 	acquirers atomic.Pointer[map[string]*acquirer] // keyed by every name and code
@@ -115,8 +115,8 @@ func (p *Permits) ProductsOf(name string, now int64) string {
 }
 
 // Products returns the products that the payee's acquirer may use. The acquirer's code is the
-// prefix of the merchant's identifier. A client that sends only hashes of the identifier sends the
-// code separately.
+// prefix of the merchant's identifier. If a client sends the identifier only as hashes, it sends
+// the code in a separate field.
 func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	scratch, ok := q.Origin.(*checkScratch)
 	if !ok || !k.Permits.hasPermissionAt(now) {

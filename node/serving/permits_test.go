@@ -92,7 +92,7 @@ func TestEachPermissionEndsAtItsDate(t *testing.T) {
 	}
 }
 
-// Bears must return the listings' advice, even though a rule denies all payments.
+// StrictestListingAdvice must return the listings' advice, even though a rule denies all payments.
 func TestBearsIgnoresRules(t *testing.T) {
 	f := newFixture(t)
 	f.activateRules(strings.Replace(appRule, "merchant.present && payment.products_in_use", "payment.amount >= 0", 1))

@@ -9,10 +9,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// NonIdentifyingNote reports whether a listed value is unspecific, meaning that it identifies no single person
-// or company. Examples are placeholders such as "null" and the domains of mail providers; see
-// [token.NonIdentifyingReason]. If the request contains only the value's token (keyed hash), the token is
-// compared with those of all known unspecific values.
+// NonIdentifyingNote returns a note and true if a listed value is unspecific, meaning that it
+// identifies no single person or company. Examples are placeholders such as "null" and the domains
+// of mail providers; see [token.NonIdentifyingReason]. subject is the value's index in q.Subjects,
+// and asked is the token (keyed hash) that was looked up. If the request does not contain the value
+// itself, asked is compared with the tokens of all known unspecific values.
 func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, asked *risk.TokenLookup) (check.Note, bool) {
 	queried := &q.Subjects[subject]
 	value := ""
@@ -69,9 +70,9 @@ func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *ri
 	return token.Identifying, token.HasNumber(value)
 }
 
-// notePayeeMissing adds a warning if all of the payee's identifiers are placeholders, because no
-// listing can then be found. It ignores the payer, because many clients send a placeholder for the
-// payer's device.
+// notePayeeMissing adds a note to the answer if all of the payee's identifiers are placeholders,
+// because no listing can then be found. It ignores the payer, because many clients send a
+// placeholder for the payer's device.
 func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys *KeyState) {
 	firstMissing := -1
 	for i := range decoded.subjects {
@@ -121,12 +122,13 @@ func countsAsMissing(reason token.NonIdentifyingReason) bool {
 // unspecificTokens holds the tokens of all known unspecific values.
 type unspecificTokens struct {
 	reasons map[risk.TokenLookup]token.NonIdentifyingReason
-	// missing is a bit filter over the tokens that count as missing, indexed by missingBit. A clear
-	// bit saves the map lookup.
+	// missing is a bitmap, indexed by missingBit, that has a bit set for each token that counts as
+	// missing. If a token's bit is clear, the map lookup can be skipped.
 	missing [1 << missingBits / 64]uint64
 }
 
-// missingBits keeps the filter at 8 KiB, so that it stays in the processor's cache.
+// missingBits is the width of an index into the bitmap. It keeps the bitmap at 8 KiB, so that it
+// stays in the processor's cache.
 const missingBits = 16
 
 func missingBit(t *risk.Token) uint32 {

@@ -18,7 +18,7 @@ import (
 type decodedRequest struct {
 	requestContent
 	knownCodes    risk.PaymentWords // codes of the last valid payment
-	hasKnownCodes bool              // this payment has the same codes
+	hasKnownCodes bool              // the current payment's codes equal knownCodes
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -153,7 +153,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
 	data = q.readShortTokens(data)
-	var fields fieldReader // a literal would be copied, which takes a hundredth of a check
+	var fields fieldReader // copying a composite literal would cost 1% of a check
 	fields.messageName, fields.rest = "Subject", data
 	for fields.next() {
 		switch fields.number {

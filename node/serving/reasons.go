@@ -6,12 +6,12 @@ import (
 )
 
 // A case is the group of listings from one report, such as a merchant and its phone. If a check
-// matches several listings of a case, the answer contains a single reason that lists the matched
+// matches several listings of a case, the answer contains a single reason that names all matched
 // subjects.
 
 // reasonMessages converts a verdict's reasons to API messages. If isSeparate is true, the listings
-// of a case are not merged. Other institutions need separate reasons to apply their local overrides
-// for individual subjects.
+// of a case are not merged. A caller from another institution needs one reason per listing, because
+// it applies its own overrides, and each override is about a single subject.
 func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 	var messages []*apiv1.Reason
 	caseIndex := map[risk.ListingID]int(nil) // maps a case to its index in messages

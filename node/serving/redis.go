@@ -26,7 +26,7 @@ import (
 type Redis struct {
 	config RedisConfig
 	checks *Service
-	kinds  map[string]risk.Kind // by key
+	kinds  map[string]risk.Kind // by Redis key, such as risk:phone
 }
 
 // RedisConfig holds the callbacks that a [Redis] needs.
@@ -148,7 +148,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 type memberLookup struct {
 	kind   risk.Kind
 	value  []byte
-	end    int // index in checkScratch.tokens after the value's tokens
+	end    int // end of the value's tokens in checkScratch.tokens
 	listed bool
 	err    error
 }
@@ -246,8 +246,8 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 }
 
 // isListed reports whether a value has a listing in force. It returns an error if the value is
-// invalid, or if the data is stale and no listing was found, because a Redis reply cannot carry a
-// warning.
+// invalid. It also returns an error if it finds no listing and the data is stale, because a Redis
+// reply cannot say "not listed" with a warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {
 	if err := r.checks.keys.Err(); err != nil {
 		return false, err

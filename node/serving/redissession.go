@@ -58,7 +58,7 @@ func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 	switch {
 	case name == "ECHO" && len(args) == 1:
 		c.appendBulk(args[0])
-	case name == "ROLE" && len(args) == 0: // a master with its offset and replicas
+	case name == "ROLE" && len(args) == 0: // reply: master, replication offset, list of replicas
 		c.appendArray(3)
 		c.appendBulk([]byte("master"))
 		c.out = redcon.AppendInt(c.out, 0)
@@ -67,7 +67,7 @@ func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 		c.out = redcon.AppendInt(c.out, int64(len(redisCommands)))
 	case name == "COMMAND" && subcommand != "DOCS":
 		c.appendArray(0)
-	case name == "COMMAND", name == "CONFIG" && subcommand == "GET" && len(args) > 1: // an empty map
+	case name == "COMMAND", name == "CONFIG" && subcommand == "GET" && len(args) > 1: // reply with an empty map
 		if c.resp3 {
 			c.out = append(c.out, "%0\r\n"...)
 			return

@@ -36,8 +36,8 @@ const (
 	respBufferBytes = 16 << 10 // initial size of the input buffer
 	// The output buffer is flushed when it exceeds flushBytes.
 	flushBytes = 64 << 10
-	// maxLineBytes is the maximum size of an inline command. It is low because redcon parses such a
-	// line in quadratic time.
+	// maxLineBytes is the maximum size of an inline command. It is low because the redcon library
+	// parses such a line in quadratic time.
 	maxLineBytes = 4 << 10
 	// maxLengthDigits is the maximum number of digits in the length of an array or a string.
 	maxLengthDigits = 10
@@ -100,7 +100,7 @@ func (c *respConn) serve(r *Redis) error {
 var errLongCommand = fmt.Errorf("the command has more than %d bytes", maxRedisCommandBytes)
 
 // fill reads more data from the connection. It limits the size of a command, because the protocol
-// allows half a gigabyte.
+// itself would allow half a gigabyte.
 func (c *respConn) fill() error {
 	rest := c.data[c.answered:]
 	switch {

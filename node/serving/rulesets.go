@@ -55,7 +55,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimit = sets, staged.ActiveStopLimit
-	if activation.Since != 0 && activation.TookBack == 0 { // a set restored by a rollback is never reverted
+	if activation.Since != 0 && activation.TookBack == 0 { // the brake never reverts a set that a rollback restored
 		setPreviousSet(b, activation.Since)
 	}
 	if staged.Version != 0 {
@@ -89,7 +89,7 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 }
 
 // setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's.
-// Versions can share a text, because the hub can republish it.
+// Versions can share a text, because the hub can publish the same rules again.
 func setPreviousSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {

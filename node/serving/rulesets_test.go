@@ -57,7 +57,7 @@ func TestEachInstitutionRunsTheRuleSetOfItsStage(t *testing.T) {
 		command                   risk.Params
 		wantAtBank, wantElsewhere string
 	}{
-		{&risk.ActivateRules{Version: 1}, "runs 1a", "runs 1a"}, // there is no former set
+		{&risk.ActivateRules{Version: 1}, "runs 1a", "runs 1a"}, // there is no previous set
 		{&risk.StageRules{Version: 2, Stage: risk.RulesEverywhere, StopLimit: 20_000}, "runs 2b 1a, before 1a since 2, may stop 20000", "runs 2b 1a, before 1a since 2, may stop 20000"},
 		{&risk.StageRules{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c"},
 		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r"},

@@ -28,12 +28,13 @@ type Config struct {
 
 	// CallerOf returns the identity in the caller's certificate.
 	CallerOf func(context.Context) identity.Identity
-	// IsServed reports whether a caller is treated like the node's own institution.
+	// IsServed reports whether this node serves the caller, that is, treats it like a client of the
+	// node's own institution.
 	IsServed func(identity.Identity) bool
 	// MaySendRaw returns an error if a caller must send tokens (keyed hashes) instead of identifiers.
 	MaySendRaw func(identity.Identity) error
-	// Record adds an answer to the journal, which is used to find earlier payments when their payee
-	// is listed later. It reports whether the answer was dropped. It must not retain its arguments.
+	// Record adds an answer to the journal, so that the payment can be found if its payee is listed
+	// later. Record reports whether the answer was dropped. It must not retain its arguments.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
 	// Prefetch is called before a check. It can start to load memory that Record will need. It may be nil.
 	Prefetch func(*check.Query)
@@ -63,7 +64,7 @@ type Service struct {
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
 	caller    identity.Identity
-	isServed  bool // the result of Config.IsServed
+	isServed  bool // the node serves this caller; see Config.IsServed
 	mayUseRaw bool // Config.MaySendRaw already succeeded
 
 	decoded     decodedRequest
@@ -73,7 +74,7 @@ type checkScratch struct {
 	tokens      []risk.TokenLookup
 	tokenStates []check.TokenStatus // which tokens are listed, for Redis clients
 	reply       reply
-	turn        decisions.RequestState // data for Config.Decisions
+	turn        decisions.RequestState // per-request state of Config.Decisions
 	tally       tally                  // answers that are not in the metrics yet
 	unrecorded  uint64                 // answers that Config.Record has dropped
 	payments    [risk.Deny + 1]uint32  // certain answers, by advice; see PaymentCounter

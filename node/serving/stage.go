@@ -16,7 +16,7 @@ type Stage struct {
 }
 
 // Set updates s from the institution's ledger record, which is nil if there is none. A quarantined
-// institution still enforces answers, because quarantine only blocks its reports.
+// institution still enforces answers, because quarantine blocks only its reports.
 func (s *Stage) Set(institution *risk.Institution) {
 	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
 	s.unenforced.Store(!isLive)

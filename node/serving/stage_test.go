@@ -8,7 +8,7 @@ import (
 )
 
 // SISMEMBER always has the purpose transaction_screening. If that purpose is not permitted, the
-// reply must be an error, because 0 would let the payment pass.
+// reply must be an error, because the reply 0 (not listed) would let the payment pass.
 func TestRedisLookupsRequireTheScreeningPurpose(t *testing.T) {
 	f := newFixture(t)
 	redis := f.redis()

@@ -52,8 +52,9 @@ func touchedKeys(list []store.TokenChange) []check.KeySum {
 	return keys
 }
 
-// WholeState returns a batch that initialises a checker from the store. A rule set that is active
-// at only some institutions runs in shadow.
+// WholeState returns a batch that initialises a checker from the store. If a rule set is being
+// rolled out and is active at only some institutions, the batch runs it in shadow, where it does
+// not affect answers.
 func WholeState(st *store.Store) (check.Batch, error) { return StateAt(st, "") }
 
 // StateAt is like WholeState, but returns the rule sets for the nodes of an institution.
@@ -82,7 +83,8 @@ func StateAt(st *store.Store, institution string) (check.Batch, error) {
 }
 
 // Protections returns the subjects that reports alone must not stop. The slice is never nil,
-// because check.Batch needs an empty slice to remove the last protection.
+// because in a check.Batch nil means "unchanged", and only an empty slice removes the last
+// protection.
 func Protections(st *store.Store) ([]*risk.ProtectionDetail, error) {
 	list, _, err := st.Protections()
 	if err != nil {

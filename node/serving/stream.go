@@ -129,10 +129,10 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 	return m, nil
 }
 
-// isTooLate reports whether m has waited too long and must be refused. checksPerMessage estimates
-// the size of the queued messages. A short queue never causes a refusal, because the machine may
-// only have stalled briefly. Neither does a single queued message, because a client may always send
-// one message ahead.
+// isTooLate reports whether m has waited too long and must be refused. checksPerMessage is the
+// estimated number of checks in each queued message. A short queue never causes a refusal, because
+// the machine may only have stalled briefly. Neither does a single queued message, because a client
+// may always send its next message before it has the previous answer.
 func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
 	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minWaiting && q.clock()-m.arrivedAt > int64(q.maxWait)

@@ -11,8 +11,8 @@ import (
 )
 
 // Payer returns the subjects that identify the payer or the payer's device, with their tokens
-// (keyed hashes). If there is no device, terminals and stores take its place. A placeholder such as
-// "null" gets no tokens, and an unreadable identifier is an error.
+// (keyed hashes). If no subject is a device, it returns any terminals and stores instead. A
+// placeholder such as "null" gets no tokens, and an unreadable identifier is an error.
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tally counts the answers to one request. It is flushed to the metrics at the end of the request,
-// to avoid contention on the shared counters.
+// tally counts the answers given during one request. It is flushed to the metrics at the end of the
+// request, to avoid contention on the shared counters.
 type tally struct {
 	answers [risk.Phases][risk.Deny + 1]uint32
 	stale   uint32
@@ -24,7 +24,7 @@ const (
 
 func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	if !phase.Valid() {
-		phase = risk.PhaseIn // as the rules do
+		phase = risk.PhaseIn // the rules use the same default
 	}
 	if v.Advice.Valid() {
 		t.answers[phase][v.Advice]++

@@ -10,8 +10,8 @@ import (
 
 // CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all
 // listings of its subjects. ledgerSize is the size of the ledger when the tokens were computed. It
-// returns false if a newer listing might use another key, institution name, address prefix length
-// or parent domain level.
+// returns false if a newer listing might need a token that the query lacks: one for another key,
+// institution name, address prefix length or parent domain level.
 func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
 	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)

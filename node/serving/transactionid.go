@@ -27,7 +27,8 @@ func IsMissingTransactionID(id string) bool {
 }
 
 const (
-	// maxExactDigits is the most digits that survive rounding by a program. A spreadsheet keeps 15.
+	// maxExactDigits is the maximum number of digits that survive when a program stores an id as a
+	// floating-point number. A spreadsheet keeps 15.
 	maxExactDigits = 17
 	// minRoundedZeros is the number of trailing zeros that indicates rounding. Fewer can occur
 	// naturally.

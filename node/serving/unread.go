@@ -19,8 +19,8 @@ import (
 // is bad, the node checks the readable part and adds a note. A note is a reason in the answer that
 // identifies the bad field.
 
-// errEmptyRequest mentions field names because some libraries drop fields with unknown names, so a
-// misspelt name can result in an empty request.
+// errEmptyRequest is the error for a request with neither a payment nor subjects. Its text mentions
+// field names, because some libraries silently drop a field whose name is misspelt.
 var errEmptyRequest = wire.Refuse(codes.InvalidArgument, bilingual.Errorf("查询中既没有交易信息也没有主体，请至少填写一项",
 	"request: has neither a payment nor subjects; fill in payment and subjects, with the field names of check.proto"))
 
@@ -64,8 +64,8 @@ func describeProblemInChinese(err error) string {
 }
 
 // handleNoSubjects refuses a query if none of its subjects is readable. If the query has no
-// subjects at all, it adds a note, because the caller probably forgot them. isConfirmed suppresses
-// that note.
+// subjects at all, it adds a note, because the caller probably forgot them. The note is omitted if
+// isConfirmed is true, meaning that the caller has confirmed that there are no subjects.
 func (s *Service) handleNoSubjects(q *check.Query, unread *unreadSubjects, isConfirmed bool) error {
 	switch {
 	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && isConfirmed:

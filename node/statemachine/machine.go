@@ -1,6 +1,6 @@
 // Package statemachine adapts package store to package consensus, so that neither imports the
-// other. It applies Raft log entries to the store, and sends and receives snapshots, which both
-// packages call images.
+// other. It applies Raft log entries to the store, and sends and receives snapshots, which are
+// called images in both packages.
 package statemachine
 
 import (
@@ -105,7 +105,7 @@ type staging struct {
 }
 
 // Install installs the snapshot. The state's digest does not cover the Raft configuration, so
-// Install verifies that separately against the snapshot's node records.
+// Install verifies the configuration separately against the snapshot's node records.
 func (s staging) Install(position consensus.Position) error {
 	validate := func(nodes []*risk.PutNode) error {
 		if err := s.machine.verifyServers(position, nodes); err != nil {

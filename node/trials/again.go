@@ -26,11 +26,11 @@ type Rechecker struct {
 	facts            rules.Facts
 	query            check.Query
 	verdict          risk.Verdict
-	programs         [2]*rules.Program                         // of the last payment; see [check.Query.Programs]
+	programs         [2]*rules.Program                         // the rule sets used for the last payment; see [check.Query.Programs]
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
 	exceptions        *check.Exceptions
-	newestExceptionAt int64 // last change to a stopping exception for an IP range or domain
+	newestExceptionAt int64 // when a stopping exception for an IP range or domain last changed
 }
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
@@ -92,8 +92,9 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	return slices.ContainsFunc(affected, func(b *rules.RulesWithMissingFacts) bool { return b.MayHaveStopped(r.query.Facts()) })
 }
 
-// mayHaveNewException reports whether an exception added after the answer might cover the payment.
-// The stored tokens may be insufficient to match an exception for an IP range or a domain.
+// mayHaveNewException reports whether an exception (a local override) added after the answer might
+// cover the payment. The stored tokens may be insufficient to match an exception for an IP range or
+// a domain.
 func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 	if set := r.checker.Load().Exceptions(); set != r.exceptions {
 		r.exceptions, r.newestExceptionAt = set, 0

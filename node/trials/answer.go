@@ -42,7 +42,7 @@ func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, erro
 	return call, nil
 }
 
-// dayMillis is the window for the [MaxAnswersPerDay] limit.
+// dayMillis is the period to which [MaxAnswersPerDay] applies.
 const dayMillis = int64(24 * 60 * 60 * 1000)
 
 // AnswerHub answers a question from the hub with noisy counts of this institution's payments. It

@@ -11,20 +11,20 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// This file limits what another institution can learn from a payment count. The requester chooses
-// the rules to count, so it could target a single merchant, or ask twice with rules that differ in
-// one payment. There are three defenses.
+// This file limits what another institution can learn from a payment count, by hiding each payee in
+// a crowd. The requester chooses the rules to count, so it could target a single merchant, or ask
+// twice with rules that differ in one payment. There are three defenses.
 //
 // First, small counts are reported as "few", even if they are zero. Otherwise a rule that matches
 // only one payment would reveal whether that payment was made.
 //
-// Second, other counts get noise about as large as the largest payee's payment count. The
-// difference between two counts then does not reveal whether a payee is included. The noise is
-// derived from the payments and a secret, so repeating a question returns the same result.
+// Second, all other counts get noise, about as large as the number of payments to the busiest
+// payee. The difference between two counts then does not reveal whether a payee is included. The
+// noise is derived from the payments and a secret, so repeating a question returns the same result.
 //
 // Third, averaging hundreds of similar questions could still reveal a count. So only the largest
-// rows are reported, a node answers at most [MaxAnswersPerDay] questions a day, and the institution's
-// staff can review every question.
+// rows are reported, a node answers at most [MaxAnswersPerDay] questions a day, and the
+// institution's staff can review every question.
 const (
 	// Counts with fewer payments or payees than this are reported as "few".
 	minPayments = 20
@@ -64,8 +64,8 @@ func (c Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 	}
 }
 
-// blurReach anonymizes the description of the payments covered. It hides node names and the exact
-// time of the oldest payment.
+// blurReach anonymizes a Reach, which describes the payments that a result covers. It hides node
+// names and the exact time of the oldest payment.
 func (c Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
 	c.blurCount(reach.Payments)
 	reach.LeftOut = reach.LeftOut / roundTo * roundTo

@@ -82,7 +82,7 @@ func TestDifferenceOfCountsHidesPayee(t *testing.T) {
 	for i := range tries {
 		c := Anonymizer{Secret: fmt.Append(nil, i)}
 		withoutPayee, withPayee := newCount(2_000, 100), newCount(2_000, 100)
-		for k := range 20 { // as many as every other payee
+		for k := range 20 { // as many payments as each of the other payees
 			addPayment(withPayee, uint64(k+1)*77, 200)
 		}
 		c.blurCount(withoutPayee)

@@ -81,8 +81,9 @@ func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 	}
 }
 
-// blurRefusals blurs all counts in result. It drops the rows of listing codes with few refusals,
-// because codes without refusals have no row either.
+// blurRefusals blurs all counts in result. It drops the row of each risk code whose listings caused
+// few refusals. A code without refusals has no row, so keeping the row would reveal that there was
+// at least one.
 func (c Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 	c.blurReach(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
 	for _, row := range result.Refusals {
@@ -97,8 +98,8 @@ func (c Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 // blurOutcomes blurs a row's counts of fraudulent and legitimate payments. It removes both counts
 // if both are "few".
 //
-// It also removes both if a large count became "few" because one payee dominates it. The hub reads
-// "few" as at most 19, and would compute a wrong fraud rate.
+// A large count also becomes "few" if one payee dominates it. Both counts are then removed too,
+// because the hub reads "few" as at most 19 and would compute a wrong fraud rate.
 func (c Anonymizer) blurOutcomes(row *apiv1.Refusals) {
 	hasNumber := false
 	for _, outcomeCount := range []*apiv1.Count{row.Fraud, row.Good} {

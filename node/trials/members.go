@@ -64,7 +64,8 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 }
 
 // addMember adds a member's answer to result. A member with hardly any payments, such as an
-// auditor, is only counted as quiet. Adding its counts would add a meaningless "few" to every row.
+// auditor, is counted as a quiet member, and its counts are left out. They would only add a
+// meaningless "few" to every row.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
 	reach := answerReach(answer)
 	for _, missing := range reach.GetMissing() {

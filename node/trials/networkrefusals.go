@@ -29,7 +29,7 @@ type Inbox interface {
 type networkRefusals struct {
 	inbox    Inbox
 	records  *shared.Set
-	requests chan chan struct{} // callers waiting for an update; closed when it is done
+	requests chan chan struct{} // one channel per waiting caller; closed after the update
 
 	mu       sync.Mutex
 	failures map[string]memberFailure // by institution

@@ -15,7 +15,8 @@ const MaxPayments = 1 << 20
 // times counts once.
 type payments struct {
 	// positions maps a payment's key to its index in entries. To save memory, payments that need no
-	// details get no entry. Their value is negative: the bitwise complement of their payeeGroup.
+	// details get no entry. For those, the map holds a negative number instead: the bitwise
+	// complement of their payeeGroup.
 	positions map[uint64]int32
 	entries   []payment
 	// keysByDecision maps decision IDs to payment keys, for payments whose transaction ID collides

@@ -15,8 +15,9 @@ import (
 // candidate policy. A policy determines how much weight each blacklist listing carries.
 //
 // A recorded answer contains only the total weight, so the individual listings must be read from
-// the current state. They may have changed since. As a safeguard, they are first weighed under the
-// policy of the original answer, and are used only if that reproduces the answer.
+// the current state. They may have changed since the answer was given. As a safeguard, they are
+// first weighed under the policy of that time, and are used only if the result matches the recorded
+// answer.
 type policyComparison struct {
 	past      *check.PastListings
 	byVersion map[uint32]*risk.Policy // policies that earlier answers may have used

@@ -80,8 +80,8 @@ func keepRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool) 
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(row *apiv1.Refusals) bool { return !isWanted(row) })
 }
 
-// currentRowFilter returns a filter that accepts rows about listings, and rows about rules whose
-// condition is unchanged in the active set.
+// currentRowFilter returns a filter that accepts rows about listings, and rows about rules that
+// still have the same condition in the active set.
 func (s *Service) currentRowFilter() func(*apiv1.Refusals) bool {
 	conditions := map[string]string{}
 	if program := s.checker.Load().Program; program != nil {
@@ -153,7 +153,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Asker) (*apiv
 }
 
 // refusalCounter counts this node's refusals in the background, because counting millions takes
-// seconds. Slow results are cached for a while.
+// seconds. The result of a slow count is cached for a while.
 type refusalCounter struct {
 	mu     sync.Mutex
 	latest map[string]*refusalJob // by institution; may still be running
@@ -245,7 +245,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 }
 
-// errMemoryLimit aborts a walk that has reached the memory limit.
+// errMemoryLimit aborts a scan of the stored answers once it has reached the memory limit.
 var errMemoryLimit = errors.New("enough refusals")
 
 // countLocalRefusals counts an institution's refusals from the answers and outcomes stored on this

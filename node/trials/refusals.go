@@ -11,10 +11,10 @@ import (
 
 // refusalGroup identifies refusals that have the same deciding reason.
 //
-// A refusal is an answer with the advice step_up or stricter. Its deciding reason is the first
-// reason with that same advice. Refusals decided by a rule are grouped by rule and condition, and
-// refusals decided by a blacklist listing are grouped by risk code. Other reasons, such as stale
-// data, belong to no group.
+// A refusal is an answer with the advice step_up or stricter. Its deciding reason is the first of
+// its reasons whose advice equals the answer's. Refusals decided by a rule are grouped by rule and
+// condition, and refusals decided by a blacklist listing are grouped by risk code. Other reasons,
+// such as stale data, belong to no group.
 type refusalGroup struct {
 	rule      string // empty for listings
 	condition string // see hashCondition

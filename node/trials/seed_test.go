@@ -3,7 +3,7 @@ package trials
 import (
 	"flag"
 
-	_ "pgregory.net/rapid" // has the flag
+	_ "pgregory.net/rapid" // defines the flag rapid.seed
 )
 
 // Fix the seed so that property tests are reproducible. Pass -rapid.seed=0 for random values.

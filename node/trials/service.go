@@ -102,13 +102,13 @@ func requestTimeLimit(req timeRangeRequest) time.Duration {
 }
 
 // processAnswers feeds the answers that this node recorded for an institution to processor. It
-// records in reach which part of the requested range was covered.
+// fills in reach to say which part of the requested range was covered.
 func (s *Service) processAnswers(ctx context.Context, institution string, req timeRangeRequest, processor answerProcessor, reach *apiv1.Reach) error {
 	archive, started := s.answers.Archive, s.Now()
 	reach.ToMs = cmp.Or(req.GetToMs(), started.UnixMilli()+1)
 	hasWorkedFor := func(d time.Duration) bool { return s.Now().Sub(started) >= d }
 	limit := capToDeadline(ctx, requestTimeLimit(req))           // shorter if we had to wait for another trial
-	isLate := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third for the outcomes
+	isLate := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third of the time for the outcomes
 	throttle := pacer{ctx: ctx, workStart: time.Now()}
 	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
 		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.Add(d)) },
@@ -117,7 +117,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	if err != nil {
 		return err
 	}
-	walk.From = coveredFrom // skip the outcomes of uncovered answers
+	walk.From = coveredFrom // skip the outcomes of answers that were not read
 	keepGoing := func() bool {
 		reach.OutcomesCut = reach.OutcomesCut || throttle.step() != nil || throttle.steps%64 == 0 && hasWorkedFor(limit)
 		return !reach.OutcomesCut
@@ -411,7 +411,7 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker
 	if len(parts) == 0 {
 		return nil, nil, noResultError(missing)
 	}
-	return parts, missing, nil // this node records no decisions, so nothing is missing
+	return parts, missing, nil // this node records no decisions, so it is not listed as missing
 }
 
 // noResultError returns the error for the case that this node records no decisions and no sibling

@@ -40,7 +40,7 @@ func (s *Service) compileVersion(version uint32) *rules.Program {
 func stagedID(id string, version uint32) string { return fmt.Sprintf("%s@%d", id, version) }
 
 // AddStaged adds rows for the rules of a staged set that differ from the active rules. The rows are
-// named like large@3. Their Live field counts the payments at nodes that already run the staged
+// named like large@3. A row's Live field counts the payments at nodes that already run the staged
 // set.
 func (h *Hits) AddStaged(staged *rules.Program) {
 	activeRules := map[string]*rules.Rule{}

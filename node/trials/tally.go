@@ -6,8 +6,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// payeeGroups is the number of buckets into which a count hashes its payees. The buckets give a
-// lower bound on the number of payees, and an upper bound on the payments of any one payee.
+// payeeGroups is the number of buckets over which a count spreads its payments, by the hash of
+// their payee. The buckets give a lower bound on the number of payees, and an upper bound on the
+// payments of any one payee.
 const payeeGroups = 256
 
 func addPayment(c *apiv1.Count, key uint64, payee uint8) {

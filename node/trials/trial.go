@@ -38,7 +38,7 @@ type untestableRules struct {
 	payments *apiv1.Count
 }
 
-// example is a candidate for the result's list of example payments.
+// example is a payment that may be shown as an example in the result.
 type example struct {
 	position int32
 	*apiv1.TrialExample
@@ -244,7 +244,7 @@ func (t *Trial) chooseExamples() []*apiv1.TrialExample {
 	for _, e := range t.examples {
 		payment := &t.entries[e.position]
 		if isStopping(payment.activeAdvice) || !isStopping(payment.triedAdvice) {
-			continue // the active set stops another answer to this payment
+			continue // the active set stopped this payment in another answer
 		}
 		e.Advice, e.Outcome, e.Rules = payment.triedAdvice.String(), outcomeNames[cmp.Or(payment.finding.result, payment.authorization.result)], nil
 		for _, rule := range t.combinations[payment.triedRules] {

@@ -12,11 +12,11 @@ import (
 // answerCounts holds payment counts, indexed by advice.
 //
 // The second half of the array counts uncertain answers. An answer is uncertain if it is strict
-// only because the node's data was stale or damaged, or because a field was unreadable. Such
-// answers are shown to users. They say nothing about lists and rules, so they are ignored when
-// looking for an unusual share of stopped payments.
+// only because the node's data was stale or damaged, or because a field was unreadable. Users see
+// the counts of such answers. But these answers say nothing about listings and rules, so they are
+// ignored when looking for an unusual share of stopped payments.
 //
-// Nodes of an older release neither write nor read the second half.
+// Nodes of older releases use only the first half of the array.
 type answerCounts [2 * firstUncertain]uint64
 
 const firstUncertain = risk.Deny + 1
@@ -137,8 +137,8 @@ func (k *Keeper) lookupCounter(institution string) *counter {
 	return k.counters[institution]
 }
 
-// Count records the answers to one request, indexed by advice. Uncertain answers are ignored when
-// looking for an unusual share of stopped payments.
+// Count records how many answers with each advice one request received. Uncertain answers are
+// ignored when looking for an unusual share of stopped payments.
 func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]uint32) {
 	c := k.lookupCounter(institution)
 	if c == nil {

@@ -8,7 +8,7 @@ import (
 // IDs of inbox entries.
 const (
 	stoppedEntryID = "payments-stopped"
-	doubtedEntryID = "listings-doubted" // at the hub, followed by the reporter ID
+	doubtedEntryID = "listings-doubted" // a suspect import; the hub appends the reporter ID
 )
 
 // causeSearchInterval is the minimum number of seconds between two searches for the cause of an
@@ -62,7 +62,7 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 
 // staleEntryStart returns the inbox entry's start time in Unix seconds if the entry is out of date,
 // and zero otherwise. An entry is out of date if its import has grown, or if the share of stopped
-// payments has risen by half.
+// payments is now at least 1.5 times the share in the entry.
 func (k *Keeper) staleEntryStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
 	e := k.inbox.Get(stoppedEntryID)
 	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeaf(mainCause.importRun) != period.Import {

@@ -64,8 +64,8 @@ func (h *hints) open(records *shared.Store) (err error) {
 // Record ID prefixes. The last two are used only on the hub's nodes.
 const (
 	unsentPrefix   = "noticed/"  // REPORTER/TIME: a hint not yet sent to the hub
-	hintPrefix     = "hint/"     // REPORTER/TIME/SENDER: start time of the import
-	reporterPrefix = "reporter/" // INSTITUTION: its claimed reporter ID
+	hintPrefix     = "hint/"     // REPORTER/TIME/SENDER: holds the start time of the import
+	reporterPrefix = "reporter/" // INSTITUTION: holds the reporter ID that it claims
 )
 
 // recordHint queues a hint about an import. The queue is shared, so any node of the institution may
@@ -170,8 +170,8 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 	return nil
 }
 
-// refreshDoubtedEntry creates or updates the inbox entry about the import that was in progress at
-// unixMillis. Once the import has finished, further calls do nothing.
+// refreshDoubtedEntry creates or updates the inbox entry about the suspect ("doubted") import that
+// was in progress at unixMillis. Once the import has finished, further calls do nothing.
 func (k *Keeper) refreshDoubtedEntry(reporter risk.ID, unixMillis int64, reporterName string) error {
 	importKey, now := reporter.String()+strconv.FormatInt(unixMillis, 10), k.Now().UnixMilli()
 	if k.hints.finishedImports[importKey] {
@@ -231,7 +231,7 @@ func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error)
 	})
 	for i, node := range nodesToProbe {
 		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
-		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // an error means not a hub node, or an old release
+		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // these errors mean that it is not a hub node, or runs an old release
 			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}

@@ -14,9 +14,9 @@ import (
 // Record ID prefixes. The prefix is followed by the institution and, except for periodsPrefix, by
 // the node.
 const (
-	recentPrefix  = "recent/" // a lastHour
-	hourPrefix    = "hour/"   // answerCounts; the ID ends with the start of the hour
-	stopsPrefix   = "stops/"  // sampled stopped payments during a rise
+	recentPrefix  = "recent/" // holds a lastHour
+	hourPrefix    = "hour/"   // holds answerCounts; the ID ends with the start of the hour
+	stopsPrefix   = "stops/"  // holds a sample of the payments stopped during a rise
 	periodsPrefix = "spells/"
 )
 
@@ -95,8 +95,8 @@ func (hist *history) addHour(hourStart int64, a *answerCounts) {
 
 // lastUsualTime returns a time before riseStart at which the share of stopped payments was still
 // usual. It picks the latest hour that had payments and started at least an hour before riseStart.
-// That hour may be much earlier, because a bad import can go unnoticed through a night without
-// payments.
+// That hour can be long before riseStart: after a bad import at night, the share rises only once
+// payments resume.
 func (hist *history) lastUsualTime(riseStart int64) int64 {
 	cutoff := riseStart - hourSeconds
 	for _, h := range slices.Backward(hist.hours) {

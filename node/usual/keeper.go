@@ -44,7 +44,7 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
-// Keeper compares the share of stopped payments with the last week.
+// Keeper compares the share of stopped payments with the share during the last week.
 type Keeper struct {
 	apiv1.UnimplementedHintsServer
 	apiv1.UnimplementedCountsServer
@@ -84,7 +84,8 @@ func (l *errorLogger) logOnce(log *slog.Logger, message string, err error) {
 }
 
 const (
-	// countInterval is short, so that payments before and after a change are counted separately.
+	// countInterval is how often the counters are read. It is short, so that payments before and
+	// after a change to the listings or rules end up in different buckets.
 	countInterval = time.Second
 	// countsPerComparison is the number of count intervals between two comparisons.
 	countsPerComparison = 5
@@ -222,7 +223,8 @@ func (k *Keeper) compare(institution string, now int64, hist *history) error {
 }
 
 // stopsSince returns one stopped payment per payee, drawn from all of the institution's nodes. It
-// also publishes this node's sample, because each node sees only some of the payees.
+// also shares this node's sample with the other nodes, because each node sees only some of the
+// payees.
 func (k *Keeper) stopsSince(institution string, since, now int64, hist *history) ([]stoppedPayment, error) {
 	if localStops := k.stops[institution]; len(localStops) > 0 {
 		if err := k.records.Put(encodeRecord(stopsPrefix+institution+"/"+k.ID.String(), localStops, now, hourSeconds)); err != nil {

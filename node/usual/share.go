@@ -12,8 +12,8 @@ const (
 	hourSeconds   = 60 * minuteSeconds
 	daySeconds    = 24 * hourSeconds
 	weekSeconds   = 7 * daySeconds
-	// cooldownSeconds is how long the per-minute share must stay below the limit for an unusual
-	// period to end.
+	// cooldownSeconds is how long the per-minute share must stay below the limit before an unusual
+	// period ends.
 	cooldownSeconds = 5 * minuteSeconds
 )
 
@@ -109,8 +109,8 @@ type unusualPeriod struct {
 	To    int64   `json:"to"`
 	Limit float64 `json:"limit"` // the lowest unusual share
 
-	// CountsBefore and UsualShare are the baseline that this period was compared with. The next
-	// period reuses them if there are too few other usual payments.
+	// CountsBefore and UsualShare are the baseline that this period was compared with. The search
+	// for the next rise reuses them if too few payments were made outside unusual periods.
 	CountsBefore counts  `json:"before,omitzero"`
 	UsualShare   float64 `json:"usual,omitempty"`
 

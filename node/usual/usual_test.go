@@ -222,8 +222,8 @@ func TestUsualHoursCreateNoEntry(t *testing.T) {
 	}
 }
 
-// An unusual period must not mask the next. A period ends soon after its cause disappears, or after
-// a day.
+// An unusual period must not mask the next. A period ends soon after its cause disappears, and
+// after a day at the latest.
 func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)

@@ -32,8 +32,8 @@ var yearKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 
 
 type dayHours [24]answerCounts
 
-// mergeHigher sets each count in a to the maximum of a and other. Counts only grow within an hour,
-// so the higher count is the newer.
+// mergeHigher sets each count in a to the maximum of a and other. The counts of a given hour can
+// only grow, so the higher count is the newer.
 func (a *answerCounts) mergeHigher(other *answerCounts) {
 	for advice, n := range other {
 		a[advice] = max(a[advice], n)

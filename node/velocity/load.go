@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// Load reads the saved counters into memory, newest records first. It loads the remembered payments
-// before the counters, so that a payment that is retried during loading is not counted twice. Load
-// blocks until it finishes or ctx is done.
+// Load reads the saved counters into memory, newest records first. The files also record which
+// recent payments have been counted already. Load reads those first, so that a payment that is
+// retried during loading is not counted twice. Load blocks until it finishes or ctx is done.
 func (l *Log) Load(ctx context.Context) {
 	if l.restoring == nil {
 		return

@@ -46,8 +46,9 @@ const (
 	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
 	// writes.
 	syncBytes = 1 << 20
-	// savesPerPass is the maximum number of saves in one pass. A pass writes every group of
-	// counters once, whether changed or not.
+	// savesPerPass is the maximum number of saves in one pass. The counters are divided into
+	// groups. A pass writes every group once, whether changed or not, and is spread over several
+	// saves.
 	savesPerPass = 64
 	// groupsPerStep is the number of groups by which a pass advances at a time.
 	groupsPerStep = 16
@@ -57,7 +58,7 @@ const (
 	// maxFileAge is the age at which even a small file is rotated, so that expired counters also
 	// leave a quiet node's disk.
 	maxFileAge = 30 * 24 * time.Hour
-	// maxOlderFiles is the number of older files above which a pass is completed at once, so that
+	// If there are more than maxOlderFiles older files, the next save completes the pass, so that
 	// they can be removed. Files pile up if the process keeps restarting before it completes a
 	// pass.
 	maxOlderFiles = 8
@@ -85,8 +86,8 @@ type Log struct {
 	isFailing    bool // the last save failed
 }
 
-// Open returns a Log for dir. It must be called before the first check. It only lists the files;
-// [Log.Load] reads them.
+// Open returns a Log that saves the counters in dynamics to dir. Open must be called before the
+// first check. It only lists the files; [Log.Load] reads them.
 func Open(dir string, dynamics *check.VelocityCounters, opts Options) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err

@@ -14,7 +14,8 @@ func Millis(ms int64) time.Duration {
 	return time.Duration(min(max(ms, -limit), limit)) * time.Millisecond
 }
 
-// Scope returns the message for a scope, which is a prefix length or a number of labels.
+// Scope returns the message for a scope, which is the length of an address prefix or the number of
+// labels in a parent domain.
 func Scope(s risk.Scope) *apiv1.Scope {
 	return &apiv1.Scope{Family: uint32(s.Family), Length: uint32(s.Length)}
 }
@@ -24,7 +25,8 @@ func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }
 
-// Exit returns the message with a listing's appeal instructions, or nil if there are none.
+// Exit returns the message for a listing's appeal instructions (the subject's way off the list), or
+// nil if there are none.
 func Exit(e *risk.Exit) *apiv1.Exit {
 	if e == nil || *e == (risk.Exit{}) {
 		return nil

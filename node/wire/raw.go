@@ -17,7 +17,7 @@ type RawRequest struct {
 }
 
 // pooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
-// because its next size, a megabyte, would waste memory.
+// because the pool's next size is a megabyte, which would waste memory.
 const pooledBytes = 32 << 10
 
 func (r *RawRequest) set(data mem.BufferSlice) {
