@@ -26,7 +26,11 @@ type Order struct {
 	// is usually recorded in the escrow too, so only the larger of holdRefunds and ownRefunds
 	// counts.
 	holdRefunds int64
-	holdReturns int64 // sum of the holds returned to the buyer, even beyond the open amount
+	// lateReturns is the sum of the holds that were recorded as returned after their end. Such a record describes
+	// money that went back in another way, so it is counted together with holdRefunds.
+	lateReturns int64
+	lateSurplus int64 // the part of lateReturns for which the order had no open money
+	ownReturns  int64 // sum of the returns that were recorded in the escrow
 }
 
 // FindAddEvent returns the event with which an order was added, and the events after it. It returns nil if the order was
@@ -80,13 +84,26 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	for _, h := range holds {
 		o.applyHold(h)
 	}
-	// A hold may be marked as returned to the buyer after it has ended. If the escrow already
-	// counts that money as refunded or returned, no harm is done. But money that was both paid out
-	// to the merchant and returned to the buyer was paid twice, and counts as excess.
-	o.Excess += min(o.PaidOut, max(0, o.holdReturns+o.PaidOut-o.Amount))
+	o.Excess += o.lateExcess()
 	o.setState()
 	return o
 }
+
+// lateExcess returns how much of the late returns may have been moved twice. That is nothing if the refunds and
+// returns in the escrow cover them. Refunds that cover only a part may be other payments, so they count as excess.
+func (o *Order) lateExcess() int64 {
+	refunds, returns := max(0, o.ownRefunds-o.holdRefunds), min(o.lateSurplus, o.ownReturns)
+	if refunds+returns >= o.lateReturns {
+		return 0
+	}
+	return refunds + o.lateSurplus - returns
+}
+
+// refundTotal returns the sum of all refunds. A refund that is recorded in both the escrow and a hold counts once.
+func (o *Order) refundTotal() int64 { return max(o.ownRefunds, o.holdRefunds+o.lateReturns) }
+
+// isLateReturn reports whether e is the return of a hold that had already ended. Its words say how the hold ended.
+func isLateReturn(e *Event) bool { return e.What == HoldReturned && e.Words != "" }
 
 // release records that the order's money is no longer kept. Only the first release takes effect, so that the task of
 // a settlement system does not change while the system works on it.
@@ -129,25 +146,31 @@ func (o *Order) apply(e *Event) {
 	}
 	o.applied = append(o.applied, e)
 	amount, total := e.Amount, &o.Refunded
-	switch refunds := max(o.ownRefunds, o.holdRefunds); e.What {
+	switch refunds := o.refundTotal(); e.What {
 	case PaidOut:
 		total = &o.PaidOut
 	case Returned:
 		total = &o.Returned
+		o.ownReturns += e.Amount
 	case HoldReturned:
 		total = &o.Returned
-		o.holdReturns += e.Amount
+		if isLateReturn(e) {
+			o.lateReturns += e.Amount
+			amount = o.refundTotal() - refunds
+		}
 	case Refunded:
 		o.ownRefunds += e.Amount
-		amount = max(o.ownRefunds, o.holdRefunds) - refunds
+		amount = o.refundTotal() - refunds
 	case HoldRefunded:
 		o.holdRefunds += e.Amount
-		amount = max(o.ownRefunds, o.holdRefunds) - refunds
+		amount = o.refundTotal() - refunds
 	}
 	moved := min(amount, o.Open)
 	*total += moved
 	o.Open -= moved
-	if movesMoney(e) { // for holds, OrderOf computes the excess
+	if isLateReturn(e) {
+		o.lateSurplus += amount - moved
+	} else if e.What != HoldRefunded {
 		o.Excess += amount - moved
 	}
 }
@@ -189,7 +212,7 @@ func (o *Order) applyHold(h *apiv1.Hold) {
 		what = HoldRefunded
 	}
 	if what != "" && h.Currency == o.Currency && o.find(what, h.Id) == nil {
-		e := &Event{Escrow: o.Escrow, Order: o.Order, What: what, Reference: h.Id, Amount: h.Held}
+		e := &Event{Escrow: o.Escrow, Order: o.Order, What: what, Reference: h.Id, Amount: h.Held, Words: h.EndedAs}
 		o.apply(e)
 		o.Unsaved = append(o.Unsaved, e)
 	}

@@ -110,7 +110,7 @@ func TestPaymentsAtTwoNodesAreShownAsExcess(t *testing.T) {
 	}
 }
 
-func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
+func TestReturnOfAnEndedHoldIsExcessUnlessTheEscrowCoversIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		events []*Event
 		want   string
@@ -118,7 +118,7 @@ func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
 	}{
 		"before the payout":      {[]*Event{{What: Delivered}}, "due 600+0+0+400 pay_out", 0},
 		"after the payout":       {[]*Event{{What: Delivered}, {What: PaidOut}}, "paid_out 0+1000+0+0", 400},
-		"after a part went back": {[]*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Delivered}, {What: PaidOut}}, "paid_out 0+700+300+0", 100},
+		"after a part went back": {[]*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Delivered}, {What: PaidOut}}, "paid_out 0+700+300+0", 400},
 		"after a decided return": {[]*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", 0},
 		"after a whole refund":   {[]*Event{{What: Refunded}}, "refunded 0+0+1000+0", 0},
 	} {
@@ -128,7 +128,7 @@ func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
 				t.Fatal(name, err)
 			}
 		}
-		o.holds = []*apiv1.Hold{{Id: "h", State: partner.Returned, Held: 400, Currency: "CNY"}}
+		o.holds = []*apiv1.Hold{{Id: "h", State: partner.Returned, EndedAs: partner.Expired, Held: 400, Currency: "CNY"}}
 		unsaved := o.state()
 		o.saveHoldEvents()
 		saved := o.state()
@@ -141,8 +141,47 @@ func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
 	}
 }
 
-// randomStep applies a random action to an order at one node. It returns the amount that the node
-// allowed the settlement system to pay out or return.
+func TestRefundAndReturnOfAHoldCountOnceOrAreExcess(t *testing.T) {
+	for name, c := range map[string]struct {
+		endedAs             string // empty if the money was returned during the hold
+		held, before, after int64  // before and after are refunds in the escrow
+		want                string
+		excess              int64
+	}{
+		"one refund, then a late return": {partner.Expired, 300, 300, 0, "kept 700+0+300+0", 0},
+		"a late return, then its refund": {partner.Released, 300, 0, 300, "kept 700+0+0+300", 0},
+		"a late return in two refunds":   {partner.Expired, 300, 100, 200, "kept 700+0+100+200", 0},
+		"a late return and more":         {partner.Expired, 300, 0, 1000, "returned 0+0+700+300", 0},
+		"a late return above the refund": {partner.Expired, 1000, 300, 0, "returned 0+0+300+700", 300},
+		"a refund during a whole hold":   {"", 1000, 300, 0, "returned 0+0+300+700", 300},
+		"a whole refund during a hold":   {"", 400, 1000, 0, "refunded 0+0+1000+0", 400},
+		"a refund beside a partial hold": {"", 300, 300, 0, "kept 400+0+300+300", 0},
+	} {
+		o := newTestOrder()
+		refund := func(amount int64, reference string) {
+			if amount == 0 {
+				return
+			}
+			if _, err := o.record(&Event{What: Refunded, Amount: amount, Reference: reference}); err != nil {
+				t.Fatal(name, err)
+			}
+		}
+		refund(c.before, "a")
+		o.holds = []*apiv1.Hold{{Id: "h", State: partner.Returned, EndedAs: c.endedAs, Held: c.held, Currency: "CNY"}}
+		o.saveHoldEvents()
+		refund(c.after, "b")
+		withHold := o.state()
+		o.holds = nil // the hold was deleted
+		for _, got := range []*Order{withHold, o.state()} {
+			if summary(got) != c.want || got.Excess != c.excess {
+				t.Errorf("%s: %q with the excess %d; want %q with %d", name, summary(got), got.Excess, c.want, c.excess)
+			}
+		}
+	}
+}
+
+// randomStep does something to an order at one node. It returns the amount that the node has let the settlement
+// system pay out or return.
 func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returned int64) {
 	switch random.IntN(10) {
 	case 0:
@@ -154,8 +193,9 @@ func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returne
 			o.holds = append(o.holds, &apiv1.Hold{Id: fmt.Sprint(random.Uint64()), State: partner.Held, Held: 1 + random.Int64N(open), Currency: "CNY"})
 		}
 	case 2:
-		if n := len(o.holds); n > 0 && o.holds[n-1].State == partner.Held {
+		if n, open := len(o.holds), o.state().Open; n > 0 && o.holds[n-1].State == partner.Held {
 			o.holds[n-1].State, o.holds[n-1].Reason = []string{partner.Returned, partner.Released, partner.Expired}[random.IntN(3)], "refunded"
+			o.holds[n-1].Held = min(o.holds[n-1].Held, open) // the acquirer corrects the hold after a refund
 		}
 	case 3:
 		o.saveHoldEvents()

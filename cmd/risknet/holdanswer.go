@@ -50,9 +50,9 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	return cmd
 }
 
-// warnOfPayout warns if an escrow has already paid money from the hold's order to the merchant.
-// This is only a warning, because the acquirer can recover the money from the merchant's balance.
-// Nothing is printed if the node or the profile has no access to escrows.
+// warnOfPayout warns if an escrow has paid money of a hold out to the merchant, or back to the buyer. The answer is
+// not refused, because the acquirer can take the money from the merchant's balance. A node or a profile without escrows
+// gives no warning.
 func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
 	if err != nil || len(list) == 0 {
@@ -61,6 +61,8 @@ func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
 		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; what goes back to the payer is paid twice, unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
+	} else if o.Excess > 0 {
+		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
 	}
 }
 
