@@ -73,7 +73,8 @@ func (c *Console) showEscrow(v *visit, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page := &escrowView{Escrow: found, Form: v.PostForm, Fault: v.explainError(formErr), CanDecide: c.canWrite() && escrow.NeedsDecision(found, v.now().UnixMilli()),
+	now := v.now().UnixMilli()
+	page := &escrowView{Escrow: found, Form: v.PostForm, Fault: v.explainError(formErr), CanDecide: c.canWrite() && (escrow.NeedsDecision(found, now) || escrow.ExpiresSoon(found, now)),
 		HasExcess: slices.ContainsFunc(found.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 })}
 	if page.Notice, err = node.EscrowNotice(v.Context(), &apiv1.GetEscrowNoticeRequest{Id: found.Id, Language: v.either("en", "zh")}); err != nil {
 		return err

@@ -150,11 +150,14 @@ func (s *State) ValidateTakesOrders() error {
 	return s.ValidateNotEnded()
 }
 
-// ValidateDecision returns an error if a person may not decide about the orders now. Until a
-// decision is allowed, the merchant has time to deliver, and only a delivery releases an order's
-// money.
-func (s *State) ValidateDecision(now int64) error {
-	from := s.Start.AtMs + (DecideAfter - DecideAhead).Milliseconds()
+// ValidateDecision returns an error unless a person can decide about orders now. Before that, the merchant has time
+// to deliver, and only a delivery pays an order out. expiresAt is when the escrow's listings expire, or zero. The
+// merchant gets all kept money then, so a decision is possible as soon as the inbox warns of the expiry.
+func (s *State) ValidateDecision(now, expiresAt int64) error {
+	from := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecideAhead.Milliseconds()
+	if expiresAt != 0 {
+		from = min(from, expiresAt-ExpiryAhead.Milliseconds())
+	}
 	if s.End == nil && now < from {
 		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
 			"id: a person can decide from %s on; until then an order is paid out when the buyer's institution or the carrier confirms its delivery. risknet escrow end ends the whole escrow", formatTime(from))

@@ -41,8 +41,8 @@ func explainEscrow(e *apiv1.InboxEntry) []Text {
 		return []Text{Textf("decide by %[2]s about %[1]s without a delivery: pay out, return to the buyers, or keep with a reason and a new date: risknet escrow decide %[3]s pay|return|keep",
 			"%[1]s仍未确认送达，请于 %[2]s 前决定：结算给商户、退回付款人，或说明理由后继续监管：risknet escrow decide %[3]s pay|return|keep", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_expiring":
-		return []Text{Textf("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports",
-			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 届时结束，未确认送达的 %[1]s将结算给商户。如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期", orders, formatUTC(e.DueMs), e.Escrow)}
+		return []Text{Say("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports. Or decide before then: risknet escrow decide %[3]s pay|return",
+			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 届时结束，未确认送达的 %[1]s将结算给商户。如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期。也可在到期前作出决定：risknet escrow decide %[3]s pay|return", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_due":
 		return []Text{Textf("pay out or return the money of %[1]s: risknet escrow orders %[2]s --to-do", "%[1]s待结算或退回：risknet escrow orders %[2]s --to-do", orders, e.Escrow)}
 	case e.What == "escrow_suspended":

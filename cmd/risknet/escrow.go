@@ -191,6 +191,7 @@ the escrow, the notice says that it has ended. It names no reporter.
 func newEscrowDecideCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide about the orders that are still kept after 30 days",
 		Long: `Decide about the orders that are still kept after 30 days. The inbox asks for that three days before.
+If the listings expire earlier, you can decide from seven days before their expiry.
 
   pay      the merchant gets the money
   return   the buyers get it back

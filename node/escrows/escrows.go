@@ -183,9 +183,9 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		if state.End == nil && state.DecideBy == event.UntilMs && state.Words == event.Words {
 			return nil, nil
 		}
-		return []*escrow.Event{event}, cmp.Or(state.ValidateDecision(s.now()), escrow.ValidateUntil(event.UntilMs, s.now()), validateEventCount(stored))
+		return []*escrow.Event{event}, cmp.Or(state.ValidateDecision(s.now(), s.view(stored).ExpiresAtMs), escrow.ValidateUntil(event.UntilMs, s.now()), validateEventCount(stored))
 	}
-	if err := state.ValidateDecision(s.now()); err != nil {
+	if err := state.ValidateDecision(s.now(), s.view(stored).ExpiresAtMs); err != nil {
 		return nil, err
 	}
 	if len(orders) == 0 {

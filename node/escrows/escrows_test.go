@@ -202,6 +202,22 @@ func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	n.after(4*day, "ended 2000 escrow_due escrow_ended")
 }
 
+func TestPersonCanDecideOnceTheInboxWarnsOfTheExpiry(t *testing.T) {
+	n := newTestNode(t)
+	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli()}
+	decision := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed", Orders: []string{"T-1"}}
+	n.after(12*day, "running 2000")
+	_, err := n.ChangeEscrow(t.Context(), decision)
+	n.wantError(err, "can decide from 2027-01-14")
+	n.after(day, "running 2000 escrow_expiring")
+	_, err = n.ChangeEscrow(t.Context(), decision)
+	n.must(err)
+	n.clock = n.clock.Add(8 * day)
+	n.must(n.tick())
+	n.must(n.changeOrders(escrow.Returned, "", "T-1"))
+	n.must(n.changeOrders(escrow.PaidOut, "", "T-2"))
+}
+
 func TestOnlyAWatchedMerchantGetsTheEntryThatAnEscrowIsPossible(t *testing.T) {
 	n := newTestNode(t)
 	for what, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {
