@@ -44,7 +44,8 @@ With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the colum
 ` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
 --currency give the values that a line does not have. If a line is wrong, nothing is added. You can add
 the same table again: orders that the escrow has already stay as they are. If the table has a column
-merchant, all its lines must name the same one.
+merchant, all its lines must name the same one. Orders that the table shows as failed, closed or
+refunded are left out.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
@@ -136,7 +137,7 @@ func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.R
 	for i := range columns {
 		columns[i].Required = a.defaults()[columns[i].Name] == ""
 	}
-	columns = append(columns, listfile.Field{Name: "merchant"})
+	columns = slices.Concat(columns, orderStateColumns, []listfile.Field{{Name: "merchant"}})
 	options.RefusesHiddenRows = true
 	rows, err := client.NewRowReader(in, options.WithFields(columns))
 	if err != nil {
@@ -183,6 +184,7 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 	var faults []error
 	var lines []holdLine
 	var merchant firstMerchant
+	states := orderStates{cure: escrowRefundCure}
 	file, firstLines := &holdFile{path: a.path}, map[string]int{}
 	for i := range table {
 		row := &table[i]
@@ -195,7 +197,7 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
 		}
 		if err == nil {
-			err = merchant.compare(columns, row)
+			err = cmp.Or(merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
 		}
 		if firstLines[o.Order] = row.Line; err != nil {
 			faults = append(faults, withLineNumber(columns, row.Line, err))
@@ -209,7 +211,14 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
 			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
 	}
-	return orders, file.joinLineErrors(faults)
+	if len(faults) > 0 {
+		return nil, file.joinLineErrors(faults)
+	}
+	orders = slices.DeleteFunc(orders, func(o *apiv1.NewEscrowOrder) bool { return states.leftOut[firstLines[o.Order]] })
+	if len(states.leftOut) > 0 {
+		defer note(cmd, "if a refunded order is already in the escrow, record its refund with risknet escrow refunded")
+	}
+	return orders, states.report(cmd, file.name(), len(orders))
 }
 
 // firstMerchant is the first merchant that a table names, and its line.

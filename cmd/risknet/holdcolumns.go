@@ -15,6 +15,7 @@ func (defaults *holdDefaults) openRows(in io.Reader, options client.RowOptions) 
 	for i, f := range columns {
 		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.amount == (amountFlags{}))
 	}
+	columns = append(columns, orderStateColumns...)
 	options.RefusesHiddenRows = true
 	rows, err := client.NewRowReader(in, options.WithFields(columns))
 	if err != nil {

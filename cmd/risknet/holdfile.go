@@ -20,7 +20,7 @@ import (
 var holdFileHelp = `With --file, you can request holds for many orders. The file is CSV, XLSX or NDJSON, and can have the
 columns ` + fillableColumns(fields.HoldRequestForm) + `.
 Amounts are in the currency itself, such as 500.00. The flags give the values that a line does not have.
-If a line is wrong, nothing is sent.
+If a line is wrong, nothing is sent. Orders that the table shows as failed, closed or refunded are left out.
 
 If the command is interrupted, run it again: it does not repeat requests that were sent. It does repeat a
 request that was withdrawn or has lapsed; if you do not want that, remove the line.`
@@ -117,15 +117,20 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 	}
 	noteRows(cmd, rows)
 	f.zone = rows.AssumedZone()
+	return f.readRequests(cmd, defaults, allRows)
+}
+
+// readRequests returns the requests of a table's rows, or the errors of all invalid ones.
+func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
-	lineByOrder := map[[2]string]int{}
+	lineByOrder, states := map[[2]string]int{}, orderStates{cure: holdRefundCure}
 	for i := range allRows {
 		row := &allRows[i]
-		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(rows.Columns, row, lines) {
+		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
 			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
 			break
 		}
-		request, err := defaults.readRequest(rows.Columns, row)
+		request, err := defaults.readRequest(f.header, row)
 		if err == nil {
 			key := [2]string{strings.ToLower(request.Partner), request.Order}
 			if previousLine := lineByOrder[key]; previousLine != 0 {
@@ -133,8 +138,11 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 			}
 			lineByOrder[key] = row.Line
 		}
+		if err == nil {
+			err = states.read(f.header, row, request.Amount, request.Currency)
+		}
 		if err != nil {
-			lineErrs = append(lineErrs, withLineNumber(rows.Columns, row.Line, err))
+			lineErrs = append(lineErrs, withLineNumber(f.header, row.Line, err))
 		}
 		lines = append(lines, holdLine{number: row.Line, request: request})
 	}
@@ -144,7 +152,11 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制", "order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", f.name())
 	}
-	return lines, f.joinLineErrors(lineErrs)
+	if len(lineErrs) > 0 {
+		return lines, f.joinLineErrors(lineErrs)
+	}
+	lines = slices.DeleteFunc(lines, func(l holdLine) bool { return states.leftOut[l.number] })
+	return lines, states.report(cmd, f.name(), len(lines))
 }
 
 // orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
+	const header = "订单号,金额(元),交易状态,退款金额(元)\nT-1,100,支付成功,0.00\n"
+	for _, c := range []struct{ table, orders, message string }{
+		{header + "T-2,100,已退款,\nT-3,100,已关闭,\nT-4,100,失败,-\nT-5,100,成功,100.00\n合计,500,,\n", "T-1", "4 orders left out as failed, closed or refunded: line 3, 4, 5, 6"},
+		{header + "T-2,100,成功,30\n", "", `line 3, column "退款金额(元)": refunded_amount: the order has a refund`},
+		{header + "T-2,100,已退款,-30\n", "", "clear the status and the refund"},
+		{header + "T-2,100,部分退款,\n", "", "does not say how much was refunded"},
+		{header + "T-2,100,成功,some\n", "", "refunded_amount: "},
+		{header + "T-1,100,已退款,100\n", "", "line 2 has the same number"},
+		{header + "T-2,100,待发货,\n", "T-1T-2", `treated as paid: "待发货"`},
+		{"订单号,金额,订单状态\nT-1,100,已关闭\n", "", "all orders in"},
+		{"order,amount,trade_state\nT-1,100,SUCCESS\nT-2,100,REFUND\n", "T-1", "1 order left out"},
+	} {
+		compare := func(command, orders, notes string, err error) {
+			if err != nil {
+				orders = ""
+			}
+			if orders != c.orders || !strings.Contains(fmt.Sprint(notes, err), c.message) {
+				t.Errorf("%s, %q: got %q, %q, %v", command, c.table, orders, notes, err)
+			}
+		}
+		defaults, asked, added := member2Defaults, "", ""
+		lines, notes, err := readHoldFileWithColumns(t, c.table, &defaults)
+		for _, l := range lines {
+			asked += l.request.GetOrder()
+		}
+		compare("hold ask", asked, notes, err)
+
+		add := &escrowAdd{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &tableFlags{}}
+		if err := os.WriteFile(add.path, []byte(c.table), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		cmd, out := &cobra.Command{}, &bytes.Buffer{}
+		cmd.SetErr(out)
+		cmd.SetContext(t.Context())
+		orders, err := add.readTable(cmd)
+		for _, o := range orders {
+			added += o.Order
+		}
+		compare("escrow add", added, out.String(), err)
+	}
+}
