@@ -27,7 +27,7 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
 	})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node knows no escrows; update it, or name another of your nodes")
+		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node does not support escrows; update it, or name another of your nodes")
 	}
 	return out, err
 }

@@ -90,14 +90,14 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 	}
 	if len(list) != 1 || list[0].Institution == "" {
 		return nil, bilingual.Errorf("这不是收单机构的申请；仅清算机构可登记关联，收单机构请用 risknet link yes 答复",
-			"id: is no request of an acquirer; only the hub enters links, and an acquirer answers with risknet link yes")
+			"id: this is not a request from an acquirer; only the hub enters links, and an acquirer answers with risknet link yes")
 	}
 	request := list[0]
 	if request.State == "entered" {
 		return request, nil
 	}
 	if request.State != "yes" {
-		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request does not wait for the hub (its state is %s); the acquirer has to answer yes again", request.State)
+		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request is not awaiting the hub's decision (its state is %s); the acquirer has to answer yes again", request.State)
 	}
 	item, body, err := c.newLinkItem(ctx, request)
 	if err != nil {
@@ -166,7 +166,7 @@ func linkRefusal(refusal string, request *apiv1.MerchantLink) error {
 	case risk.TooMany.String():
 		return bilingual.Errorf("该案件或该商户的关联过多；请驳回该申请，由收单机构自行报送", "id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
 	case risk.EpochClosed.String():
-		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the token key of the request is not in use any more; refuse it, and let the acquirer name its merchants again")
+		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse it, and let the acquirer name its merchants again")
 	}
 	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); it needs a key of the hub, and protocol %d", refusal, risk.LinkProtocol)
 }

@@ -52,7 +52,7 @@ func TestLinksAreDecidedInTheInbox(t *testing.T) {
 	link.State, link.Institution, link.IsOwnCode, n.entry.What = "yes", "member-2", true, "link_requested"
 	n.fakeNode = withRole(t, &fakeNode{}, "hub")
 	p = openConsole(t, n, "")
-	wantTexts(t, p.get(200, "inbox"), "member-2 says", "which is its own", "Enter the link", "Refuse: it is another merchant")
+	wantTexts(t, p.get(200, "inbox"), "member-2 says", "which is its own", "Enter the link", "Refuse: it is a different merchant")
 	p.post(200, "inbox-link/ab12", "choice", "other_merchant")
 	p.post(200, "inbox-link/ab12", "choice", "enter")
 	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(n.decisions, want) {

@@ -100,10 +100,10 @@ func (l *Listings) ValidateForEscrow() error {
 		return nil
 	case l.AreSuspended():
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录；记录恢复后方可启动资金监管",
-			"merchant: the hub has suspended a listing of it; an escrow can start when that listing is in force again")
+			"merchant: the hub has suspended one of its listings; an escrow can start when that listing is in force again")
 	case w.Origins == 0:
 		return bilingual.Errorf("该商户没有风险类型为 09、13 或 14 的有效报送；资金监管需要两个独立来源或有权机关的报送，请核对商户号",
-			"merchant: no report of risk type 09, 13 or 14 is in force about it that advises a measure; an escrow needs two independent origins or an authority, so check the merchant's number")
+			"merchant: no report in force with risk type 09, 13 or 14 advises a measure against it; an escrow needs two independent origins or an authority, so check the merchant's number")
 	case w.Origins == 1 && !w.Authority:
 		return bilingual.Errorf("仅有一个来源报送该商户（风险类型 09、13 或 14）；资金监管还需要第二个独立来源或有权机关的报送",
 			"merchant: only one origin reports it with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
@@ -112,7 +112,7 @@ func (l *Listings) ValidateForEscrow() error {
 			"merchant: the hub protects it against reports of members; an escrow needs the report of an authority")
 	}
 	return bilingual.Errorf("现有报送的权重不足（置信度 %d/1000），或仅有名称；资金监管需要更可靠的报送或有权机关的报送",
-		"merchant: its reports weigh too little (confidence %d of 1000), or have only a name; an escrow needs a stronger report, or an authority", w.Confidence)
+		"merchant: its reports are too weak (confidence %d of 1000), or identify it only by name; an escrow needs a stronger report, or an authority", w.Confidence)
 }
 
 // EndReason returns why the listings no longer permit an escrow that started at startedAt. If

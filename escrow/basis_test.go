@@ -42,9 +42,9 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 		"a member's authority":      {listingsOf(report(1, 13, authority)), "only one origin"},
 		"one reporter twice":        {listingsOf(report(1, 9), report(1, 14)), "only one origin"},
 		"a second of another type":  {listingsOf(report(1, 9), report(2, 12)), "only one origin"},
-		"a second for onboarding":   {listingsOf(report(1, 9), report(2, 9, func(s *risk.ListingDetail) { s.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
-		"a second that observes":    {listingsOf(report(1, 9), report(2, 9, func(s *risk.ListingDetail) { s.Body.Action = risk.Observe })), "only one origin"},
-		"other types":               {listingsOf(report(1, 12), report(2, 12)), "no report of risk type"},
+		"a second for onboarding":   {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
+		"a second that observes":    {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Action = risk.Observe })), "only one origin"},
+		"other types":               {listingsOf(report(1, 12), report(2, 12)), "no report in force"},
 		"a suspended second origin": {listingsOf(report(1, 9), report(2, 9, inState(risk.Suspended))), "has suspended"},
 		"a protected merchant":      {protected(listingsOf(report(1, 9), report(2, 9))), "the hub protects it"},
 	} {

@@ -48,7 +48,7 @@ func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
 	case o.Hold != "":
 		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; move no money before that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
-		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, and not %s; move the open amount", o.Order, o.money(o.Open), o.money(e.Amount))
+		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; move the open amount", o.Order, o.money(o.Open), o.money(e.Amount))
 	}
 	e.Amount = o.Open
 	return true, nil
@@ -67,9 +67,9 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 	case o.Open == 0 && o.State != Refunded:
 		return false, o.wrongState()
 	case e.Amount > refundable:
-		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, and not %s", o.Order, o.money(o.Open), o.money(e.Amount))
+		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.money(o.Open), o.money(e.Amount))
 	case e.Amount != 0 && e.Amount < refundable && o.events >= maxOrderEvents:
-		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has %d records, which is the most; only all the rest can be refunded now", o.Order, maxOrderEvents)
+		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has %d records, which is the limit; you can now only refund the whole remainder", o.Order, maxOrderEvents)
 	}
 	if e.Amount == 0 {
 		e.Amount = refundable
@@ -90,9 +90,9 @@ func (o *Order) wrongState() error {
 	case ToReturn:
 		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s goes back to the buyer, as a person has decided; return it (risknet escrow returned)", o.Order)
 	case PaidOut:
-		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so the escrow has no money of it", o.Order, o.money(o.PaidOut))
+		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.money(o.PaidOut))
 	case Returned:
-		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so the escrow has no money of it", o.Order, o.money(o.Returned))
+		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so none of its money is left in the escrow", o.Order, o.money(o.Returned))
 	}
-	return bilingual.Errorf("订单 %s 已退款，监管中已无其资金", "orders: %s was refunded, so the escrow has no money of it", o.Order)
+	return bilingual.Errorf("订单 %s 已退款，监管中已无其资金", "orders: %s was refunded, so none of its money is left in the escrow", o.Order)
 }

@@ -136,7 +136,7 @@ func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
 // ValidateNotEnded returns an error if the escrow has ended.
 func (s *State) ValidateNotEnded() error {
 	if s.End != nil {
-		return bilingual.Errorf("该资金监管已于 %s 结束；请照常结算该商户的资金", "id: the escrow has ended at %s; settle the merchant's money as usual", formatTime(s.End.AtMs))
+		return bilingual.Errorf("该资金监管已于 %s 结束；请照常结算该商户的资金", "id: the escrow ended at %s; settle the merchant's money as usual", formatTime(s.End.AtMs))
 	}
 	return nil
 }

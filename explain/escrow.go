@@ -6,14 +6,14 @@ import (
 )
 
 var escrowEnds = map[string]Text{
-	escrow.ListingWithdrawn: Textf("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
-	escrow.ListingExpired:   Textf("a listing of the merchant has expired", "该商户的名单记录已到期"),
-	escrow.ListingUndone:    Textf("a report about the merchant was undone", "关于该商户的报送已被撤回"),
-	escrow.ListingLifted:    Textf("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
-	escrow.ListingSuspended: Textf("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
-	escrow.Complaint:        Textf("a listing of the merchant does not count any more after a complaint", "经申诉，该商户的名单记录已不再有效"),
-	escrow.TooFewOrigins:    Textf("two origins or an authority do not report the merchant any more", "已不再有两个独立来源或有权机关报送该商户"),
-	escrow.ByDecision:       Textf("a person has ended it", "已由人工结束"),
+	escrow.ListingWithdrawn: Say("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
+	escrow.ListingExpired:   Say("a listing of the merchant has expired", "该商户的名单记录已到期"),
+	escrow.ListingUndone:    Say("a report about the merchant was undone", "关于该商户的报送已被撤回"),
+	escrow.ListingLifted:    Say("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
+	escrow.ListingSuspended: Say("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
+	escrow.Complaint:        Say("a listing of the merchant no longer counts after a complaint", "经申诉，该商户的名单记录已不再有效"),
+	escrow.TooFewOrigins:    Say("the merchant is no longer reported by two origins or an authority", "已不再有两个独立来源或有权机关报送该商户"),
+	escrow.ByDecision:       Say("a person has ended it", "已由人工结束"),
 }
 
 // EscrowEnd explains why an escrow has ended.

@@ -24,7 +24,7 @@ var (
 	OrderReasons = Words{{escrow.ByBuyer, "the buyer's institution has confirmed the delivery", "付款人机构已确认送达"}, {escrow.ByCarrier, "the carrier has confirmed the delivery", "承运方已确认送达"},
 		{escrow.ByDecision, "a person has decided", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
 	ConfirmationStates = Words{{escrow.Waiting, "the acquirer does not have it yet; your node keeps trying", "收单机构尚未收到，节点将继续发送"}, {escrow.Accepted, "accepted", "已接受"},
-		{escrow.UnknownOrder, "refused: no escrow there has such an order of your customers", "未接受：对方的资金监管中没有本机构客户的该笔订单"},
+		{escrow.UnknownOrder, "refused: the acquirer has no such order from your customers in escrow", "未接受：对方的资金监管中没有本机构客户的该笔订单"},
 		{escrow.TooLate, "refused: the money goes or went back to the buyer", "未接受：资金已退回或将退回付款人"}}
 )
 

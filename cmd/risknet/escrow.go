@@ -45,7 +45,7 @@ func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv
 		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: none has this id or merchant; see risknet escrow list")
+		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: there is no escrow with this id or for this merchant; see risknet escrow list")
 	}
 	return list[0], nil
 }
@@ -139,7 +139,7 @@ func newEscrowListCommand() *cobra.Command {
 
 func printEscrows(w io.Writer, list []*apiv1.Escrow) {
 	if len(list) == 0 {
-		fmt.Fprintln(w, "there is no escrow")
+		fmt.Fprintln(w, "there are no escrows")
 		return
 	}
 	var lines []table.Row
@@ -204,7 +204,7 @@ settlement system gets its task at once.
 		Example: "  risknet escrow decide 0102/4711 return --reason 'the studio has closed for good'\n  risknet escrow decide 0102/4711 pay T-7 T-8 --reason 'the courses were held'\n" +
 			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'", Args: cobra.MinimumNArgs(2)}
 	in := &apiv1.ChangeEscrowRequest{}
-	cmd.Flags().StringVar(&in.Words, "reason", "", "why you decide so; personal numbers are masked (required)")
+	cmd.Flags().StringVar(&in.Words, "reason", "", "the reason for your decision; personal numbers are masked (required)")
 	until := cmd.Flags().String("until", "", "with keep: the `date` of the next decision")
 	yes := cmd.Flags().Bool("yes", false, "do not ask before deciding about all kept orders")
 	_ = cmd.MarkFlagRequired("reason")
@@ -223,7 +223,7 @@ settlement system gets its task at once.
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 			if in.Id = v.Id; in.Change != escrow.Keep && len(in.Orders) == 0 && v.KeptOrders > 0 {
 				receiver := map[string]string{escrow.Pay: "the merchant", escrow.Return: "the buyers"}[in.Change]
-				if err := confirm(cmd, *yes, "The money of %s goes to %s. Decide so?", countText(int(v.KeptOrders), "kept order"), receiver); err != nil {
+				if err := confirm(cmd, *yes, "The money of %s goes to %s. Continue?", countText(int(v.KeptOrders), "kept order"), receiver); err != nil {
 					return err
 				}
 			}

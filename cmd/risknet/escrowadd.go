@@ -237,7 +237,7 @@ func (first *firstMerchant) compare(columns []client.Column, row *client.Row) er
 	case first.name == "":
 		*first = firstMerchant{row.Cells[i], row.Line}
 	case !strings.EqualFold(first.name, row.Cells[i]):
-		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: line %d has another one; an escrow is for one merchant, so remove the orders of all others", first.line)
+		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: differs from the one in line %d; an escrow is for one merchant, so remove the orders of all others", first.line)
 	}
 	return nil
 }

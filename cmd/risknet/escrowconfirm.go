@@ -36,7 +36,7 @@ your node stores nothing of the answer.`,
 				return err
 			}
 			return emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, "no order of your customers is open in an escrow of "+oneLine(*acquirer))
+				printEscrowOrders(w, list, "your customers have no open orders in escrow at "+oneLine(*acquirer))
 			})
 		})
 	}
@@ -44,8 +44,8 @@ your node stores nothing of the answer.`,
 }
 
 func newEscrowConfirmCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have got their orders",
-		Long: `Confirm to an acquirer that your customers have got their orders. The acquirer then pays the merchant,
+	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have received their orders",
+		Long: `Confirm to an acquirer that your customers have received their orders. The acquirer then pays the merchant,
 so ask your customer first: a confirmation cannot be taken back.
 
 Your node signs the confirmation. If the acquirer's node is down, your node sends it later. The exit code
@@ -90,7 +90,7 @@ func newEscrowConfirmationsCommand() *cobra.Command {
 func emitConfirmations(cmd *cobra.Command, list []*apiv1.DeliveryConfirmation) error {
 	return emit(cmd, fields.Confirmation.Objects(list), func(w io.Writer) {
 		if len(list) == 0 {
-			fmt.Fprintln(w, "you have confirmed no delivery")
+			fmt.Fprintln(w, "you have not confirmed any deliveries")
 			return
 		}
 		var lines []table.Row

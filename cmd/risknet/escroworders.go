@@ -40,7 +40,7 @@ func escrowOrderText(o *apiv1.EscrowOrder) string {
 		}
 	}
 	if o.Hold != "" {
-		text += "; waits for the end of hold " + o.Hold
+		text += "; waiting for the end of hold " + o.Hold
 	}
 	if o.Excess > 0 {
 		text += "; WARNING: " + partner.Amount(o.Excess, o.Currency) + " may have been moved twice"
@@ -170,7 +170,7 @@ func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, money 
 		return 0, err
 	}
 	if len(list) == 0 {
-		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is in no escrow here; see risknet escrow orders", order)
+		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow here; see risknet escrow orders", order)
 	}
 	amount, err := money.minorUnits(list[0].Currency, "amount")
 	if err == nil && amount <= 0 {

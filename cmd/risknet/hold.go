@@ -99,6 +99,8 @@ func holdState(h *apiv1.Hold) string {
 		return "asked, answer due by " + localTimeIfSet(h.AnswerByMs)
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
 		return fmt.Sprintf("%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
+	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
+		return fmt.Sprintf("returned at %s, after it had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
 		return fmt.Sprintf("returned at %s, after it was %s at %s", localTimeIfSet(h.ReturnedAtMs), h.EndedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:

@@ -27,7 +27,7 @@ type concededHoldsJSON struct {
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {
-		note(cmd, inLocale("whether holds on the merchant's orders were withdrawn is not known: %s; see risknet inbox tail", "无法确认该商户订单的止付请求是否已撤回：%s；请查看 risknet inbox tail"),
+		note(cmd, inLocale("cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail", "无法确认该商户订单的止付请求是否已撤回：%s；请查看 risknet inbox tail"),
 			inLocale(err.Error(), bilingual.Chinese(err)))
 		return nil, err
 	}

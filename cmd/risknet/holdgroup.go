@@ -90,11 +90,11 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				open = append(open, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				note(cmd, "order %s stays held, because police or a court want it; to withdraw it too: risknet hold withdraw %s", oneLine(h.Order), h.Id)
+				note(cmd, "order %s stays held, because the police or a court requested it; to withdraw it too: risknet hold withdraw %s", oneLine(h.Order), h.Id)
 			}
 		}
 		if len(open) == 0 {
-			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: has no open request of yours; see risknet hold list --group %s", group[0].Group)
+			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: contains none of your open requests; see risknet hold list --group %s", group[0].Group)
 		}
 		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", open[0].Partner, ordersText(open)); err != nil {
 			return err

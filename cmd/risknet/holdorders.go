@@ -133,9 +133,9 @@ func (o *storedOrders) findOrders(cmd *cobra.Command, c *client.Client, template
 		case reason != "":
 			leftOut[reason]++
 		case template.Currency != "" && order.Currency != template.Currency:
-			leftOut["it has another currency"]++
+			leftOut["it is in a different currency"]++
 		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
-			leftOut["its transaction id is no number of an order"]++
+			leftOut["its transaction id is not a valid order number"]++
 		default:
 			order.Order = number
 			orders = append(orders, order)
@@ -149,7 +149,7 @@ func (o *storedOrders) findOrders(cmd *cobra.Command, c *client.Client, template
 	})
 	if len(orders) == 0 {
 		return nil, bilingual.Errorf("已保存的应答中没有该商户在此期间可止付的订单；请核对商户号和时间，或用 --file 提供订单",
-			"merchant: your stored answers have no such order of this merchant since %s; check the identifier and the time, or give the orders with --file", o.since)
+			"merchant: your stored answers contain no eligible order from this merchant since %s; check the identifier and the time, or give the orders with --file", o.since)
 	}
 	return orders, nil
 }

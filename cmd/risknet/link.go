@@ -77,7 +77,7 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 			fmt.Fprintf(w, "%s  %-7s  %s\n", oneLine(row.ID), oneLine(row.State), row.text())
 		}
 		if len(rows) == 0 {
-			fmt.Fprintln(w, inLocale("no link waits", "没有待处理的商户关联"))
+			fmt.Fprintln(w, inLocale("no links are waiting for a decision", "没有待处理的商户关联"))
 		}
 	})
 }
@@ -116,12 +116,12 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 }
 
 func newLinkListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the questions whether a merchant's number belongs to a case",
+	cmd := &cobra.Command{Use: "list", Short: "List the questions about whether a merchant's number belongs to a case",
 		Long: `If the credit code of one of your merchants is in a case, and its number is not, you are asked
 whether the number belongs to the case. Your nodes learn number and credit code from risknet inbox
 watch, and from checks with --purpose onboarding. The hub sees the requests of all acquirers.` + linkJSONHelp,
 		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
-	all := cmd.Flags().Bool("all", false, "also links about which nobody has to decide any more")
+	all := cmd.Flags().Bool("all", false, "also list links that no longer need a decision")
 	names := cmd.Flags().String("names", "", "`file` of your merchants, to show their numbers; it stays on this machine")
 	customers := customerFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -226,7 +226,7 @@ func (b *book) order(number string) *escrow.Order {
 }
 
 func unknownOrderError(number string) error {
-	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is in no escrow here; see risknet escrow orders", number))
+	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow here; see risknet escrow orders", number))
 }
 
 // list returns the escrows, the newest first.

@@ -50,7 +50,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 		}
 		if len(s.book.escrows) >= maxEscrows {
 			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
-				"merchant: %d escrows are stored, which is the most; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
+				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
 		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, earlier), escrow.Start, clause, listings.Code(), size
 		return []*escrow.Event{event}, nil
@@ -113,7 +113,7 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 
 func validateEventCount(stored *storedEscrow) error {
 	if len(stored.events) >= maxEscrowEvents {
-		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow was changed %d times, which is the most; end it, and start a new one", maxEscrowEvents)
+		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow has been changed %d times, which is the limit; end it, and start a new one", maxEscrowEvents)
 	}
 	return nil
 }

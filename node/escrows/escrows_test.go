@@ -253,7 +253,7 @@ func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 	n.states, n.ledgerSize = nil, 9
 	n.after(0, "running 2000")
 	n.ledgerSize = 11
-	n.wantError(n.add("T-3"), "the escrow has ended") // even before the next tick
+	n.wantError(n.add("T-3"), "the escrow ended at") // even before the next tick
 }
 
 func TestEscrowSurvivesANewTokenKey(t *testing.T) {
@@ -288,7 +288,7 @@ func TestRefusedCallChangesNothing(t *testing.T) {
 	n := newTestNode(t)
 	n.wantError(n.add("T-3", "13800138000"), "looks like a phone number")
 	n.wantError(n.add("T-3", "T-3"), "named twice")
-	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is in no escrow")
+	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is not in any escrow")
 	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's word does not count")
 	n.after(0, "running 2000")
 	for range 2 {

@@ -149,7 +149,7 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	code := s.Merchants.Code(acquirer)
 	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.Code(name) == code }); i >= 0 && code != s.Merchants.Code(s.Institution()) {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("该商户属于收单机构 %[1]s；只能对本机构的商户启动资金监管。本机构客户的订单可以请求止付（risknet hold ask）",
-			"merchant: is a merchant of %s; an escrow is only for your own merchants. For orders of your customers, ask for holds (risknet hold ask)", names[i]))
+			"merchant: belongs to %s; an escrow is only for your own merchants. For orders of your customers, ask for holds (risknet hold ask)", names[i]))
 	}
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }

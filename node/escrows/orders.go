@@ -93,7 +93,7 @@ func (s *Service) admitNewOrders(id string, events []*escrow.Event) (added []*es
 		return nil, nil
 	case len(s.book.orders)+len(added) > maxOrders:
 		return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 笔订单，最多 %d 笔；资金监管结束 %d 天后其订单将被删除",
-			"orders: %d are stored, and at most %d can be; the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
+			"orders: %d are stored, and the limit is %d; the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
 	}
 	return added, stored.state.ValidateTakesOrders()
 }

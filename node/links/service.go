@@ -88,7 +88,7 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		switch {
 		case link.Institution != "":
-			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: is the request of an acquirer; use risknet link enter or risknet link refuse"))
+			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: this is a request from an acquirer; use risknet link enter or risknet link refuse"))
 		case link.State == req.Answer, link.State == stateEntered && req.Answer == stateYes:
 			return false, nil
 		case link.State == stateEntered:
@@ -112,7 +112,7 @@ func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (
 	}
 	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		if link.Institution == "" || link.State != stateYes && link.State != stateRefused {
-			return false, refuse(bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），请用 risknet link list 查看", "id: is no request that waits for the hub (its state is %s); see risknet link list", link.State))
+			return false, refuse(bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），请用 risknet link list 查看", "id: this is not a request awaiting the hub's decision (its state is %s); see risknet link list", link.State))
 		}
 		link.State, link.Reason = stateRefused, req.Reason
 		return true, nil
