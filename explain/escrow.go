@@ -6,14 +6,14 @@ import (
 )
 
 var escrowEnds = map[string]Text{
-	escrow.ListingWithdrawn: Say("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
-	escrow.ListingExpired:   Say("a listing of the merchant has expired", "该商户的名单记录已到期"),
-	escrow.ListingUndone:    Say("a report about the merchant was undone", "关于该商户的报送已被撤回"),
-	escrow.ListingLifted:    Say("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
-	escrow.ListingSuspended: Say("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
-	escrow.Complaint:        Say("a listing of the merchant no longer counts after a complaint", "经申诉，该商户的名单记录已不再有效"),
-	escrow.TooFewOrigins:    Say("the merchant is no longer reported by two origins or an authority", "已不再有两个独立来源或有权机关报送该商户"),
-	escrow.ByDecision:       Say("a person has ended it", "已由人工结束"),
+	escrow.ListingWithdrawn: Textf("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
+	escrow.ListingExpired:   Textf("a listing of the merchant has expired", "该商户的名单记录已到期"),
+	escrow.ListingUndone:    Textf("a report about the merchant was undone", "关于该商户的报送已被撤回"),
+	escrow.ListingLifted:    Textf("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
+	escrow.ListingSuspended: Textf("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
+	escrow.Complaint:        Textf("a listing of the merchant no longer counts after a complaint", "经申诉，该商户的名单记录已不再有效"),
+	escrow.TooFewOrigins:    Textf("the merchant is no longer reported by two origins or an authority", "已不再有两个独立来源或有权机关报送该商户"),
+	escrow.ByDecision:       Textf("a person has ended it", "已由人工结束"),
 }
 
 // EscrowEnd explains why an escrow has ended.
@@ -41,7 +41,7 @@ func explainEscrow(e *apiv1.InboxEntry) []Text {
 		return []Text{Textf("decide by %[2]s about %[1]s without a delivery: pay out, return to the buyers, or keep with a reason and a new date: risknet escrow decide %[3]s pay|return|keep",
 			"%[1]s仍未确认送达，请于 %[2]s 前决定：结算给商户、退回付款人，或说明理由后继续监管：risknet escrow decide %[3]s pay|return|keep", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_expiring":
-		return []Text{Say("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports. Or decide before then: risknet escrow decide %[3]s pay|return",
+		return []Text{Textf("listings of the merchant expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money of %[1]s without a delivery. If the danger remains, report the merchant yourself, and ask the buyers' institutions to report it or to renew their reports. Or decide before then: risknet escrow decide %[3]s pay|return",
 			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 届时结束，未确认送达的 %[1]s将结算给商户。如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期。也可在到期前作出决定：risknet escrow decide %[3]s pay|return", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_due":
 		return []Text{Textf("pay out or return the money of %[1]s: risknet escrow orders %[2]s --to-do", "%[1]s待结算或退回：risknet escrow orders %[2]s --to-do", orders, e.Escrow)}

@@ -6,13 +6,13 @@ import (
 
 // linkReasons maps the reason why a link was refused or ended to its explanation.
 var linkReasons = map[string]Text{
-	"other_merchant":    Say("it is a different merchant", "并非同一商户"),
-	"evidence_missing":  Say("nothing shows that it is the same merchant", "缺少证明为同一商户的材料"),
-	"not_your_merchant": Say("the number belongs to another acquirer", "该商户编号属于其他收单机构"),
-	"already_listed":    Say("the reporter of the case has listed the number itself", "案件的报送机构已自行报送该商户编号"),
-	"no_case":           Say("the case is not current", "该案件已不再有效"),
-	"case_ended":        Say("the case has ended", "案件已结束"),
-	"link_ended":        Say("its listing was lifted, or a complaint has ended it", "其名单记录已解除，或因申诉而终止"),
+	"other_merchant":    Textf("it is a different merchant", "并非同一商户"),
+	"evidence_missing":  Textf("nothing shows that it is the same merchant", "缺少证明为同一商户的材料"),
+	"not_your_merchant": Textf("the number belongs to another acquirer", "该商户编号属于其他收单机构"),
+	"already_listed":    Textf("the reporter of the case has listed the number itself", "案件的报送机构已自行报送该商户编号"),
+	"no_case":           Textf("the case is not current", "该案件已不再有效"),
+	"case_ended":        Textf("the case has ended", "案件已结束"),
+	"link_ended":        Textf("its listing was lifted, or a complaint has ended it", "其名单记录已解除，或因申诉而终止"),
 }
 
 // LinkReason explains why a link was refused or has ended.
@@ -33,17 +33,17 @@ func Link(link *apiv1.MerchantLink) Text {
 		return Textf("its credit code is in the case of listing %[1]s (code %02[2]d), but its number is not. Does the number belong to this case?",
 			"该商户的统一社会信用代码属于名单记录 %[1]s 的案件（风险类型 %02[2]d），但其商户编号不在该案件中。该商户编号是否属于该案件？", link.CaseListing, link.Code)
 	case state == "no" && isRequest:
-		return Say("%[1]s has withdrawn its request", "%[1]s 已撤回申请", link.Institution)
+		return Textf("%[1]s has withdrawn its request", "%[1]s 已撤回申请", link.Institution)
 	case state == "no":
-		return Say("the number does not belong to the case of listing %[1]s; you will not be asked again", "该商户编号不属于名单记录 %[1]s 的案件，此后不再询问", link.CaseListing)
+		return Textf("the number does not belong to the case of listing %[1]s; you will not be asked again", "该商户编号不属于名单记录 %[1]s 的案件，此后不再询问", link.CaseListing)
 	case state == "yes" && isRequest && link.Reason != "":
-		return Say("%[1]s says again that one of its merchants belongs to the case of listing %[2]s (code %02[3]d). An earlier link of this number has ended, because %[4]s; ask what is new before you enter it",
+		return Textf("%[1]s says again that one of its merchants belongs to the case of listing %[2]s (code %02[3]d). An earlier link of this number has ended, because %[4]s; ask what is new before you enter it",
 			"%[1]s 再次确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）。该商户编号此前的关联已终止，原因：%[4]s；登记前请向其核实有何新情况", link.Institution, link.CaseListing, link.Code, LinkReason(link.Reason))
 	case state == "yes" && isRequest:
-		return Say("%[1]s says that one of its merchants belongs to the case of listing %[2]s (code %02[3]d); %[4]s",
+		return Textf("%[1]s says that one of its merchants belongs to the case of listing %[2]s (code %02[3]d); %[4]s",
 			"%[1]s 确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）；%[4]s", link.Institution, link.CaseListing, link.Code, explainOwner(link))
 	case state == "yes" && link.IsDelivered:
-		return Say("the hub has received your answer and will decide; the number is not listed until then", "清算机构已收到答复，待其处理；此前该商户编号不列入名单")
+		return Textf("the hub has received your answer and will decide; the number is not listed until then", "清算机构已收到答复，待其处理；此前该商户编号不列入名单")
 	case state == "yes":
 		return Textf("your node passes the answer to the hub as soon as it reaches the hub; the number is not listed until the hub has entered it",
 			"本机构节点连通清算机构后即提交答复；清算机构登记前该商户编号不列入名单")

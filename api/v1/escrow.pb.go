@@ -348,8 +348,9 @@ type EscrowOrder struct {
 	By string `protobuf:"bytes,14,opt,name=by,proto3" json:"by,omitempty"`
 	// The id of a partner's hold on this order. There is nothing to do until it ends.
 	Hold string `protobuf:"bytes,15,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Money that was recorded as moved when the order had no more. Two nodes that were cut off from each other can
-	// both accept a payment.
+	// Money that may have been moved twice, and is not in the other amounts: two nodes that were cut off from each other
+	// both accepted a payment, a hold was returned after the payout or with more than was open, or refunds cover only
+	// part of a hold that was returned after its end.
 	Excess    int64 `protobuf:"varint,16,opt,name=excess,proto3" json:"excess,omitempty"`
 	AddedAtMs int64 `protobuf:"varint,17,opt,name=added_at_ms,json=addedAtMs,proto3" json:"added_at_ms,omitempty"`
 	// Give it as after to continue. Another node, or this node after a restart, then returns everything.
@@ -1802,10 +1803,11 @@ type EscrowEvent struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Escrow string                 `protobuf:"bytes,1,opt,name=escrow,proto3" json:"escrow,omitempty"`
 	// Empty if the event is about the whole escrow.
-	Order     string `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
-	What      string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
-	AtMs      int64  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	By        string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	Order string `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
+	What  string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
+	AtMs  int64  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	By    string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	// Of hold_returned: how the hold had ended, if it was returned after its end.
 	Words     string `protobuf:"bytes,6,opt,name=words,proto3" json:"words,omitempty"`
 	Reference string `protobuf:"bytes,7,opt,name=reference,proto3" json:"reference,omitempty"`
 	Amount    int64  `protobuf:"varint,8,opt,name=amount,proto3" json:"amount,omitempty"`

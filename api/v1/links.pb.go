@@ -40,7 +40,8 @@ type MerchantLink struct {
 	// The listing of the new number, once the hub has entered it.
 	Listing string `protobuf:"bytes,8,opt,name=listing,proto3" json:"listing,omitempty"`
 	// Of refused: other_merchant, evidence_missing, not_your_merchant, already_listed or no_case. Of ended: case_ended or
-	// link_ended.
+	// link_ended. Of yes and no at the hub: link_ended if an earlier link of this number has ended and the acquirer has
+	// answered again.
 	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	// When the acquirer last answered.
 	AnsweredMs int64 `protobuf:"varint,10,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"`
