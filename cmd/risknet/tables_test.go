@@ -137,7 +137,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 // refuse the file. A table of payments must be complete, however, so the other commands read the
 // hidden rows too and print a note.
 func TestHiddenRowsAreReported(t *testing.T) {
-	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet decision outcome"}
+	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet escrow add", "risknet decision outcome"}
 	for path, command := range tableReaders {
 		rows, notes, err := command.read(tables.FilteredWorkbook(t, command.table), tableFlags{})
 		switch {
