@@ -223,8 +223,8 @@ func NewSealingKey(file string) (public []byte, err error) {
 	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
-// The message of errNoSealingKeys lists all possible readers, because without a key we cannot tell
-// whether our institution is a reader.
+// errNoSealingKeys means that the profile has no private encryption key. Its message lists all
+// possible readers, because without a key we cannot tell whether our institution is a reader.
 var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them. If you are one of them, add your institution's key file to sealing_keys; risknet key seal creates a key, but only for later texts")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails

@@ -56,7 +56,8 @@ func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.find(Refunded, e.Reference)
-	// A refund that is known only from a hold can still be recorded here, with its number.
+	// A refund that so far is known only from a hold has already reduced o.Open. It may still be
+	// recorded here under its own refund number.
 	refundable := o.Open + o.refundTotal() - o.ownRefunds
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:

@@ -180,8 +180,8 @@ func TestRefundAndReturnOfAHoldCountOnceOrAreExcess(t *testing.T) {
 	}
 }
 
-// randomStep does something to an order at one node. It returns the amount that the node has let the settlement
-// system pay out or return.
+// randomStep applies a random action to an order at one node. It returns the amount that the node
+// allowed the settlement system to pay out or return.
 func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returned int64) {
 	switch random.IntN(10) {
 	case 0:

@@ -50,9 +50,9 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	return cmd
 }
 
-// warnOfPayout warns if an escrow has paid money of a hold out to the merchant, or back to the buyer. The answer is
-// not refused, because the acquirer can take the money from the merchant's balance. A node or a profile without escrows
-// gives no warning.
+// warnOfPayout warns if an escrow has already paid money from the hold's order to the merchant or
+// the buyer. This is only a warning, because the acquirer can recover the money from the merchant's
+// balance. Nothing is printed if the node or the profile has no access to escrows.
 func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
 	if err != nil || len(list) == 0 {
