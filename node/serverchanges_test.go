@@ -79,8 +79,8 @@ func TestServersOfASnapshotMustFollowFromItsRecords(t *testing.T) {
 		{"a known voter without a record", add(all, evil), add(all, evil), ""},
 		{"a known voter without a record, and a missing voter", add(all, evil), add(all[:4], evil), ""},
 		{"an unknown server without a vote", all, add(all, watcher), ""},
-		{"only the leader", all, all[:1], "only 1 of the 5 voters"},
-		{"fewer than half", all, all[:2], "only 2 of the 5 voters"},
+		{"only the leader", all, all[:1], "only 1 of the 5 recorded voters"},
+		{"fewer than half", all, all[:2], "only 2 of the 5 recorded voters"},
 		{"an unknown voter", all, add(all, evil), "no record says so"},
 		{"a voter at a wrong address", all, add(all[:4], moved), "no record says so"},
 	} {

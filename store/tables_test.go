@@ -13,7 +13,7 @@ import (
 // not change.
 const (
 	tablesOf7 = "ACDEFGKMQRScdehijklnoprstuvwy"
-	newIn8    = "BTW" // a test of package risk also ties them to protocol 8
+	newIn8    = "BLTW" // a test of package risk also ties them to protocol 8
 )
 
 func TestTablesOfAProtocolDoNotChange(t *testing.T) {
