@@ -64,7 +64,7 @@ func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size
 		return nil, err
 	}
 	audit.LimitMemory()
-	restored, _, err := l.Session.StateAt(ctx, checkpoint, size, at, keys, audit.Options{Progress: progress})
+	restored, _, err := l.StateAt(ctx, checkpoint, size, at, keys, audit.Options{Progress: progress})
 	if err != nil {
 		return nil, err
 	}

@@ -98,7 +98,7 @@ func (c *Console) answerHoldGroup(v *visit) error {
 	}
 	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
 		Count: uint32(count), Amount: amount}
-	var err error = errNoReason
+	err := errNoReason
 	if request.Answer != partner.Refused || request.Reason != "" {
 		_, err = node.AnswerHoldGroup(v.Context(), request)
 	}

@@ -103,8 +103,8 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
 	}
-	isCompany := func(t store.TokenChange) bool { return t.Key.Kind == risk.KindCompany }
-	isRelevant := func(t store.TokenChange) bool { return isCompany(t) || t.Key.Kind == risk.KindMerchant }
+	isCompany := func(t store.TokenChange) bool { return t.Kind == risk.KindCompany }
+	isRelevant := func(t store.TokenChange) bool { return isCompany(t) || t.Kind == risk.KindMerchant }
 	if slices.ContainsFunc(transaction.Linked, isCompany) {
 		k.mustSearch.Store(true)
 	}
