@@ -77,8 +77,10 @@ func (w *work) reportFirstDay(q *Query) {
 		return
 	}
 	payment := &w.firstDay
-	*payment = FirstDayPayment{Query: q, Payer: q.PayerIndex(), Payee: q.partyIndex(risk.RolePayee), Time: w.now, Stops: payment.Stops[:0],
-		Version: w.verdict.RulesVersion, TextHash: w.verdict.RulesHash, Since: w.view.rules.activeSince, StopLimit: w.view.rules.stopLimit}
+	payment.Query, payment.Payer, payment.Payee = q, q.PayerIndex(), q.partyIndex(risk.RolePayee)
+	payment.Time, payment.Stops = w.now, payment.Stops[:0]
+	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
+	payment.Since, payment.StopLimit = w.view.rules.activeSince, w.view.rules.stopLimit
 	if w.verdict.Advice > risk.Observe && w.beforeRules <= risk.Observe && !w.isStoppedByFormer() {
 		payment.Stops = w.appendStopping(payment.Stops)
 	}

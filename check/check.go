@@ -105,11 +105,11 @@ func (w *work) reset(view *View, q *Query) {
 		limit = min(limit, q.MaxAge)
 	}
 	v := w.verdict
-	*v = risk.Verdict{
-		Advice: risk.Allow, Reasons: v.Reasons[:0], Weights: v.Weights[:0], Shadow: v.Shadow[:0],
-		RulesVersion: view.ProgramVersion, BrakedRules: view.rules.brakedRules, Head: view.Head,
-		AgeMillis: age.Milliseconds(), Stale: age > limit,
-	}
+	reasons, weights, shadow := v.Reasons[:0], v.Weights[:0], v.Shadow[:0]
+	*v = risk.Verdict{} // a literal with fields would be built elsewhere and then copied
+	v.Advice, v.Reasons, v.Weights, v.Shadow = risk.Allow, reasons, weights, shadow
+	v.RulesVersion, v.BrakedRules, v.Head = view.ProgramVersion, view.rules.brakedRules, view.Head
+	v.AgeMillis, v.Stale = age.Milliseconds(), age > limit
 	if view.Program != nil {
 		v.RulesHash = view.Program.Hash()
 	}

@@ -22,6 +22,12 @@ type fieldReader struct {
 
 var errIncomplete = errors.New("is not a complete protobuf message; encode it as the .proto files define")
 
+// start prepares an unused reader for a message. It is faster than a struct literal, which the
+// compiler would build elsewhere and then copy.
+func (f *fieldReader) start(messageName string, data []byte) {
+	f.messageName, f.rest = messageName, data
+}
+
 // next reads the next field. It returns false at the end of the message or after an error. It has a
 // fast path for the common case of a one-byte tag and fewer than 128 bytes of data.
 func (f *fieldReader) next() bool {

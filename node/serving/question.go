@@ -58,8 +58,11 @@ const maxUnreadBytes = 255
 // decode decodes a request. It refuses unknown fields, so that a caller does not wrongly assume
 // that they took effect.
 func (q *decodedRequest) decode(data []byte) error {
-	q.requestContent = requestContent{subjects: q.subjects[:0], tokens: q.tokens[:0]}
-	fields := fieldReader{messageName: "CheckRequest", rest: data}
+	subjects, tokens := q.subjects[:0], q.tokens[:0]
+	q.requestContent = requestContent{}
+	q.subjects, q.tokens = subjects, tokens
+	var fields fieldReader
+	fields.start("CheckRequest", data)
 	for fields.next() {
 		switch fields.number {
 		case 1:
@@ -94,7 +97,9 @@ func (q *decodedRequest) decode(data []byte) error {
 }
 
 func (q *decodedRequest) readPayment(data []byte) error {
-	fields, p := fieldReader{messageName: "Payment", rest: data}, &q.payment
+	var fields fieldReader
+	fields.start("Payment", data)
+	p := &q.payment
 	for fields.next() {
 		switch fields.number {
 		case 1:
@@ -153,8 +158,8 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
 	data = q.readShortTokens(data)
-	var fields fieldReader // copying a composite literal would cost 1% of a check
-	fields.messageName, fields.rest = "Subject", data
+	var fields fieldReader
+	fields.start("Subject", data)
 	for fields.next() {
 		switch fields.number {
 		case 1:
