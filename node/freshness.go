@@ -98,7 +98,9 @@ const markPoll = 10 * time.Millisecond
 // awaitMarks waits until the view reaches all marks or the next request is due. It reports whether
 // marks are still pending.
 func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, reached onReached) (isBehind bool) {
-	for i := range max(1, int(r.cfg.Stale.AskEvery/markPoll)) {
+	// Polls are not counted, because on a busy node each pause can take ten times as long.
+	nextQuestion := time.Now().Add(r.cfg.Stale.AskEvery)
+	for i := 0; i == 0 || time.Now().Before(nextQuestion); i++ {
 		index := r.viewIndex()
 		// Unlike the view, raft.Applied also counts raft's internal entries. But it reads the next
 		// log entry, which can be large, so call it only on every tenth iteration.

@@ -12,9 +12,6 @@ import (
 const (
 	// minLagToPause is the follower lag at which the leader delays imports.
 	minLagToPause = 400 * time.Millisecond
-	// pausePerReport is how long one report of such a lag delays imports. By default, a follower
-	// reports its lag every 250 ms, so the pause lasts until the follower has caught up.
-	pausePerReport = 350 * time.Millisecond
 	// maxImportDelay limits the delay of one command. An importer sends eight commands of 512
 	// reports at a time, so even a follower that lies about its lag cannot slow an import below
 	// 4,000 reports a second.
@@ -33,9 +30,11 @@ type importPace struct {
 
 // recordLag records how long a follower has been waiting to apply committed entries. It ignores a
 // lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
+//
+// Imports are paused for as long as the lag, so that the pause lasts until the follower's next report.
 func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
 	if minLagToPause <= lag && lag <= maxLag {
-		p.pausedUntil.Store(now.Add(pausePerReport).UnixNano())
+		p.pausedUntil.Store(now.Add(min(lag, maxImportDelay)).UnixNano())
 	}
 }
 
@@ -57,7 +56,7 @@ func (p *importPace) wait(ctx context.Context, now func() time.Time, signed *ris
 // remainingPause returns zero or less if imports are not paused.
 func (p *importPace) remainingPause(now time.Time) time.Duration {
 	remaining := time.Duration(p.pausedUntil.Load() - now.UnixNano())
-	if remaining > pausePerReport {
+	if remaining > maxImportDelay {
 		return 0 // the clock was set back
 	}
 	return remaining

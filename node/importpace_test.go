@@ -33,7 +33,7 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 		wantDelay time.Duration
 	}{
 		{"import, follower is up to date", commandWithItems(t, report, 512), 100 * time.Millisecond, time.Minute, 0},
-		{"import, follower catches up", commandWithItems(t, report, 512), time.Second, 300 * time.Millisecond, 250*time.Millisecond + pausePerReport},
+		{"import, follower catches up", commandWithItems(t, report, 512), 500 * time.Millisecond, 300 * time.Millisecond, 750 * time.Millisecond},
 		{"import, follower always claims a lag", commandWithItems(t, report, 512), time.Second, time.Minute, maxImportDelay},
 		{"import, follower is stuck", commandWithItems(t, report, 512), time.Hour, time.Minute, 0},
 		{"single report", commandWithItems(t, report, 1), time.Second, time.Minute, 0},
