@@ -73,19 +73,13 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 		}
 		result.WarnsPayer = true
 		switch {
-		case w.view.protocol < risk.FirstProtocolWithSettlement || isSoftenedByComplaint(&s.Listing, w.now):
+		case w.view.protocol < risk.FirstProtocolWithSettlement || !s.Listing.MayDelayMoneyAt(w.now):
 		case weight.Origins >= 2 || weight.Authority:
 			result.Delays = true
 		case len(list) == 1 || w.view.policy.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
 			w.payee.unconfirmed = append(w.payee.unconfirmed, firstReport{&s.Listing, last})
 		}
 	}
-}
-
-// isSoftenedByComplaint reports whether a listing must not affect settlement, either because the
-// hub limited it after a complaint, or because the answer to a complaint is overdue.
-func isSoftenedByComplaint(l *risk.Listing, now int64) bool {
-	return l.IsLimitedToStepUpAt(now) || l.Dispute.AtMost != 0 && l.Dispute.AtMost < risk.DelaySettlement
 }
 
 // setSettlement sets the advice for the payee's money and the warning for the payer. It returns the

@@ -18,12 +18,11 @@ type Listings struct {
 
 // counts reports whether a listing can justify an escrow. Its risk type must be one that endangers
 // prepaid money. Even then, the listing does not count if it names a victim, is not meant for
-// screening payments, or only advises observing. Nor does it count if the hub has ruled, after a
-// complaint, that it must not delay money.
-func counts(s *risk.ListingDetail) bool {
-	limit := s.Listing.Dispute.AtMost
+// screening payments, or only advises observing. Nor does it count if a complaint keeps it from
+// delaying money.
+func counts(s *risk.ListingDetail, now int64) bool {
 	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
-		s.Body.Action >= risk.StepUp && (limit == 0 || limit >= risk.DelaySettlement)
+		s.Body.Action >= risk.StepUp && s.Listing.MayDelayMoneyAt(now)
 }
 
 // weigh returns the combined weight of the listings that can justify an escrow, computed as in a
@@ -31,7 +30,7 @@ func counts(s *risk.ListingDetail) bool {
 func (l *Listings) weigh(withSuspended bool) risk.Weight {
 	var counted []*risk.ListingDetail
 	for _, s := range l.All {
-		if !counts(s) {
+		if !counts(s, l.Now) {
 			continue
 		}
 		if withSuspended && s.Listing.State == risk.Suspended {
@@ -60,7 +59,7 @@ func (l *Listings) ExpireAt() int64 {
 	}
 	var expiries []int64
 	for _, s := range l.All {
-		if counts(s) && s.ActiveAt(l.Now) {
+		if counts(s, l.Now) && s.ActiveAt(l.Now) {
 			expiries = append(expiries, s.Listing.Item.Expiry)
 		}
 	}
@@ -82,7 +81,7 @@ func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(
 func (l *Listings) Code() uint32 {
 	var mostSevere *risk.Item
 	for _, s := range l.All {
-		if item := &s.Listing.Item; counts(s) && s.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
+		if item := &s.Listing.Item; counts(s, l.Now) && s.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
 			mostSevere = item
 		}
 	}
@@ -137,9 +136,9 @@ func listingEnd(s *risk.ListingDetail, now int64) (reason string, at int64) {
 	switch state := l.StateAt(now); {
 	case l.Dispute.Freed:
 		return Complaint, max(l.EndedAt, l.ChangedAt)
-	case l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(now): // the reporter has not answered a complaint
+	case l.IsLimitedToStepUpAt(now): // an answer to a complaint is overdue
 		return Complaint, l.Dispute.Late
-	case l.Dispute.Complaint != (risk.ID{}) && !counts(s):
+	case l.Dispute.Complaint != (risk.ID{}) && !counts(s, now):
 		return Complaint, l.ChangedAt
 	case state == risk.Expired:
 		return ListingExpired, l.Item.Expiry

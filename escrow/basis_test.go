@@ -64,6 +64,9 @@ func TestEachEndOfAListingEndsTheEscrow(t *testing.T) {
 		Complaint: {
 			func(s *risk.ListingDetail) { inState(risk.LiftedError)(s); s.Listing.Dispute.Freed = true },
 			func(s *risk.ListingDetail) { s.Listing.Dispute = risk.Dispute{Late: testNow, Ends: testNow + 1000} },
+			func(s *risk.ListingDetail) { // the hub's decision is overdue
+				s.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, Late: testNow}
+			},
 			func(s *risk.ListingDetail) {
 				s.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, AtMost: risk.StepUp}
 			},

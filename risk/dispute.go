@@ -53,6 +53,13 @@ func (l *Listing) IsLimitedToStepUpAt(t int64) bool {
 	return l.Dispute.Late != 0 && t >= l.Dispute.Late
 }
 
+// MayDelayMoneyAt reports whether the listing may delay a settlement or justify an escrow at time t,
+// as far as complaints are concerned. It may not if an answer to a complaint is overdue, or if the
+// hub has capped its advice below delay_settlement.
+func (l *Listing) MayDelayMoneyAt(t int64) bool {
+	return !l.IsLimitedToStepUpAt(t) && (l.Dispute.AtMost == 0 || l.Dispute.AtMost >= DelaySettlement)
+}
+
 // isUnansweredAt reports whether the reporter's answer to a complaint is overdue at time t. The
 // listing then no longer corroborates other reporters' listings.
 func (l *Listing) isUnansweredAt(t int64) bool {
