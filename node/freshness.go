@@ -98,7 +98,7 @@ const markPoll = 10 * time.Millisecond
 // awaitMarks waits until the view reaches all marks or the next request is due. It reports whether
 // marks are still pending.
 func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, reached onReached) (isBehind bool) {
-	// Polls are not counted, because on a busy node each pause can take ten times as long.
+	// Use a deadline, not a number of polls: on a busy node, a pause can take ten times markPoll.
 	nextQuestion := time.Now().Add(r.cfg.Stale.AskEvery)
 	for i := 0; i == 0 || time.Now().Before(nextQuestion); i++ {
 		index := r.viewIndex()

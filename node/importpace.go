@@ -31,7 +31,7 @@ type importPace struct {
 // recordLag records how long a follower has been waiting to apply committed entries. It ignores a
 // lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
 //
-// Imports are paused for as long as the lag, so that the pause lasts until the follower's next report.
+// The pause is as long as the lag, up to maxImportDelay, so it lasts until the follower's next report.
 func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
 	if minLagToPause <= lag && lag <= maxLag {
 		p.pausedUntil.Store(now.Add(min(lag, maxImportDelay)).UnixNano())

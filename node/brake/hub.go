@@ -118,30 +118,13 @@ func (k *Keeper) sendToNode(ctx context.Context, node *risk.PutNode, report *api
 	return err
 }
 
-// hubNodes returns the nodes that claim to belong to the hub. The ledger does not record which
-// nodes these are, so hubNodes probes the nodes of all other institutions with an empty request. If
-// two institutions claim to be the hub, it returns an error.
-func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error) {
-	nodes, err := k.OtherNodes()
-	if err != nil {
-		return nil, err
-	}
-	nodes = slices.DeleteFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == k.Institution() })
+// hubNodes returns the reachable nodes of the hub. Only they accept an empty report.
+func (k *Keeper) hubNodes(ctx context.Context) ([]*risk.PutNode, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, errs := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.NoteBrakedResponse, error) {
+	return env.FindHubNodes(k.Env, func(conn grpc.ClientConnInterface) (*apiv1.NoteBrakedResponse, error) {
 		return apiv1.NewBrakesClient(conn).NoteBraked(ctx, &apiv1.NoteBrakedRequest{})
 	})
-	for i, node := range nodes {
-		if errs[i] != nil {
-			continue
-		}
-		if len(list) > 0 && list[0].Institution != node.Institution {
-			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which of them do", list[0].Institution, node.Institution)
-		}
-		list = append(list, node)
-	}
-	return list, nil
 }
 
 func (k *Keeper) isHubNode() bool {

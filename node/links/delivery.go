@@ -3,7 +3,6 @@ package links
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -96,33 +95,20 @@ func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.Lin
 	return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, answers)
 }
 
-// findHub returns a node of the hub. The ledger does not record which nodes belong to the hub, so findHub sends an
-// empty call to the nodes of all other institutions. If two institutions claim to be the hub, it returns an error, so
-// that no answers are sent to either.
-func (k *Keeper) findHub(ctx context.Context) (hub *risk.PutNode, err error) {
-	nodes, err := k.OtherNodes()
+// findHub returns a reachable node of the hub. Only the hub's nodes accept an empty list of links.
+func (k *Keeper) findHub(ctx context.Context) (*risk.PutNode, error) {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
+	defer cancel()
+	nodes, err := env.FindHubNodes(k.Env, func(conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
+		return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, &apiv1.LinkList{})
+	})
 	if err != nil {
 		return nil, err
 	}
-	nodes = slices.DeleteFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == k.Institution() })
-	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
-	defer cancel()
-	_, errs := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
-		return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, &apiv1.LinkList{})
-	})
-	for i, node := range nodes {
-		switch {
-		case errs[i] != nil:
-		case hub == nil:
-			hub = node
-		case hub.Institution != node.Institution:
-			return nil, fmt.Errorf("nodes of %s and of %s both claim to belong to the hub; ask the hub which of them do", hub.Institution, node.Institution)
-		}
-	}
-	if hub == nil {
+	if len(nodes) == 0 {
 		return nil, errors.New("no node of the hub responds")
 	}
-	return hub, nil
+	return nodes[0], nil
 }
 
 // saveResults records which answers the hub received or refused. It ignores results for outdated answers.

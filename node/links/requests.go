@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub stores at most maxWaitingRequests undecided requests per institution, and maxRequests in all. Answers
-// over the limit stay at the institution's nodes, which retry them.
+// For each institution, the hub stores at most maxRequests requests, of which maxWaitingRequests may be undecided.
+// Answers over the limit stay at the institution's nodes, which retry them.
 const maxWaitingRequests, maxRequests = 200, 2_000
 
 var errNotHub = status.Error(codes.FailedPrecondition, "this node does not belong to the hub")

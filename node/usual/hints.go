@@ -240,7 +240,7 @@ func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error)
 			continue
 		}
 		if len(list) > 0 && list[0].Institution != node.Institution {
-			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which of them do", list[0].Institution, node.Institution)
+			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which claim is true", list[0].Institution, node.Institution)
 		}
 		list = append(list, node)
 	}
