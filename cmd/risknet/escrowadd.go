@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,12 +21,13 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// escrowAdd holds the flags of risknet escrow add.
+// escrowAdd holds the flags of risknet escrow add, and the merchant that its table names.
 type escrowAdd struct {
 	path, paidBy, currency string
 	isDryRun               bool
 	money                  *amountFlags
 	table                  *tableFlags
+	merchant               firstMerchant
 }
 
 type escrowAddedJSON struct {
@@ -44,8 +46,8 @@ With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the colum
 ` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
 --currency give the values that a line does not have. If a line is wrong, nothing is added. You can add
 the same table again: orders that the escrow has already stay as they are. If the table has a column
-merchant, all its lines must name the same one. Orders that the table shows as failed, closed or
-refunded are left out.
+merchant, all its lines must name the escrow's merchant. Orders that the table shows as failed, closed
+or refunded are left out.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
@@ -60,6 +62,9 @@ refunded are left out.
 			return err
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+			if err := a.merchant.verify(cmd.Context(), c, v.Id, args[0]); err != nil {
+				return err
+			}
 			// A long table needs several calls. Dry-run them all before adding anything.
 			out, err := addEscrowOrders(cmd, c, v.Id, orders, a.isDryRun || len(orders) > escrow.MaxOrdersPerCall)
 			if err == nil && out.DryRun && !a.isDryRun {
@@ -137,20 +142,7 @@ func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.R
 	for i := range columns {
 		columns[i].Required = a.defaults()[columns[i].Name] == ""
 	}
-	columns = slices.Concat(columns, orderStateColumns, []listfile.Field{{Name: "merchant"}})
-	options.RefusesHiddenRows = true
-	rows, err := client.NewRowReader(in, options.WithFields(columns))
-	if err != nil {
-		return nil, err
-	}
-	rows.SetDefaultUnit(string(client.AmountsYuan))
-	for _, c := range rows.Columns {
-		title := strings.ToLower(c.Name)
-		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
-			return nil, bilingualUsage("列 %q 以分为单位，请改为以元填写，如 500.00", "column: %q is in minor units; write the amounts in the currency itself, such as 500.00", c.Name)
-		}
-	}
-	return rows, nil
+	return openOrderRows(in, options, append(columns, listfile.Field{Name: "merchant"}), a.currency)
 }
 
 func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, error) {
@@ -183,7 +175,6 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var faults []error
 	var lines []holdLine
-	var merchant firstMerchant
 	states := orderStates{cure: escrowRefundCure}
 	file, firstLines := &holdFile{path: a.path}, map[string]int{}
 	for i := range table {
@@ -197,7 +188,7 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
 		}
 		if err == nil {
-			err = cmp.Or(merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
+			err = cmp.Or(a.merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
 		}
 		if firstLines[o.Order] = row.Line; err != nil {
 			faults = append(faults, withLineNumber(columns, row.Line, err))
@@ -240,6 +231,29 @@ func (first *firstMerchant) compare(columns []client.Column, row *client.Row) er
 		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: differs from the one in line %d; an escrow is for one merchant, so remove the orders of all others", first.line)
 	}
 	return nil
+}
+
+// verify returns an error unless the table's merchant is the merchant of the escrow with the given id.
+// argument is the escrow's name on the command line. It supplies the acquirer's code if the table has
+// only the merchant's number.
+func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrowID, argument string) error {
+	if first.name == "" {
+		return nil
+	}
+	merchant := first.name
+	if acquirer, _, hasCode := strings.Cut(argument, "/"); hasCode && !strings.Contains(merchant, "/") {
+		merchant = acquirer + "/" + merchant
+	}
+	if !strings.Contains(merchant, "/") {
+		return bilingual.Errorf("第 %d 行的商户号不含收单机构代码；请用商户（如 0102/4711）而不是编号指定资金监管",
+			"merchant: line %d lacks the acquirer's code; name the escrow by its merchant, such as 0102/4711, and not by its id", first.line)
+	}
+	escrows, err := c.EscrowsOf(ctx, merchant)
+	if err != nil || slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.Id == escrowID }) {
+		return err
+	}
+	return bilingual.Errorf("第 %d 行的商户不是本项资金监管的商户；请提供该商户的订单",
+		"merchant: line %d names a merchant that this escrow is not for; give the orders of the escrow's merchant", first.line)
 }
 
 func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/fields"
 )
 
@@ -15,13 +16,18 @@ func (defaults *holdDefaults) openRows(in io.Reader, options client.RowOptions) 
 	for i, f := range columns {
 		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.amount == (amountFlags{}))
 	}
-	columns = append(columns, orderStateColumns...)
+	return openOrderRows(in, options, columns, defaults.texts["currency"])
+}
+
+// openOrderRows opens a table of orders for holds or for an escrow. currency is the value of
+// --currency, and may be empty.
+func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.Field, currency string) (*client.RowReader, error) {
 	options.RefusesHiddenRows = true
-	rows, err := client.NewRowReader(in, options.WithFields(columns))
+	rows, err := client.NewRowReader(in, options.WithFields(slices.Concat(columns, orderStateColumns)))
 	if err != nil {
 		return nil, err
 	}
-	if code, err := client.CurrencyCode(defaults.texts["currency"]); err == nil {
+	if code, err := client.CurrencyCode(currency); err == nil {
 		if err := rows.RefuseOtherCurrency(code); err != nil {
 			return nil, usageError{err}
 		}
