@@ -22,6 +22,21 @@ func (s *testServer) recoverAlone() {
 	s.start()
 }
 
+// restartIfAsked restarts the server if it has failed with ErrRestart, as a node does. A server whose
+// log is longer than the recovered one can get several images before the leader has more entries.
+func (s *testServer) restartIfAsked() {
+	s.net.t.Helper()
+	select {
+	case err := <-s.Failed():
+		if !errors.Is(err, ErrRestart) {
+			s.net.t.Fatal(err)
+		}
+		s.stop()
+		s.start()
+	default:
+	}
+}
+
 func TestRecoverWithoutAMajority(t *testing.T) {
 	for _, test := range []struct {
 		name string
@@ -284,7 +299,10 @@ func TestRunningServerFollowsARecoveredOne(t *testing.T) {
 				}
 				n.reconcile(from, n.listServers()...)
 				n.publish(from, "together")
-				n.waitUntil("the one that runs follows", func() bool { return slices.Contains(runs.machine.texts(), "together") })
+				n.waitUntil("the one that runs follows", func() bool {
+					runs.restartIfAsked()
+					return slices.Contains(runs.machine.texts(), "together")
+				})
 				n.allEqual(n.servers...)
 			})
 		})

@@ -127,7 +127,7 @@ func changeByte(path string, offset int) error {
 	if offset < 0 {
 		offset += len(b)
 	}
-	b[offset] ^= 1
+	b[offset]++ // unlike a flipped bit, a second change does not restore the byte
 	return os.WriteFile(path, b, 0o600)
 }
 
