@@ -25,8 +25,8 @@ type activeRules struct {
 	program  *rules.Program // the newest set that compiles; nil for none
 	rulesOff []RuleOff      // rules of program that are turned off
 
-	activeSince    int64          // activation time in Unix ms; 0 disables the comparison during [FirstDay]
-	stopLimit      uint32         // see [Batch]
+	activeSince    int64          // activation time in Unix ms; 0 disables the first-day comparison
+	stopLimit      uint32         // see [View.StopLimit]
 	formerSet      RuleSet        // the set before program; version 0 for none
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
 	formerProgram  *rules.Program // the compiled formerSet; nil while it is not needed
@@ -34,7 +34,7 @@ type activeRules struct {
 	amountRules    []string       // ids of rules that test the amount; see [signs]
 
 	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
-	stagedNames   map[*rules.Rule]string // what verdicts call each rule of stagedProgram
+	stagedNames   map[*rules.Rule]string // names in verdicts, such as "id@version"
 
 	periods []period // sorted by end; the last period never ends
 }
@@ -59,13 +59,14 @@ func (a *activeRules) periodAt(now int64) *period {
 	return &a.periods[i]
 }
 
-// nextRules holds the compiled rule sets of a batch that has not taken effect yet. Another
-// goroutine may brake rules in the meantime, so the braked rules are filled in only by replace.
+// nextRules holds the compiled rule sets of a [Batch] of updates that has not taken effect yet.
+// Another goroutine may brake rules in the meantime, so the braked rules are filled in only by
+// replace.
 type nextRules struct {
-	sets        activeRules  // without braked rules and periods
+	sets        activeRules  // brakedRules and periods are not set yet
 	now         int64        // Unix milliseconds
-	replaced    *activeRules // the last argument of replace; replacement is its result
-	replacement *activeRules
+	replaced    *activeRules // argument of the last call to replace
+	replacement *activeRules // result of that call
 }
 
 // compileRules compiles the rule sets of a batch. It returns nil if the batch has none, which means
@@ -158,14 +159,14 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	if a.program == nil {
 		return p
 	}
-	off, formerOff := offBefore(a.rulesOff, until), offBefore(a.formerRulesOff, until)
+	off, formerOff := rulesOffUntil(a.rulesOff, until), rulesOffUntil(a.formerRulesOff, until)
 	p.program = removeRules(a.program, slices.Concat(off, a.brakedRules))
 	p.wants.Merge(a.program.NeededFacts())
 	if a.formerProgram != nil && until <= a.activeSince+firstDay {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
 	if len(a.brakedRules) > 0 {
-		p.replacements = a.formerProgram.WithOnly(slices.DeleteFunc(a.listReplacements(), func(id string) bool {
+		p.replacements = a.formerProgram.WithOnly(slices.DeleteFunc(a.replacementIDs(), func(id string) bool {
 			return slices.Contains(off, id) || slices.Contains(formerOff, id)
 		})...)
 	}
@@ -175,10 +176,10 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	return p
 }
 
-// listReplacements returns the ids of the former set's rules that run in place of the braked rules.
-// A braked rule with a new id may have superseded rules with other ids. In that case, all rules
-// that exist only in the former set run too, so that the payments they used to stop do not pass.
-func (a *activeRules) listReplacements() []string {
+// replacementIDs returns the ids of the former set's rules that run in place of the braked rules. A
+// braked rule with a new id may have superseded rules with other ids. In that case, all rules that
+// exist only in the former set run too, so that payments that they used to stop are still stopped.
+func (a *activeRules) replacementIDs() []string {
 	ids := slices.Clone(a.brakedRules)
 	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(a.formerProgram, id) }) {
 		return ids
@@ -195,8 +196,8 @@ func hasRule(program *rules.Program, id string) bool {
 	return slices.ContainsFunc(program.Rules(), func(r *rules.Rule) bool { return r.ID == id })
 }
 
-// offBefore returns the ids of the rules that stay off until the given time or longer.
-func offBefore(off []RuleOff, until int64) (ids []string) {
+// rulesOffUntil returns the ids of the rules that stay off until the given time or longer.
+func rulesOffUntil(off []RuleOff, until int64) (ids []string) {
 	for _, ruleOff := range off {
 		if ruleOff.Until >= until {
 			ids = append(ids, ruleOff.Rule)

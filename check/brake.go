@@ -17,14 +17,14 @@ type FirstDayPayment struct {
 	Payer, Payee int
 	Time         int64 // Unix milliseconds
 	// Stops lists the ids of the active rules that stop the payment, meaning that their advice is
-	// stricter than observe. It is empty if listings or the former set would have stopped the
-	// payment anyway.
+	// stricter than observe. It is empty if a blacklist entry or the former set would have stopped
+	// the payment anyway.
 	Stops []string
 
 	Version   uint32 // of the active rule set
 	TextHash  risk.Hash
-	Since     int64  // when the set came into force, in Unix milliseconds
-	StopLimit uint32 // see [Batch]
+	Since     int64  // when the set was activated, in Unix milliseconds
+	StopLimit uint32 // see [View.StopLimit]
 }
 
 // Brake reverts the rules with the given ids to their versions in the former rule set, starting
@@ -82,7 +82,7 @@ func (w *work) reportFirstDay(q *Query) {
 	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
 	payment.Since, payment.StopLimit = w.view.rules.activeSince, w.view.rules.stopLimit
 	if w.verdict.Advice > risk.Observe && w.beforeRules <= risk.Observe && !w.isStoppedByFormer() {
-		payment.Stops = w.appendStopping(payment.Stops)
+		payment.Stops = w.appendStoppingRules(payment.Stops)
 	}
 	w.checker.config.OnFirstDayPayment(payment)
 	payment.Query = nil
@@ -101,10 +101,10 @@ func (w *work) isStoppedByFormer() bool {
 	return stopped
 }
 
-// appendStopping appends the ids of the active rules that stop the payment. If the rule set's
-// on_error advice stops payments, rules that failed count too. So does w.missedRule, a rule that
-// could not be decided because the payment has an unknown field value.
-func (w *work) appendStopping(ids []string) []string {
+// appendStoppingRules appends the ids of the active rules that stop the payment. If the rule set's
+// on_error advice stops payments, rules that failed count too. So does w.missedRule, which could
+// not be evaluated because a field of the payment has an unrecognized value.
+func (w *work) appendStoppingRules(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {
 			ids = append(ids, r.ID)

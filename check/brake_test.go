@@ -72,8 +72,8 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777", "gone deny payment.amount == 999")
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777", "fails deny 1 / (payment.amount - 5) > 2", "seen observe true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, listedPayee)
-	foreign, lookUp, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
-	foreign.Foreign, lookUp.Payment.Phase, post.Payment.Phase = &ForeignDetails{}, risk.PhasePre, risk.PhasePost
+	foreign, lookup, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
+	foreign.Foreign, lookup.Payment.Phase, post.Payment.Phase = &ForeignDetails{}, risk.PhasePre, risk.PhasePost
 	onboarding.Payment.Phase, onboarding.Payment.Purpose = risk.PhasePre, risk.PurposeOnboarding
 	pre := newPaymentQuery(5000, testPayee)
 	pre.Payment.Phase = risk.PhasePre
@@ -92,7 +92,7 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 		{"a payment that only the former set stops", newPaymentQuery(999, testPayee), nil, false},
 		{"a payment that a listing stops", newPaymentQuery(5000, listedPayee), nil, false},
 		{"a query of another institution", foreign, nil, true},
-		{"a look-up", lookUp, nil, true},
+		{"a look-up", lookup, nil, true},
 		{"a completed payment", post, nil, true},
 		{"the onboarding of a customer", onboarding, nil, true},
 	} {
@@ -127,7 +127,7 @@ func describeVerdict(v *risk.Verdict) string {
 	return strings.Join(parts, " ")
 }
 
-func TestBrakedRulesRunAsInTheFormerSet(t *testing.T) {
+func TestBrakeRevertsRulesToFormerSet(t *testing.T) {
 	former := newRuleSet(1, "utc_offset: \"+00:00\"\non_error: {pre: step_up, in: limit, post: observe}",
 		"large deny payment.amount >= 100000", "night limit payment.hour == 0", "fails deny 1 / (payment.amount - 5) > 2")
 	active := newRuleSet(2, "utc_offset: \"+08:00\"\non_error: {pre: deny, in: deny, post: deny}",
@@ -153,14 +153,14 @@ func TestBrakedRulesRunAsInTheFormerSet(t *testing.T) {
 		want     []string
 	}{
 		{"no rule is braked", textHash, nil, unbrakedAnswers},
-		{"another text is braked", risk.Hash{1}, []string{"large"}, unbrakedAnswers},
+		{"the hash does not match the active set", risk.Hash{1}, []string{"large"}, unbrakedAnswers},
 		{"one rule", textHash, []string{"large", "unheard-of"}, []string{"allow", "deny rule_error", "deny new", "step_up odd", "deny large", "deny night"}},
 		{"four rules", textHash, []string{"new", "night", "fails", "large"}, []string{"allow", "limit rule_error", "allow", "step_up odd", "deny large", "limit night"}},
 		{"the brake is released", textHash, nil, unbrakedAnswers},
 	} {
 		checker.Brake(step.textHash, step.braked)
 		if got := checkPayments(); !slices.Equal(got, step.want) {
-			t.Errorf("%s: %q, want %q", step.name, got, step.want)
+			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
 		}
 	}
 	checker.Brake(textHash, []string{"large"})
@@ -186,7 +186,7 @@ func TestRulesReplacedByABrakedRuleRunAgain(t *testing.T) {
 	checker.Brake(checker.Load().Program.Hash(), []string{"everything"})
 	for amount, want := range map[int64]risk.Advice{100: risk.Allow, 100_000: risk.Deny, 777: risk.Allow, 778: risk.Limit} {
 		if v := mustCheck(t, checker.Checker, newPaymentQuery(amount, testPayee)); v.Advice != want || !slices.Equal(v.BrakedRules, []string{"everything"}) {
-			t.Errorf("%d: %s, %v braked; want %s", amount, v.Advice, v.BrakedRules, want)
+			t.Errorf("amount %d: got %s with braked rules %v, want %s", amount, v.Advice, v.BrakedRules, want)
 		}
 	}
 }
@@ -211,7 +211,7 @@ func TestBrakeEndsWithANewTextOrAHigherStopLimit(t *testing.T) {
 		{"the set becomes active at all institutions", editBatch(func(b *Batch) { b.ActiveSince += 1000 }), true},
 		{"a lower stop limit", editBatch(func(b *Batch) { b.StopLimit = 5000 }), true},
 		{"a higher stop limit", editBatch(func(b *Batch) { b.StopLimit = 50_000 }), false},
-		{"another text", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{next, active}, active }), false},
+		{"a set with different text", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{next, active}, active }), false},
 		{"the former set becomes active again", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{former}, RuleSet{} }), false},
 		{"a set that does not compile here", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{{4, []byte("no set")}, active, former}, active }), true},
 	} {
@@ -270,8 +270,8 @@ func TestRulesCanBeBrakedAfterARestart(t *testing.T) {
 	}
 }
 
-// A rule that the hub turned off runs neither from the active set nor from the former set.
-func TestBrakedRuleThatIsOffDoesNotRun(t *testing.T) {
+// If a rule is turned off, neither its active nor its former version runs.
+func TestDisabledBrakedRuleDoesNotRun(t *testing.T) {
 	former, active := newRuleSet(1, "", "a deny payment.amount >= 1000", "b deny payment.amount >= 1000"), newRuleSet(2, "", "a deny true", "b deny true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, Off: []RuleOff{{"a", startTime + 100}}, FormerRulesOff: []RuleOff{{"b", startTime + 200}}})
 	checker.Brake(checker.Load().Program.Hash(), []string{"a", "b"})
@@ -296,7 +296,7 @@ func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 // Only the former set mentions the channel "kiosk". The active set does not know that value, so the
 // rule "web" cannot be decided and stops the payment. While that rule is braked, the payment must
 // pass again.
-func TestWordsOfTheFormerSetAreKnownWhileRulesAreBraked(t *testing.T) {
+func TestBrakedRulesRecognizeFormerFieldValues(t *testing.T) {
 	former := newRuleSet(1, "", "home observe payment.channel == \"kiosk\"", "web deny payment.channel == \"fax\"")
 	active := newRuleSet(2, "", "web deny payment.channel == \"fax\"")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
@@ -323,7 +323,7 @@ func TestPaymentsAreCountedForTheFormerSet(t *testing.T) {
 		q.Payment.TransactionID = fmt.Sprint(i)
 		mustCheck(t, checker.Checker, q)
 		if isNewlyStopped := len(checker.reported[i].Stops) > 0; isNewlyStopped != (i < 2) {
-			t.Errorf("payment %d is stopped by a new rule: %v", i, isNewlyStopped)
+			t.Errorf("payment %d: got newly stopped = %v, want the opposite", i, isNewlyStopped)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func TestStagedSetDoesNotChangeTheAdvice(t *testing.T) {
 		q := newPaymentQuery(want.amount, testPayee)
 		q.Payment.TransactionID = fmt.Sprint(i)
 		if v := mustCheck(t, checker.Checker, q); fmt.Sprint(describeVerdict(v), " ", v.Shadow) != want.verdict {
-			t.Errorf("%d: %s %v, want %s", want.amount, describeVerdict(v), v.Shadow, want.verdict)
+			t.Errorf("amount %d: got %s %v, want %s", want.amount, describeVerdict(v), v.Shadow, want.verdict)
 		}
 	}
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{staged, active}, FormerSet: active, ActiveSince: startTime})

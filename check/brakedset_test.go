@@ -14,7 +14,7 @@ import (
 
 // Braking rules reverts them to the former rule set. The result must equal a rule set in which
 // those rules were reverted by hand. The test compares answers, payment counts and explanations.
-func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
+func TestBrakeMatchesManualRevert(t *testing.T) {
 	conditions := rapid.SampledFrom([]string{"payment.amount > 5000", "payment.amount < 700", "payee.listed && payment.amount >= 100",
 		"any.listed", "1000 / payment.amount > 2", "payment.hour < 12", "payer.count_1h >= 2", "payer.amount_24h > 9000", "payee.parties_1h >= 1",
 		"payment.channel == \"APP\"", "payment.channel != \"pos\"", "payment.country in [\"CN\", \"SG\"]", "payee.codes[0] == 2", "true", "false"})
@@ -28,7 +28,7 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 			}
 			oldLine, newLine := draw("former"), draw("new")
 			activeLines = append(activeLines, newLine)
-			isInFormerSet := rapid.Bool().Draw(t, "had before")
+			isInFormerSet := rapid.Bool().Draw(t, "in former set")
 			if isInFormerSet {
 				formerLines = append(formerLines, oldLine)
 			}
@@ -55,7 +55,7 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 			q.Payment.Channel = rapid.SampledFrom([]string{"", "app", "POS", "kiosk"}).Draw(t, "channel")
 			q.Payment.Country = rapid.SampledFrom([]string{"", "CN", "SGP"}).Draw(t, "country")
 			q.Payment.Phase = rapid.SampledFrom([]risk.Phase{risk.PhasePre, risk.PhaseIn, risk.PhasePost}).Draw(t, "phase")
-			if q.Foreign = nil; rapid.Bool().Draw(t, "of another institution") {
+			if q.Foreign = nil; rapid.Bool().Draw(t, "foreign") {
 				q.Foreign = &ForeignDetails{}
 			}
 			if got, want := describeAnswer(t, brakedChecker, q), describeAnswer(t, expectedChecker, q); got != want {
@@ -109,7 +109,7 @@ func TestCheckAllocatesNothingOnTheFirstDay(t *testing.T) {
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd deny payment.amount == 777")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StagedSet: newRuleSet(3, "", "large deny true")})
 	stopCount := 0
-	checker.config.OnFirstDayPayment = func(j *FirstDayPayment) { stopCount += len(j.Stops) }
+	checker.config.OnFirstDayPayment = func(payment *FirstDayPayment) { stopCount += len(payment.Stops) }
 	checker.Brake(checker.Load().Program.Hash(), []string{"large"})
 	q, v := newPaymentQuery(777, testPayee), &risk.Verdict{}
 	check := func() {

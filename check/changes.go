@@ -4,36 +4,37 @@ import "sync/atomic"
 
 // A node can save its payment counters and the amount statistics ("habits") of payers and payees,
 // so that they survive a restart. It calls [VelocityCounters.TrackChanges] before the first check,
-// [VelocityCounters.AppendChanges] periodically, and [VelocityCounters.Restore] at the next start. None of these
-// calls blocks a check. The data is saved in chunks of limited size, called portions.
+// [VelocityCounters.AppendChanges] periodically, and [VelocityCounters.Restore] at the next start.
+// None of these calls blocks a check. The data is saved in chunks of at most [MaxPortion] bytes,
+// called portions.
 
 // dirtyBits has one bit per table entry, which is set if the entry changed since its bit was last
-// cleared by [dirtyBits.take]. A bit that is already set is not written again, so frequent payers
-// add no cost.
+// cleared by [dirtyBits.take]. A bit that is already set is not written again, which avoids
+// contention on busy entries.
 type dirtyBits []uint64
 
 func newDirtyBits(size int) dirtyBits { return make(dirtyBits, (size+bitsPerWord-1)/bitsPerWord) }
 
 const bitsPerWord = 64
 
-// set marks an entry as dirty. Call it after changing the entry. It does nothing if m is nil, as it
-// is when changes are not tracked.
-func (m dirtyBits) set(index uint64) {
+// set marks an entry as dirty. Call it after changing the entry. It does nothing if b is nil, which
+// is the case when changes are not tracked.
+func (b dirtyBits) set(index uint64) {
 	word := index / bitsPerWord
-	if word >= uint64(len(m)) {
+	if word >= uint64(len(b)) {
 		return
 	}
-	if bit := uint64(1) << (index % bitsPerWord); atomic.LoadUint64(&m[word])&bit == 0 {
-		atomic.OrUint64(&m[word], bit)
+	if bit := uint64(1) << (index % bitsPerWord); atomic.LoadUint64(&b[word])&bit == 0 {
+		atomic.OrUint64(&b[word], bit)
 	}
 }
 
 // take returns and clears one word of bits.
-func (m dirtyBits) take(word int) uint64 {
-	if atomic.LoadUint64(&m[word]) == 0 {
+func (b dirtyBits) take(word int) uint64 {
+	if atomic.LoadUint64(&b[word]) == 0 {
 		return 0
 	}
-	return atomic.SwapUint64(&m[word], 0)
+	return atomic.SwapUint64(&b[word], 0)
 }
 
 // TrackChanges starts to record changes. It must be called before the first check.
@@ -45,9 +46,9 @@ func (d *VelocityCounters) TrackChanges() {
 	}
 }
 
-// Groups returns the number of groups, which are the units of change tracking. The groups of
-// subjects come first, with 64 subjects each. They are followed by groups of 512 payments, and then
-// by groups of 64 habits.
+// Groups returns the number of groups. A group is a range of table entries that are saved together.
+// The first groups hold the counters of 64 subjects (payers or payees) each. They are followed by
+// groups of 512 payments, and then by groups of 64 habits.
 func (d *VelocityCounters) Groups() int {
 	return len(d.changed) + len(d.payments.newSets) + d.habits.groups()
 }
@@ -72,17 +73,16 @@ const MaxPortion = 1 << 17
 
 // fullPortion is the length at which a portion is closed, because another group might not fit into
 // MaxPortion.
-const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHead
+const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
 
 // AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
 // which the next portion starts. That group may be less than to, because a portion has a maximum
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// A portion normally includes only the payments of the last two minutes. It includes the payments
-// of the last day for a group that was passed to MarkGroupChanged, or whose older entries changed.
-// So call AppendChanges at least every two minutes, or call [VelocityCounters.MarkGroupChanged] for
-// all groups first.
+// A portion normally includes only the payments of the last two minutes, so call AppendChanges at
+// least that often. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all
+// groups: a marked group includes the payments of the last day.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {
@@ -103,7 +103,7 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
 	}
-	dst = appendPaymentsHead(dst, d.payments.sets)
+	dst = appendPaymentsHeader(dst, d.payments.sets)
 	headerEnd, previousSet := len(dst), uint64(0)
 	for to = min(to, habitsStart); from < to && len(dst)-start < fullPortion; from++ {
 		dst = d.payments.appendGroup(dst, from-subjectGroups, &previousSet, now)

@@ -12,8 +12,8 @@ import (
 )
 
 // A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
-// counter window is divided into eight buckets. The byte layout of each type follows. The left
-// column is a field's encoding or its size in bytes.
+// counter covers a time window, which is divided into eight buckets. The byte layout of each type
+// follows. The left column is a field's encoding or its size in bytes.
 //
 // A subjects portion is the byte 1, then for each subject
 //
@@ -21,7 +21,7 @@ import (
 //	varint  time from its last payment to this portion, in milliseconds
 //	uvarint number of amounts in its [habit]; if it is not 0:
 //	  4       currency; if the highest bit is set, the lowest 15 bits hold its letters as
-//	          in a [habitEntry], and the next 14 bits hold the [signs] of a stolen card
+//	          in a [habitEntry], and the next 14 bits hold the payer's warning [signs]
 //	  uvarint mean, as a byte-reversed float64, so that common values are short
 //	  uvarint sum of squared differences from the mean, in the same form
 //	for each window
@@ -46,10 +46,10 @@ import (
 //
 // Fixed-size numbers are little-endian.
 const (
-	subjectsPortion = 1
-	paymentsPortion = 2
-	habitsPortion   = 3
-	maxPortionHead  = 1 + binary.MaxVarintLen64
+	subjectsPortion  = 1
+	paymentsPortion  = 2
+	habitsPortion    = 3
+	maxPortionHeader = 1 + binary.MaxVarintLen64
 
 	signsShift       = letterBits * currencyLetters
 	hasSignsFlag     = 1 << 31
@@ -59,7 +59,7 @@ const (
 
 	maxBucketRecord   = 1 + 2*binary.MaxVarintLen64 + 8
 	maxSubjectRecord  = 8 + 4*binary.MaxVarintLen64 + 4 + rules.Windows*(1+bucketsPerWindow*maxBucketRecord)
-	maxPaymentsRecord = binary.MaxVarintLen64 + 1 + placesPerSet*8
+	maxPaymentsRecord = binary.MaxVarintLen64 + 1 + entriesPerSet*8
 )
 
 var errBadPortion = errors.New("is not saved data about payments")
@@ -72,18 +72,18 @@ func (d *VelocityCounters) appendSubjects(dst []byte, group int, now int64) []by
 		if index >= len(d.slots) {
 			break
 		}
-		sl, start, isComplete := &d.slots[index], len(dst), false
-		// Do not write to an empty slot, because that would make the OS allocate its page.
+		sl, start, isConsistent := &d.slots[index], len(dst), false
+		// Do not write to an empty slot, because that would make the OS allocate its memory page.
 		if atomic.LoadUint64(&sl.hash) != 0 && now-atomic.LoadInt64(&sl.last) > IdleMillis {
 			d.removeIdle(sl, now)
 			continue
 		}
-		for try := 0; try < maxAttempts && !isComplete; try++ {
+		for attempt := 0; attempt < maxAttempts && !isConsistent; attempt++ {
 			sequence := atomic.LoadUint32(&sl.sequence)
 			dst = sl.appendTo(dst[:start], now)
-			isComplete = sequence%2 == 0 && atomic.LoadUint32(&sl.sequence) == sequence
+			isConsistent = sequence%2 == 0 && atomic.LoadUint32(&sl.sequence) == sequence
 		}
-		if !isComplete {
+		if !isConsistent {
 			dst = dst[:start]
 			d.changed.set(uint64(index))
 		}
@@ -98,8 +98,8 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 	}
 	dst = binary.LittleEndian.AppendUint64(dst, hash)
 	dst = binary.AppendVarint(dst, now-last)
-	payments := atomic.LoadUint64(&sl.usualCount)
-	if dst = binary.AppendUvarint(dst, payments); payments > 0 {
+	amountCount := atomic.LoadUint64(&sl.usualCount)
+	if dst = binary.AppendUvarint(dst, amountCount); amountCount > 0 {
 		currency := atomic.LoadUint32(&sl.currency)
 		if s := atomic.LoadUint32(&sl.signs); s != 0 {
 			if letters, ok := packCurrency(currency); ok {
@@ -115,10 +115,10 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 		maskIndex := len(dst)
 		dst = append(dst, 0)
 		for age := range int64(bucketsPerWindow) {
-			number := last/bucketWidths[w] - age
-			source := &sl.windows[w][uint64(number)%bucketsPerWindow]
+			bucketNumber := last/bucketWidths[w] - age
+			source := &sl.windows[w][uint64(bucketNumber)%bucketsPerWindow]
 			current := bucket{count: atomic.LoadInt64(&source.count), amount: atomic.LoadInt64(&source.amount), parties: atomic.LoadUint64(&source.parties)}
-			if atomic.LoadInt64(&source.number) != number || current.count <= 0 {
+			if atomic.LoadInt64(&source.number) != bucketNumber || current.count <= 0 {
 				continue
 			}
 			dst[maskIndex] |= 1 << age
@@ -146,7 +146,7 @@ func (b *bucket) appendTo(dst []byte, previous *bucket) []byte {
 	return dst
 }
 
-func appendPaymentsHead(dst []byte, sets uint64) []byte {
+func appendPaymentsHeader(dst []byte, sets uint64) []byte {
 	return binary.AppendUvarint(append(dst, paymentsPortion), sets)
 }
 
@@ -168,10 +168,10 @@ func (p *paymentTable) appendGroup(dst []byte, group int, previousSet *uint64, n
 		if setsWithChanges&(marked&-marked) != 0 {
 			maxAge = maxEntryAge
 		}
-		begin := len(dst)
+		start := len(dst)
 		dst = append(binary.AppendUvarint(dst, setIndex-*previousSet), 0)
 		bitmapIndex := len(dst) - 1
-		for i, set := 0, p.setAt(setIndex); i < placesPerSet; i++ {
+		for i, set := 0, p.setAt(setIndex); i < entriesPerSet; i++ {
 			entry := atomic.LoadUint64(&set[i])
 			if age := entryAge(entry, now); entry == 0 || age > maxAge || age < -maxAge {
 				continue
@@ -180,7 +180,7 @@ func (p *paymentTable) appendGroup(dst []byte, group int, previousSet *uint64, n
 			dst = binary.LittleEndian.AppendUint64(dst, entry)
 		}
 		if dst[bitmapIndex] == 0 {
-			dst = dst[:begin]
+			dst = dst[:start]
 			continue
 		}
 		*previousSet = setIndex

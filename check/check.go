@@ -32,7 +32,7 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 		w.applyIdentityCheck(q)
 	}
 	if q.Foreign != nil {
-		q.Foreign.addRemaining(w)
+		q.Foreign.addRuleResults(w)
 	}
 	w.countPayment(q)
 	if w.period.formerProgram != nil {

@@ -130,12 +130,12 @@ type subjectPayment struct {
 	now           int64
 	amount        int64
 	currency      uint32
-	counterparty  uint64     // hash of the counterparty; 0 for none
-	hash          uint64     // hash of payment and subject; 0 if it is not identified
-	kind          risk.Kind  // kind of the subject
-	place         entryPlace // place of the entry with this hash
-	isUsual       bool       // the payment was not stopped, so it is a usual amount
-	unreadWindows uint8      // a bit for each window that no rule reads
+	counterparty  uint64        // hash of the counterparty; 0 for none
+	hash          uint64        // hash of payment and subject; 0 if it is not identified
+	kind          risk.Kind     // kind of the subject
+	place         entryPosition // place of the entry with this hash
+	isUsual       bool          // the payment was not stopped, so it is a usual amount
+	unreadWindows uint8         // a bit for each window that no rule reads
 
 	// hasUnusualAmount is set for a payer if a rule about the amount asks to stop the payment.
 	hasUnusualAmount bool
@@ -147,7 +147,7 @@ type subjectPayment struct {
 // payment, read subtracts it, so that both queries get the same answer. It returns false if the
 // subject is not known.
 func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velocity) bool {
-	if s.place = (entryPlace{}); s.hash != 0 {
+	if s.place = (entryPosition{}); s.hash != 0 {
 		s.place = d.payments.find(s.hash, s.now, s.hasID)
 	}
 	set := d.slotsOf(hash)
@@ -275,7 +275,7 @@ func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 
 // updateUsual updates a payment that was counted before. The newest answer decides whether the
 // payment was stopped, and so whether it is a usual amount.
-func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPlace) {
+func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPosition) {
 	belongs := s.isUsual && s.amount > 0
 	if belongs == (at.entry&changedHabit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^changedHabit) {
 		return

@@ -10,22 +10,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Exception is an institution's local override of the advice for some tokens (hashed identifiers).
-// An Exception records one change: the override was either set or removed. All tokens of an import
-// share one Exception, even if there are a million.
+// Exception is an institution's local override of the advice (such as allow or deny) for some
+// tokens (hashed identifiers). Each Exception value records one change, which either sets or
+// removes the override. One value can be shared by any number of tokens.
 type Exception struct {
 	Kind    risk.Kind
 	Scope   risk.Scope
 	Epoch   risk.Epoch
-	Advice  risk.Advice // 0 if the change removed the exception
+	Advice  risk.Advice // 0 if the change removed the override
 	Expires int64       // Unix milliseconds, like all times here
 	Comment string
-	// Reporter is set if the exception is tied to a listing, and identifies that listing's
-	// reporter. A tied exception applies only while the listing is current, and can only make the
-	// advice stricter.
+	// Reporter is set if the exception is tied to a listing (a blacklist entry), and identifies the
+	// institution that reported it. A tied exception applies only until the listing ends, and can
+	// only make the advice stricter.
 	//
-	// If Reporter is zero, the exception replaces the advice of all listings, unless an authority's
-	// listing justifies deny.
+	// If Reporter is zero, the exception replaces the advice of all listings, except that it cannot
+	// lift a deny that comes from a public authority's listing.
 	Reporter risk.ID
 	// Leaf is a ledger index at which the tied listing was current, or zero if unknown. A listing
 	// that was first reported after Leaf is a different listing.
@@ -35,9 +35,8 @@ type Exception struct {
 	// changed twice, the later change wins. The higher By breaks a tie.
 	Changed int64
 	By      uint64
-	// Keep is the time until which the change must be stored, even if the exception has ended.
-	// Until then, a node that was offline may come back with an older change, which this one must
-	// override.
+	// Keep is the time until which the change must be stored, even if the exception has ended. It
+	// is needed to override older changes from nodes that were offline.
 	Keep int64
 }
 
@@ -47,24 +46,24 @@ func (e *Exception) InForce(now int64) bool { return e.Advice != 0 && now < e.Ex
 // HasListing reports whether the exception is tied to a listing.
 func (e *Exception) HasListing() bool { return !e.Reporter.IsZero() }
 
-// relistMillis is the tolerated clock skew between a node and the network. It is used to match an
+// maxRelistSkewMillis is the tolerated clock skew between a node and the network. It is used to match an
 // exception to a listing by time when Leaf is unknown.
-const relistMillis = int64(time.Hour / time.Millisecond)
+const maxRelistSkewMillis = int64(time.Hour / time.Millisecond)
 
 // MayBelongToListing reports whether the exception may be tied to a given listing of e.Reporter.
 // leaf and reportedAt are the ledger index and the time of that listing's first report. If a
 // listing is lifted and its subject is reported again, the result is a different listing.
 func (e *Exception) MayBelongToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
-		return reportedAt <= e.Changed+relistMillis
+		return reportedAt <= e.Changed+maxRelistSkewMillis
 	}
 	return leaf <= e.Leaf
 }
 
 // hasCurrentListing reports whether list contains the tied listing and that listing is current.
 func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool {
-	return slices.ContainsFunc(list, func(s risk.ListingDetail) bool {
-		l := &s.Listing
+	return slices.ContainsFunc(list, func(detail risk.ListingDetail) bool {
+		l := &detail.Listing
 		return l.Reporter == e.Reporter && isCurrent(l, now) && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
 	})
 }
@@ -225,7 +224,7 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	})
 	rows = slices.CompactFunc(rows, func(a, b exceptionRow) bool { return x.compare(a, b) == 0 })
 	x.recentRows = x.merge(rows, x.recentRows)
-	if len(x.recentRows) > max(minFold, len(x.baseRows)/8) {
+	if len(x.recentRows) > max(minRowsToFold, len(x.baseRows)/8) {
 		x.fold(now)
 		return
 	}
@@ -238,8 +237,8 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	x.addToFilter(rows)
 }
 
-// minFold is the length that recentRows must exceed before a change merges it into baseRows.
-const minFold = 1024
+// minRowsToFold is the length that recentRows must exceed before a change merges it into baseRows.
+const minRowsToFold = 1024
 
 // merge merges a short sorted list of new rows into a long sorted list of old rows. If a key is in
 // both, the new row wins.

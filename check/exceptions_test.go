@@ -12,21 +12,21 @@ import (
 )
 
 // The test compares the set with a map that holds the newest change for each key.
-func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
+func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	rng := rand.New(rand.NewPCG(seed, 0))
 	c := newChecker(t, newTestSource(), 0, Config{})
 	set, model := c.EmptyExceptions(), map[Key]Exception{}
 	for now := int64(1); now < 400; now++ {
 		var changes []ExceptionChange
-		for range 1 + r.IntN(3) {
-			e := Exception{Kind: risk.Kind(1 + r.IntN(2)), Advice: risk.Advice(r.IntN(int(risk.Deny) + 1)), Changed: now - int64(r.IntN(5)), By: r.Uint64N(3),
-				Expires: now + int64(r.IntN(90)), Comment: fmt.Sprint(r.IntN(4))}
-			e.Keep = e.Expires + int64(r.IntN(50))
+		for range 1 + rng.IntN(3) {
+			e := Exception{Kind: risk.Kind(1 + rng.IntN(2)), Advice: risk.Advice(rng.IntN(int(risk.Deny) + 1)), Changed: now - int64(rng.IntN(5)), By: rng.Uint64N(3),
+				Expires: now + int64(rng.IntN(90)), Comment: fmt.Sprint(rng.IntN(4))}
+			e.Keep = e.Expires + int64(rng.IntN(50))
 			var tokens []risk.Token
-			for range r.IntN(60) {
-				k := Key{e.Kind, keyNumber(r.IntN(3000)).Token}
+			for range rng.IntN(60) {
+				k := Key{e.Kind, keyNumber(rng.IntN(3000)).Token}
 				tokens = append(tokens, k.Token)
 				if old, known := model[k]; !known || e.isNewer(&old) {
 					stored := e
@@ -40,7 +40,7 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 		}
 		set, _ = set.With(now, changes)
 		for range 20 {
-			k := Key{risk.Kind(1 + r.IntN(2)), keyNumber(r.IntN(3000)).Token}
+			k := Key{risk.Kind(1 + rng.IntN(2)), keyNumber(rng.IntN(3000)).Token}
 			want := model[k]
 			got, ok := set.find(c.hasher.fingerprint(k), k, now)
 			if ok != want.InForce(now) || ok && (got.Advice != want.Advice || got.Expires != want.Expires || got.Comment != want.Comment) {
@@ -51,7 +51,7 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 	maps.DeleteFunc(model, func(_ Key, e Exception) bool { return !e.InForce(400) })
 	for token, e := range set.All() {
 		if k := (Key{e.Kind, token}); e.InForce(400) && model[k].Changed != e.Changed {
-			t.Errorf("%v is %v, want %v", k, e, model[k])
+			t.Errorf("key %v: got %v, want %v", k, e, model[k])
 		} else {
 			delete(model, k)
 		}
@@ -63,7 +63,7 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 
 // An exception is a local override of the advice. If it is tied to a listing, it can only make the
 // advice stricter.
-func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
+func TestTiedExceptionNeverWeakensAdvice(t *testing.T) {
 	for name, reporter := range map[string]risk.ID{"without a listing": {}, "with a listing": {1}} {
 		source := newTestSource()
 		c := newChecker(t, source, 0, Config{})
@@ -88,7 +88,7 @@ func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
 			want = before
 		}
 		if err := c.Check(q, v); err != nil || v.Advice != want {
-			t.Errorf("%s: %s, want %s (%v)", name, v.Advice, want, err)
+			t.Errorf("%s: got %s, want %s (%v)", name, v.Advice, want, err)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 			Reporter: risk.ID{1}, Leaf: c.leaf, Changed: hour}, []risk.Token{k.Token}}})
 		checker.SetExceptions(set)
 		if v := mustCheck(t, checker, queryFor(k)); v.Advice != c.want {
-			t.Errorf("%s: %s, want %s", name, v.Advice, c.want)
+			t.Errorf("%s: got %s, want %s", name, v.Advice, c.want)
 		}
 	}
 }
@@ -139,15 +139,15 @@ func newMillionExceptions(tb testing.TB, c *Checker) *Exceptions {
 	return set
 }
 
-// BenchmarkCheckBesideExceptions measures a check of tokens that have no exception, with an empty
+// BenchmarkCheckWithUnrelatedExceptions measures a check of tokens that have no exception, with an empty
 // set and with a million exceptions for other tokens.
-func BenchmarkCheckBesideExceptions(b *testing.B) {
-	for _, isMillion := range []bool{false, true} {
+func BenchmarkCheckWithUnrelatedExceptions(b *testing.B) {
+	for _, hasExceptions := range []bool{false, true} {
 		c, query := newUnlistedCheck(b, numberedSource(1_000_000))
-		if isMillion {
+		if hasExceptions {
 			c.SetExceptions(newMillionExceptions(b, c))
 		}
-		b.Run(fmt.Sprintf("million=%t", isMillion), func(b *testing.B) {
+		b.Run(fmt.Sprintf("million=%t", hasExceptions), func(b *testing.B) {
 			q, v := query(), &risk.Verdict{}
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {

@@ -5,13 +5,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// ForeignDetails holds the extra data in an answer to another institution. That institution needs the data
-// to apply its local overrides (exceptions) to the answer. See Query.Foreign.
+// ForeignDetails holds extra data for a query that comes from another institution. That institution
+// needs the data to apply its own overrides (exceptions) to the answer. See Query.Foreign.
 type ForeignDetails struct {
-	// OnError is the active rule set's on_error advice.
+	// OnError is the advice that the active rule set prescribes if a rule fails.
 	OnError risk.Advice
-	// Unlisted holds the reasons that the rules would return if no subject were listed. It is
-	// filled only if a subject is listed.
+	// Unlisted holds the reasons that the rules would return if no subject were blacklisted. It is
+	// filled only if a subject is.
 	Unlisted []risk.Reason
 	// Standing holds the subjects' current listings, even those that are suspended or not shared
 	// for the query's purpose.
@@ -29,7 +29,7 @@ type ForeignListing struct {
 	Leaf       uint64 // ledger index of the first report
 }
 
-// isCurrent reports whether a listing has neither ended nor expired.
+// isCurrent reports whether a listing has neither been lifted nor expired.
 func isCurrent(l *risk.Listing, now int64) bool { return l.EndedAt == 0 && now < l.Item.Expiry }
 
 func (f *ForeignDetails) reset() { f.Unlisted, f.Standing = f.Unlisted[:0], f.Standing[:0] }
@@ -42,9 +42,9 @@ func (f *ForeignDetails) addListings(token risk.Token, list []risk.ListingDetail
 	}
 }
 
-// addRemaining sets OnError. If a subject is listed, it also fills Unlisted by running the rules
+// addRuleResults sets OnError. If a subject is listed, it also fills Unlisted by running the rules
 // again as if no subject were listed.
-func (f *ForeignDetails) addRemaining(w *work) {
+func (f *ForeignDetails) addRuleResults(w *work) {
 	f.OnError = w.errorAdvice()
 	switch {
 	case len(w.inForce) == 0:
@@ -81,6 +81,6 @@ func (f *ForeignDetails) addUnlisted(w *work, program *rules.Program, facts *rul
 
 // withoutListings returns the facts that do not depend on listings: whether the subject is present,
 // and its payment counters (Moves).
-func withoutListings(a *rules.SubjectFacts) rules.SubjectFacts {
-	return rules.SubjectFacts{Present: a.Present, Moves: a.Moves}
+func withoutListings(facts *rules.SubjectFacts) rules.SubjectFacts {
+	return rules.SubjectFacts{Present: facts.Present, Moves: facts.Moves}
 }

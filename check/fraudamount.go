@@ -8,7 +8,7 @@ import (
 )
 
 // PassedPayment is a payment that was not stopped, and whose amount was therefore added to the
-// payer's [habit].
+// payer's amount statistics ([habit]).
 type PassedPayment struct {
 	At       int64 // Unix milliseconds
 	Amount   int64 // minor units
@@ -20,7 +20,8 @@ type PassedPayment struct {
 // call and adds the amount back. Call it only when a payment's status changes, because every call
 // adjusts the habit.
 //
-// It does nothing if subject is not a payer, or if concurrent checks keep the payer's slot locked.
+// It does nothing if subject is not a payer, or if concurrent checks keep the payer's counters
+// locked.
 func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 || p.Amount <= 0 {
 		return
@@ -51,12 +52,12 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 	d.changed.set(i)
 }
 
-// mayContain reports whether amount could have been added to h. The amount may be missing, for
+// mayContain reports whether amount could have been added to h. It may never have been added, for
 // example if the node lost the payer's data after the payment. Removing it anyway would make the
 // mean or the variance far too small.
 func (h habit) mayContain(amount int64) bool {
-	const rounding = 1.001 // habitEntry stores rounded values
+	const tolerance = 1.001 // habitEntry stores rounded values
 	count, difference := float64(h.count), float64(amount)-h.mean
 	return float64(amount) < float64(h.mean*count) &&
-		float64(difference*difference)*count <= float64(h.squares*(count-1))*rounding
+		float64(difference*difference)*count <= float64(h.squares*(count-1))*tolerance
 }

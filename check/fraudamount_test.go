@@ -2,14 +2,14 @@ package check
 
 import "testing"
 
-func TestFraudIsRemovedFromTheHabit(t *testing.T) {
+func TestSetFraudUpdatesUsualAmounts(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
 		env := newSignTest(t)
 		d, key := env.checker.VelocityCounters(), newPhoneKey(1)
 		for _, amount := range []int64{900, 1000, 1100, 5000} {
 			countUsual(d, key, env.now, amount)
 		}
-		if !isInSlot {
+		if !isInSlot { // evict the payer by counting many others
 			for other := 10; other < 60; other++ {
 				countUsual(d, newPhoneKey(other), env.now+int64(other), 1)
 			}
@@ -24,11 +24,11 @@ func TestFraudIsRemovedFromTheHabit(t *testing.T) {
 			{"a fraud that this node has not counted", 7000, "CNY", true, 4, 2000},
 			{"a fraud in another currency", 5000, "USD", true, 4, 2000},
 			{"a fraud", 5000, "RMB", true, 3, 1000},
-			{"the correction of the fraud", 5000, "CNY", false, 4, 2000},
+			{"the fraud is retracted", 5000, "CNY", false, 4, 2000},
 		} {
 			d.SetFraud(&env.payer, PassedPayment{At: env.now, Amount: step.amount, Currency: step.currency}, step.isFraud)
-			if m := velocityAt(d, key, env.now+100, 1); m.Payments != step.wantCount || m.Mean != step.wantMean {
-				t.Errorf("after %s: got %d amounts with mean %d, want %d with mean %d", step.name, m.Payments, m.Mean, step.wantCount, step.wantMean)
+			if velocity := velocityAt(d, key, env.now+100, 1); velocity.Payments != step.wantCount || velocity.Mean != step.wantMean {
+				t.Errorf("after %s: got %d amounts with mean %d, want %d with mean %d", step.name, velocity.Payments, velocity.Mean, step.wantCount, step.wantMean)
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func (h habit) add(amount int64) habit {
 	return h
 }
 
-// remove returns h without amount, which can be any amount that was added earlier.
+// remove undoes an earlier add of amount. It need not have been the most recent one.
 func (h habit) remove(amount int64) habit {
 	if h.count <= 1 {
 		return habit{}
@@ -47,8 +47,8 @@ func (h habit) setFacts(amount int64, facts *rules.Velocity) {
 	facts.Excess = computeExcess(amount, facts.Mean, facts.Spread)
 }
 
-// spreadDivisor sets a floor of mean/8 on the standard deviation ("spread"). Otherwise 10.49 would
-// be unusual for somebody who always pays 9.99.
+// spreadDivisor sets a floor of mean/8 on the standard deviation ("spread"). Otherwise a payment of
+// 10.49 would look unusual for somebody who always pays 9.99.
 const spreadDivisor = 8
 
 // computeExcess returns how far amount is above the mean, in hundredths of the spread. It returns

@@ -12,9 +12,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// habitTable stores the amount statistics ([habit]) of subjects that were evicted from the slots of
-// [VelocityCounters]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can
-// remember every customer for a month, even if the slots fill up within minutes.
+// habitTable stores the amount statistics ([habit]) of payers and payees ("subjects") that were
+// evicted from the main table of [VelocityCounters]. A subject takes 26 bytes here, but 1,600 bytes
+// in a slot of the main table. So this table can remember every customer for a month, even if the
+// slots fill up within minutes.
 //
 // A subject is either in a slot or in this table. Its next payment moves it back to a slot. The
 // table starts small and grows up to a limit; see [VelocityCounters.GrowHabits].
@@ -125,8 +126,8 @@ func (e habitEntry) withSigns(s signs) habitEntry {
 func (e habitEntry) currency() uint32 { return unpackCurrency(uint32(e.state)) }
 
 // withLongerHistory returns e with the habit of older, if older covers more payments in the same
-// currency. A subject can get a second entry if lock contention kept a check from reading its
-// existing one.
+// currency. Two entries for one subject arise if lock contention kept a check from finding the
+// first.
 func (e habitEntry) withLongerHistory(older habitEntry) habitEntry {
 	if older.count() > e.count() && older.currency() == e.currency() {
 		const habitMask = uint64(1)<<minuteShift - 1
@@ -138,8 +139,9 @@ func (e habitEntry) withLongerHistory(older habitEntry) habitEntry {
 // rankPerPayment is the rank bonus, in minutes, for each of the first minUsualAmounts payments.
 const rankPerPayment = 3 * 24 * 60
 
-// rank orders entries for eviction. It is the time of the last payment plus three days per payment,
-// up to thirty days. So a one-time visitor is evicted before a weekly customer.
+// rank orders entries for eviction, lowest first. It is the time of the last payment plus a bonus
+// of three days per payment, at most thirty days. So a one-time visitor is evicted before a weekly
+// customer.
 func (e habitEntry) rank() uint64 {
 	return e.minutes() + min(e.count(), minUsualAmounts)*rankPerPayment
 }
@@ -451,7 +453,7 @@ func (t *habitTable) appendGroup(dst []byte, group int, now int64) []byte {
 			break
 		}
 		set, i := &s.sets[index/habitsPerSet], index%habitsPerSet
-		if atomic.LoadUint64(&set.hashes[i]) == 0 { // do not lock: a write would allocate the page
+		if atomic.LoadUint64(&set.hashes[i]) == 0 { // locking would make the OS allocate the page
 			continue
 		}
 		if !set.lock() {

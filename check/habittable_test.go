@@ -9,18 +9,18 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newDynamicsWithHabits returns a VelocityCounters with two capacities. slots is the number of subjects
+// newCountersWithHabits returns a VelocityCounters with two capacities. slots is the number of subjects
 // with full payment counters. habits is the number of evicted subjects whose usual amounts are
 // still remembered.
-func newDynamicsWithHabits(slots, habits int) *VelocityCounters {
+func newCountersWithHabits(slots, habits int) *VelocityCounters {
 	d := NewVelocityCounters(slots)
 	d.SetMaxHabits(habits)
 	d.TrackChanges()
 	return d
 }
 
-func TestUsualAmountsAreKeptWhenOthersTakeTheSlots(t *testing.T) {
-	now, d := startTime, newDynamicsWithHabits(4, 1000)
+func TestUsualAmountsSurviveEviction(t *testing.T) {
+	now, d := startTime, newCountersWithHabits(4, 1000)
 	for range 12 {
 		now += 7 * 24 * time.Hour.Milliseconds() / 12
 		countUsual(d, newPhoneKey(0), now, 10_000)
@@ -37,13 +37,13 @@ func TestUsualAmountsAreKeptWhenOthersTakeTheSlots(t *testing.T) {
 		t.Errorf("evicted subject: got counts %v, want zeros", velocity.Count)
 	}
 	if velocity := velocityAt(d, newPhoneKey(0), now+IdleMillis+time.Hour.Milliseconds(), 100_000); velocity.Payments != 0 {
-		t.Errorf("half a year after the last payment, %d payments are remembered", velocity.Payments)
+		t.Errorf("after half a year idle: got %d remembered payments, want 0", velocity.Payments)
 	}
 }
 
 // One-time visitors must not evict a regular customer.
 func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
-	now, d := startTime, newDynamicsWithHabits(4, 200)
+	now, d := startTime, newCountersWithHabits(4, 200)
 	for i := range 10 {
 		countUsual(d, newPhoneKey(0), now+int64(i), 10_000)
 	}
@@ -52,12 +52,12 @@ func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
 		countUsual(d, newPhoneKey(other), now, 1)
 	}
 	if velocity := velocityAt(d, newPhoneKey(0), now, 10_000); velocity.Payments != 10 {
-		t.Errorf("%d of 10 payments are remembered after 20 days", velocity.Payments)
+		t.Errorf("after 20 days: got %d remembered payments, want 10", velocity.Payments)
 	}
 }
 
 func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
-	now, d, saved := startTime, newDynamicsWithHabits(8, 5000), &savedPortions{}
+	now, d, saved := startTime, newCountersWithHabits(8, 5000), &savedPortions{}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
 		now += rng.Int64N(60_000)
@@ -69,7 +69,7 @@ func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
 	}
 	saved.save(d, now, false)
 
-	restarted := newDynamicsWithHabits(8, 5000)
+	restarted := newCountersWithHabits(8, 5000)
 	r := restarted.Restore(now)
 	for i := len(saved.portions) - 1; i >= 0; i-- {
 		if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
@@ -80,14 +80,14 @@ func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
 	for i := range 300 {
 		want, got := velocityAt(d, newPhoneKey(i), now, 500), velocityAt(restarted, newPhoneKey(i), now, 500)
 		if got.Payments != want.Payments || got.Mean != want.Mean || got.Spread != want.Spread || got.Payments == 0 {
-			t.Errorf("subject %d: after the restart %+v, before %+v", i, got, want)
+			t.Errorf("subject %d: got %+v after the restart, want %+v", i, got, want)
 		}
 	}
 }
 
-func TestUsualAmountsStayWhileTheTableGrows(t *testing.T) {
+func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
 	const workers, subjects, payments = 4, 100, 20_000
-	d := newDynamicsWithHabits(256, 100_000)
+	d := newCountersWithHabits(256, 100_000)
 	var wg sync.WaitGroup
 	for worker := range workers {
 		wg.Go(func() {
@@ -114,7 +114,7 @@ func TestUsualAmountsStayWhileTheTableGrows(t *testing.T) {
 	}
 }
 
-func TestShortMemoryIsReported(t *testing.T) {
+func TestFindMemoryShortage(t *testing.T) {
 	for _, c := range []struct {
 		name, rule string
 		habits     int
@@ -122,8 +122,8 @@ func TestShortMemoryIsReported(t *testing.T) {
 	}{
 		{"a rule that counts over a day, with memory for about 80 seconds", "payer.count_24h > 5", 10_000, true},
 		{"a rule that counts over a minute, with memory for about 80 seconds", "payer.count_1m > 5", 10_000, false},
-		{"a rule about usual amounts, with memory for the usual amounts of all subjects", "payer.excess > 400", 10_000, false},
-		{"a rule about usual amounts, without that memory", "payer.excess > 400", 0, true},
+		{"a rule about usual amounts, with a large enough habit table", "payer.excess > 400", 10_000, false},
+		{"a rule about usual amounts, without a habit table", "payer.excess > 400", 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			now, d := startTime, NewVelocityCounters(400)
@@ -137,8 +137,8 @@ func TestShortMemoryIsReported(t *testing.T) {
 				countUsual(d, newPhoneKey(i), now, 100)
 				d.GrowHabits()
 			}
-			if short := checker.FindMemoryShortage(); (short != nil) != c.want {
-				t.Errorf("FindMemoryShortage() = %v, which is unexpected", short)
+			if shortage := checker.FindMemoryShortage(); (shortage != nil) != c.want {
+				t.Errorf("got shortage %v, want the opposite outcome", shortage)
 			}
 		})
 	}

@@ -8,10 +8,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If the advice is step_up, the institution verifies the payer's identity and then checks the
-// payment again. The results of these identity checks are stored in a separate [Exceptions] set.
-// Each key combines a payer identifier with a device; see [IdentityKeys]. A card payment at a
-// terminal has no device, so its identity check is valid for that payment only; see [PaymentKeys].
+// The advice step_up asks the institution to verify the payer's identity (an "identity check") and
+// then to submit the payment again. The results of identity checks are stored in a separate
+// [Exceptions] set. Each key combines a payer identifier with a device; see [IdentityKeys]. A card
+// payment at a terminal has no device, so its identity check is valid for that payment only; see
+// [PaymentKeys].
 
 // payerKinds is the bit set of identifier kinds that identify a payer. Other kinds can change
 // between payments of the same person.
@@ -45,8 +46,8 @@ func (scope identityScope) isBoundTo(s *Subject) bool {
 }
 
 // IdentityKeys returns the keys under which a successful identity check is stored. There is one key
-// per combination of payer identifier, device and token epoch. Keys differ between institutions,
-// because one node can serve several.
+// per combination of payer identifier, device and epoch (version of the hashing key). Keys differ
+// between institutions, because one node can serve several.
 func IdentityKeys(institution string, subjects []Subject) []IdentityKey {
 	return identityScope{institution: institution}.keys(subjects)
 }
@@ -78,8 +79,8 @@ func (scope identityScope) keys(subjects []Subject) (keys []IdentityKey) {
 }
 
 // DeviceKeys returns the keys under which a failed identity check is stored. A failure cancels all
-// earlier identity checks on the device, because the person who failed may have passed those checks
-// using other payer identifiers.
+// earlier identity checks on the device, even for other payer identifiers, because the same person
+// may have passed them.
 func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 	for i := range subjects {
 		if device := &subjects[i]; device.IsPayersDevice() {
@@ -94,7 +95,7 @@ func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 }
 
 // IdentityKey is the key of an identity check, with the epoch of the tokens from which it was
-// derived. Once that epoch is closed, queries can no longer find the key.
+// derived. Once that epoch's hashing key is retired, queries can no longer find the key.
 type IdentityKey struct {
 	Key
 	Epoch risk.Epoch
@@ -108,7 +109,7 @@ func canPair(payer *Subject, payerIndex int, device *Subject, deviceIndex int) b
 }
 
 // key derives the storage key for a payer and a device. The key is not the token of any identifier,
-// so it cannot be listed or queried.
+// so it cannot be blacklisted or queried.
 func (scope identityScope) key(payer, device *risk.TokenLookup) Key {
 	var buffer [256]byte
 	input := append(buffer[:0], "risknet identity check\n"...)
@@ -148,13 +149,13 @@ func (w *work) applyIdentityCheck(q *Query) {
 	if q.Payment.TransactionID != "" && !q.hasPayersDevice() {
 		scope.payment = &q.Payment
 	}
-	check, ok := w.findIdentityCheck(q, scope)
+	passed, ok := w.findIdentityCheck(q, scope)
 	if !ok {
 		return
 	}
 	for _, listing := range w.inForce {
 		// If a listing is newer than the identity check, the payer must be identified again.
-		if max(listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf) > check.leaf {
+		if max(listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf) > passed.leaf {
 			return
 		}
 	}
@@ -164,7 +165,7 @@ func (w *work) applyIdentityCheck(q *Query) {
 			w.verdict.Advice = max(w.verdict.Advice, advice)
 		}
 	}
-	w.addReason(identityReason(check.subject, check.expires, scope.payment != nil))
+	w.addReason(identityReason(passed.subject, passed.expires, scope.payment != nil))
 }
 
 func (q *Query) hasPayersDevice() bool {
@@ -191,7 +192,8 @@ func allowsIdentityCheck(r *risk.Reason) bool {
 	return true // a listing or a rule
 }
 
-// identityCheck is the combined result of several identity checks.
+// identityCheck combines the identity checks of all of a payer's identifiers. It holds their
+// earliest leaf and expiry.
 type identityCheck struct {
 	subject int    // index of an identifier of the payer
 	leaf    uint64 // the last ledger index at the time of the identity check

@@ -86,8 +86,8 @@ func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(
 
 func TestIdentityCheckReplacesStepUp(t *testing.T) {
 	now := time.UnixMilli(1_000)
-	amount := func(number int64) func(*Checker, *Query) {
-		return func(_ *Checker, q *Query) { q.Payment.Amount = number }
+	setAmount := func(amount int64) func(*Checker, *Query) {
+		return func(_ *Checker, q *Query) { q.Payment.Amount = amount }
 	}
 	replaceSubjects := func(other *Query) func(*Checker, *Query) {
 		return func(_ *Checker, q *Query) { q.Subjects = other.Subjects }
@@ -105,10 +105,10 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		editQuery   func(*Checker, *Query)    // changes the second query
 		want        risk.Advice
 	}{
-		"a listing":                 {want: risk.Allow},
-		"a listing and a rule":      {editQuery: amount(600), want: risk.Allow},
-		"a rule with milder advice": {editQuery: amount(5), want: risk.Observe},
-		"a listing from just before the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.ID.Leaf = 7 }, want: risk.Allow},
+		"step_up from a listing":                        {want: risk.Allow},
+		"step_up from a listing and a rule":             {editQuery: setAmount(600), want: risk.Allow},
+		"a rule with milder advice":                     {editQuery: setAmount(5), want: risk.Observe},
+		"a listing from just before the identity check": {editListing: func(detail *risk.ListingDetail) { detail.Listing.ID.Leaf = 7 }, want: risk.Allow},
 		"a query without the card":                      {editQuery: replaceSubjects(newPayerQuery(1, 0, 3, 4)), want: risk.Allow},
 		"a query with tokens of one epoch":              {editQuery: func(_ *Checker, q *Query) { q.Subjects[0].Asked = q.Subjects[0].Asked[1:] }, want: risk.Allow},
 		"an exception with milder advice":               {editQuery: addException(risk.Observe), want: risk.Observe},
@@ -116,13 +116,13 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"an earlier check failed":               {editQuery: func(c *Checker, _ *Query) { failIdentityCheck(c, 6) }, want: risk.Allow},
 		"a later check of the same card failed": {editQuery: func(c *Checker, q *Query) { failIdentityCheck(c, 8); q.Subjects = newPayerQuery(1, 0, 3, 4).Subjects }, want: risk.StepUp},
 
-		"a stricter listing":                                  {editListing: func(s *risk.ListingDetail) { s.Body.Action = risk.Limit }, want: risk.Limit},
-		"a rule with stricter advice":                         {editQuery: amount(6000), want: risk.Limit},
-		"a rule that fails":                                   {editQuery: amount(7), want: risk.StepUp},
+		"a stricter listing":                                  {editListing: func(detail *risk.ListingDetail) { detail.Body.Action = risk.Limit }, want: risk.Limit},
+		"a rule with stricter advice":                         {editQuery: setAmount(6000), want: risk.Limit},
+		"a rule that fails":                                   {editQuery: setAmount(7), want: risk.StepUp},
 		"an unreadable identifier":                            {editQuery: func(_ *Checker, q *Query) { q.Notes = []Note{{Text: "unread", Fails: true}} }, want: risk.StepUp},
-		"a listing from after the identity check":             {editListing: func(s *risk.ListingDetail) { s.Listing.ID.Leaf = 8 }, want: risk.StepUp},
-		"a listing that was revised after the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.Rev.Leaf = 8 }, want: risk.StepUp},
-		"a listing that was resumed after the identity check": {editListing: func(s *risk.ListingDetail) { s.Listing.Cause.Leaf = 8 }, want: risk.StepUp},
+		"a listing from after the identity check":             {editListing: func(detail *risk.ListingDetail) { detail.Listing.ID.Leaf = 8 }, want: risk.StepUp},
+		"a listing that was revised after the identity check": {editListing: func(detail *risk.ListingDetail) { detail.Listing.Rev.Leaf = 8 }, want: risk.StepUp},
+		"a listing that was resumed after the identity check": {editListing: func(detail *risk.ListingDetail) { detail.Listing.Cause.Leaf = 8 }, want: risk.StepUp},
 		"another device":                                      {editQuery: replaceSubjects(newPayerQuery(1, 2, 9, 4)), want: risk.StepUp},
 		"a second device":                                     {editQuery: func(_ *Checker, q *Query) { q.Subjects = append(q.Subjects, newPayerQuery(0, 0, 9, 0).Subjects...) }, want: risk.StepUp},
 		"no device":                                           {editQuery: replaceSubjects(newPayerQuery(1, 2, 0, 4)), want: risk.StepUp},
@@ -138,7 +138,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		q := newPayerQuery(1, 2, 3, 4)
 		checker := newCheckerWithListedPayee(t, now, q, c.editListing)
 		if v := mustCheck(t, checker, q); v.Advice != risk.StepUp && name != "a stricter listing" {
-			t.Fatalf("%s: before the identity check: %s", name, v.Advice)
+			t.Fatalf("%s: before the identity check: got %s, want step_up", name, v.Advice)
 		}
 		saveIdentityCheck(checker, newPayerQuery(1, 2, 3, 0), 7, now.UnixMilli()+1)
 		if c.editQuery != nil {
@@ -157,16 +157,18 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	q, source := newPayerQuery(1, 2, 3, 4), newTestSource()
 	placeholder := q.Subjects[1].Asked[0].Token
-	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, asked *risk.TokenLookup) (Note, bool) { return Note{}, asked.Token == placeholder }})
+	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, lookup *risk.TokenLookup) (Note, bool) {
+		return Note{}, lookup.Token == placeholder
+	}})
 	batch := source.list()
 	batch.Rules = []RuleSet{{1, []byte(verifyRules)}}
 	c.Absorb(batch)
 	saveIdentityCheck(c, newPayerQuery(1, 0, 3, 0), 7, farFuture)
 	if q.Payment.Amount = 600; mustCheck(t, c, q).Advice != risk.Allow {
-		t.Error("a placeholder in place of the card needs an identity check")
+		t.Error("the card is a placeholder: got another advice, want allow")
 	}
 	if q.Subjects = q.Subjects[1:]; mustCheck(t, c, q).Advice != risk.StepUp {
-		t.Error("an identity check is not needed for a payer who has only a placeholder")
+		t.Error("the payer has only a placeholder: got another advice, want step_up")
 	}
 }
 

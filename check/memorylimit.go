@@ -2,11 +2,11 @@ package check
 
 import "github.com/risknet/risknet/risk"
 
-// limitedSource is a Source that stops iterating over tokens when ensureMemory fails. This aborts
-// the build of a filter that would not fit in memory. ensureMemory is [Config.Room].
+// limitedSource is a Source whose Tokens method stops when ensureMemory fails. This keeps the
+// checker from building a token filter that would not fit in memory.
 type limitedSource struct {
 	Source
-	ensureMemory func(keys int) error
+	ensureMemory func(keys int) error // see [Config.Room]
 }
 
 // keysPerMemoryCheck is the number of keys between calls to ensureMemory. That many keys take less

@@ -22,6 +22,6 @@ func TestStateIsRefusedWithoutEnoughMemory(t *testing.T) {
 		t.Errorf("Rebuild: got %v, want errNoMemory", err)
 	}
 	if !mustCheck(t, c, queryFor(keysFrom(0, 1)[0])).Listed || c.Stats().Tokens != 1 {
-		t.Errorf("the former state is gone: %+v", c.Stats())
+		t.Errorf("got stats %+v after the failed Reset, want the previous state with 1 token", c.Stats())
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// simulationDivisor scales down a real node with a million customers, 100 checks per second and 2.5
-// GB of memory. Subjects are spread evenly over the memory, so the scaled model behaves like the
-// real node.
+// simulationDivisor is the factor by which the test scales down a real node, which has a million
+// customers, 100 checks per second and 2.5 GB of memory. Subjects are spread evenly over the
+// memory, so the scaled model behaves like the real node.
 const simulationDivisor = 1024
 
 // TestUnusualAmountIsNoticedForAMonth simulates 30 days of payments. Each payment includes a
@@ -23,9 +23,9 @@ const simulationDivisor = 1024
 func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
-	dynamics := NewVelocityCounters(32_768 / simulationDivisor)
-	dynamics.SetMaxHabits(dynamics.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
-	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: dynamics, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
+	counters := NewVelocityCounters(32_768 / simulationDivisor)
+	counters.SetMaxHabits(counters.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
+	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: counters, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
 
 	// Some customers pay often, others about once a week. weights is their cumulative distribution.
@@ -39,9 +39,9 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	q, v := queryFor(keysFrom(0, 3)...), &risk.Verdict{}
 	unusualPayments, detected, falseAlarms := 0, 0, 0
 	for n := uint64(1); now < startTime+month.Milliseconds(); n++ {
-		dynamics.GrowHabits()
+		counters.GrowHabits()
 		now += int64(rng.ExpFloat64() * 1000 / checksPerSecond)
-		customer := pick(weights[:], rng.Float64()*total)
+		customer := searchCumulative(weights[:], rng.Float64()*total)
 		for i, kind := range []risk.Kind{risk.KindCard, risk.KindPhone, risk.KindIP} {
 			token := risk.Token{byte(kind)}
 			binary.BigEndian.PutUint64(token[:], mixHashes(uint64(kind), uint64(customer)))
@@ -70,14 +70,14 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 			paymentCounts[customer]++
 		}
 	}
-	t.Logf("%d of %d unusual amounts were noticed, and %d usual amounts were called unusual; the usual amounts of %d subjects are in memory", detected, unusualPayments, falseAlarms, dynamics.habits.subjects.Load())
+	t.Logf("detected %d of %d unusual amounts, with %d false alarms; the usual amounts of %d subjects are in memory", detected, unusualPayments, falseAlarms, counters.habits.subjects.Load())
 	if unusualPayments < 2000 || detected*100 < unusualPayments*99 || falseAlarms > 0 {
-		t.Errorf("%d of %d unusual amounts were noticed, and %d usual amounts were called unusual", detected, unusualPayments, falseAlarms)
+		t.Errorf("detected %d of %d unusual amounts, with %d false alarms", detected, unusualPayments, falseAlarms)
 	}
 }
 
-// pick returns the first index whose sum exceeds value. sums must be ascending.
-func pick(sums []float64, value float64) int {
+// searchCumulative returns the first index whose sum exceeds value. sums must be ascending.
+func searchCumulative(sums []float64, value float64) int {
 	low, high := 0, len(sums)-1
 	for low < high {
 		if middle := (low + high) / 2; sums[middle] > value {

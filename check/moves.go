@@ -14,8 +14,8 @@ type countedSubject struct {
 	role        risk.Role
 	kind        risk.Kind
 	hash        uint64
-	paymentHash uint64     // hash of payment and subject; 0 if it is not identified
-	place       entryPlace // place of the entry with this hash
+	paymentHash uint64        // hash of payment and subject; 0 if it is not identified
+	place       entryPosition // place of the entry with this hash
 }
 
 // setVelocity sets the facts that this node has counted itself, for each subject whose facts the rules

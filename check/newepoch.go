@@ -6,13 +6,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// formerHash returns the hash that a subject had before the network rotated its token key and so
-// started a new epoch. It returns 0 if the subject has tokens of only one epoch.
+// formerHash returns the hash that a subject had in the previous epoch, that is, before the network
+// rotated the key with which identifiers are hashed. It returns 0 if the subject has tokens for
+// only one epoch.
 func formerHash(s *Subject) uint64 {
 	newest := risk.OwnToken(s.Kind, s.Asked)
 	for i := range s.Asked {
-		if a := &s.Asked[i]; a.Epoch != newest.Epoch && a.Kind == newest.Kind && a.Scope == newest.Scope {
-			return hashKey(Key{a.Kind, a.Token})
+		if lookup := &s.Asked[i]; lookup.Epoch != newest.Epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
+			return hashKey(Key{lookup.Kind, lookup.Token})
 		}
 	}
 	return 0

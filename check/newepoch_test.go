@@ -11,8 +11,8 @@ import (
 
 // Rotating the token key starts a new epoch, in which every subject has a new token. The payment
 // counters must carry over.
-func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
-	for name, slots := range map[string]int{"with free slots": 1000, "in the slot of the former token": 4} {
+func TestCountersSurviveKeyRotation(t *testing.T) {
+	for name, slots := range map[string]int{"with free slots": 1000, "without free slots": 4} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)
 			c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(slots), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
@@ -31,9 +31,9 @@ func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
 			payments := int64(0)
 			for _, phoneTokens := range [][]risk.TokenLookup{{oldToken}, {newToken, oldToken}, {newToken}} {
 				for range 5 {
-					m := checkPayment(phoneTokens)
-					if m.Count[2] != payments || m.Amount[2] != 100*payments || m.Payments != payments || m.Parties[2] > 1 {
-						t.Fatalf("with tokens of %d epochs: want %d payments, got %+v", len(phoneTokens), payments, m)
+					velocity := checkPayment(phoneTokens)
+					if velocity.Count[2] != payments || velocity.Amount[2] != 100*payments || velocity.Payments != payments || velocity.Parties[2] > 1 {
+						t.Fatalf("with tokens for %d epochs: want %d payments, got %+v", len(phoneTokens), payments, velocity)
 					}
 					payments++
 				}

@@ -24,7 +24,7 @@ func TestNotesAreInTheAnswer(t *testing.T) {
 	q := queryFor(keysFrom(0, 1)...)
 	q.Notes = []Note{{Text: "subjects[1].value: is a placeholder", Subject: 1}}
 	if v := mustCheck(t, c, q); v.Advice != risk.Allow || len(v.Reasons) != 1 || v.Reasons[0].Rule != risk.ReasonInput || v.Reasons[0].Subject != 1 {
-		t.Fatalf("%s: %+v", v.Advice, v.Reasons)
+		t.Fatalf("got %s with reasons %+v, want allow with one note about subject 1", v.Advice, v.Reasons)
 	}
 	q.Notes = []Note{{Text: "subjects[1].value: cannot be read", Subject: 1, Fails: true}}
 	if v := mustCheck(t, c, q); v.Advice != risk.StepUp {
@@ -34,7 +34,7 @@ func TestNotesAreInTheAnswer(t *testing.T) {
 	for phase, want := range map[risk.Phase]risk.Advice{risk.PhasePre: risk.Deny, risk.PhaseIn: risk.Limit, risk.PhasePost: risk.Observe} {
 		q.Payment.Phase = phase
 		if v := mustCheck(t, c, q); v.Advice != want {
-			t.Errorf("%s: %s, want %s", phase, v.Advice, want)
+			t.Errorf("%s: got %s, want %s", phase, v.Advice, want)
 		}
 	}
 }

@@ -15,17 +15,17 @@ rules:
   - {id: farm, phase: in, when: device.parties_1h >= 3, advice: deny, reason: {en: a, zh: 一}}
 `
 
-// A device that pays for many payers may belong to an account farm. Its counterparties must be
-// counted whether or not the query gives the device a role.
+// A device that pays for many payers may belong to a fraudster who controls many accounts. Its
+// counterparties must be counted whether or not the query gives the device a role.
 func TestDeviceCountsItsCounterparties(t *testing.T) {
 	for name, c := range map[string]struct {
 		role risk.Role
 		want int64
 	}{
-		"a device without a role has payers":       {risk.RoleOther, 5},
-		"a device of the payee has payers":         {risk.RolePayee, 5},
-		"a device of the payer has one payee":      {risk.RolePayer, 1},
-		"a device that is also the payer has none": {0, 0},
+		"a device without a role counts payers":         {risk.RoleOther, 5},
+		"the payee's device counts payers":              {risk.RolePayee, 5},
+		"the payer's device counts payees":              {risk.RolePayer, 1},
+		"a device that is its own payer counts nothing": {0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// PastListings re-evaluates the listings that applied to an earlier payment, under any
-// [risk.Policy]. It is not safe for concurrent use.
+// PastListings re-evaluates the listings (blacklist entries) that applied to an earlier payment,
+// under any [risk.Policy]. It is not safe for concurrent use.
 //
 // It reconstructs the past from the current records, by dropping listings that were reported later
 // and reviving listings that have ended since. It cannot reconstruct a listing that was revised or
@@ -25,7 +25,8 @@ type PastListings struct {
 	verdict     risk.Verdict
 }
 
-// NewPastListings returns a PastListings for answers to this node's own institution.
+// NewPastListings returns a PastListings. Use it only for queries from the institution that runs
+// this node.
 func (c *Checker) NewPastListings() *PastListings { return &PastListings{checker: c} }
 
 // Read loads the listings for q as they were at paymentTime, in Unix milliseconds, when the ledger
@@ -35,12 +36,12 @@ func (p *PastListings) Read(q *Query, paymentTime int64, ledgerSize uint64) erro
 		return err
 	}
 	p.query, p.paymentTime = q, paymentTime
-	for try := 1; ; try++ {
+	for attempt := 1; ; attempt++ {
 		p.view = *p.checker.Load()
 		if p.view.source == nil {
 			return ErrEmpty
 		}
-		if err := p.readLists(ledgerSize); !errors.Is(err, ErrGone) || try == maxTries {
+		if err := p.readLists(ledgerSize); !errors.Is(err, ErrGone) || attempt == maxTries {
 			return err
 		}
 	}
@@ -49,9 +50,9 @@ func (p *PastListings) Read(q *Query, paymentTime int64, ledgerSize uint64) erro
 func (p *PastListings) readLists(ledgerSize uint64) error {
 	p.lists = p.lists[:0]
 	for i := range p.query.Subjects {
-		for _, queried := range p.query.Subjects[i].Asked {
+		for _, lookup := range p.query.Subjects[i].Asked {
 			var list []risk.ListingDetail
-			key := Key{queried.Kind, queried.Token}
+			key := Key{lookup.Kind, lookup.Token}
 			if result, wantDigest := p.view.filter.lookup(p.checker.hasher.fingerprint(key), key); result == hit {
 				allListings, gotDigest, err := readListings(p.view.source, p.view.Version, key, p.paymentTime)
 				if err == nil && gotDigest != wantDigest && wantDigest != 0 {
@@ -71,14 +72,14 @@ func (p *PastListings) readLists(ledgerSize uint64) error {
 // listingsAt rewinds the listings to paymentTime and ledgerSize. A listing that ended exactly at
 // paymentTime counts as in force.
 func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64) []risk.ListingDetail {
-	list = slices.DeleteFunc(slices.Clone(list), func(s risk.ListingDetail) bool { return s.Listing.ID.Leaf >= ledgerSize })
+	list = slices.DeleteFunc(slices.Clone(list), func(detail risk.ListingDetail) bool { return detail.Listing.ID.Leaf >= ledgerSize })
 	for i := range list {
-		s := &list[i]
-		if s.Listing.State.Terminal() && s.Listing.EndedAt >= paymentTime {
-			s.Listing.State, s.Listing.EndedAt = risk.Active, 0
+		detail := &list[i]
+		if detail.Listing.State.Terminal() && detail.Listing.EndedAt >= paymentTime {
+			detail.Listing.State, detail.Listing.EndedAt = risk.Active, 0
 		}
-		if loss := &s.Reputation.Loss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
-			s.Reputation = risk.Reputation{Reporter: s.Reputation.Reporter, Reported: loss.GoodReports + loss.Errors, Errors: loss.Errors}
+		if loss := &detail.Reputation.Loss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
+			detail.Reputation = risk.Reputation{Reporter: detail.Reputation.Reporter, Reported: loss.GoodReports + loss.Errors, Errors: loss.Errors}
 		}
 	}
 	return list
@@ -112,9 +113,9 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 
 // addPastListings adds the listings of one token. It reports whether an exception overrides them.
 func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.ListingDetail, firstInForce int) (isOverridden bool) {
-	queried := &q.Subjects[subject].Asked[tokenIndex]
-	key := Key{queried.Kind, queried.Token}
-	if exception, hasException := w.exceptions.find(w.checker.hasher.fingerprintOf(queried.Kind, &queried.Token), key, w.now); hasException {
+	lookup := &q.Subjects[subject].Asked[tokenIndex]
+	key := Key{lookup.Kind, lookup.Token}
+	if exception, hasException := w.exceptions.find(w.checker.hasher.fingerprintOf(lookup.Kind, &lookup.Token), key, w.now); hasException {
 		isOverridden = !exception.HasListing()
 		if isOverridden || exception.hasCurrentListing(list, w.now) {
 			w.addReason(overrideReason(exception, subject))
@@ -125,7 +126,7 @@ func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.Li
 		if purpose == 0 {
 			purpose = risk.PurposeScreening
 		}
-		w.addMatching(queried, w.dropPlaceholderListings(q, subject, queried, list), purpose, subject, firstInForce)
+		w.addMatching(lookup, w.dropPlaceholderListings(q, subject, lookup, list), purpose, subject, firstInForce)
 	}
 	return isOverridden
 }

@@ -10,14 +10,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// paymentTable remembers which payments were already counted for which subjects. A payment that is
-// checked several times is thus counted once, and a repeated check does not see it as an earlier
-// payment.
+// paymentTable remembers which payments were already counted for which subjects (payers and
+// payees), so that a payment that is checked several times is counted only once.
 //
 // The table is a fixed array of 64-bit entries, grouped into sets of eight that share a cache line.
 // A new entry replaces the oldest entry of its set. Two goroutines that add the same payment at
-// once choose the same position, because an entry is only ever replaced by a newer one. One
-// compare-and-swap then fails, and that goroutine searches again and finds the other's entry.
+// once therefore choose the same position. One compare-and-swap then fails, and that goroutine
+// searches again and finds the other's entry.
 type paymentTable struct {
 	entries []uint64
 	sets    uint64
@@ -28,14 +27,14 @@ type paymentTable struct {
 }
 
 // From the top bit down, an entry holds a hash of payment and subject, the time at which the
-// payment was counted (see [tick]), and flags that record what counting it changed. One flag says
-// that the amount was added to the subject's habit. The others say, for each counter window, that
-// the counterparty was new. A zero entry is free.
+// payment was counted (see [tick]), and change flags. One flag is set if the amount was added to
+// the subject's amount statistics (its habit). Each counter window also has a flag, which is set if
+// the counterparty was new in that window. A zero entry is free.
 const (
-	changeBits   = 1 + rules.Windows
-	tickBits     = 18 // 22 days; after that, an old entry looks new again
-	hashShift    = changeBits + tickBits
-	placesPerSet = 8
+	changeBits    = 1 + rules.Windows
+	tickBits      = 18 // 22 days; after that, an old entry looks new again
+	hashShift     = changeBits + tickBits
+	entriesPerSet = 8
 
 	changedHabit = 1
 )
@@ -74,8 +73,8 @@ const tick = int64(time.Minute/time.Millisecond) / bucketsPerWindow
 const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tick
 
 func newPaymentTable(count int) paymentTable {
-	sets := (count + placesPerSet - 1) / placesPerSet
-	return paymentTable{entries: hugepages.Make[uint64](sets * placesPerSet), sets: uint64(sets)}
+	sets := (count + entriesPerSet - 1) / entriesPerSet
+	return paymentTable{entries: hugepages.Make[uint64](sets * entriesPerSet), sets: uint64(sets)}
 }
 
 func (p *paymentTable) setOf(hash uint64) []uint64 {
@@ -84,7 +83,7 @@ func (p *paymentTable) setOf(hash uint64) []uint64 {
 }
 
 func (p *paymentTable) setAt(i uint64) []uint64 {
-	return p.entries[i*placesPerSet : (i+1)*placesPerSet]
+	return p.entries[i*entriesPerSet : (i+1)*entriesPerSet]
 }
 
 // markSet marks a payment's set in dirty. It does nothing if dirty is nil or if hash is zero, which
@@ -119,8 +118,8 @@ func isSamePayment(entry, hash uint64, now int64, hasID bool) bool {
 	return -maxEntryAge < age && age <= maxEntryAge
 }
 
-// entryPlace is the position of a payment's entry, or the position at which a new entry would go.
-type entryPlace struct {
+// entryPosition is the position of a payment's entry, or the position at which a new entry would go.
+type entryPosition struct {
 	word      *uint64 // nil for a payment that cannot be identified
 	entry     uint64  // the value that was loaded from word
 	isCounted bool    // entry belongs to this payment and has not expired
@@ -132,20 +131,20 @@ type entryPlace struct {
 func (p *paymentTable) prefetch(hash uint64) uint64 { return atomic.LoadUint64(&p.setOf(hash)[0]) }
 
 // find returns the position for a payment. hash covers the payment and one of its subjects.
-func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPlace {
-	set, oldest, oldestAge := p.setOf(hash), entryPlace{}, int64(-1)
-	for i := range uint64(placesPerSet) {
-		word := &set[(hash+i)%placesPerSet]
+func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPosition {
+	set, oldest, oldestAge := p.setOf(hash), entryPosition{}, int64(-1)
+	for i := range uint64(entriesPerSet) {
+		word := &set[(hash+i)%entriesPerSet]
 		entry := atomic.LoadUint64(word)
 		if isSamePayment(entry, hash, now, hasID) {
-			return entryPlace{word, entry, true, hasID}
+			return entryPosition{word, entry, true, hasID}
 		}
 		age := entryAge(entry, now)
 		if age = max(age, -age); entry == 0 {
 			age = 1 << tickBits
 		}
 		if age > oldestAge {
-			oldest, oldestAge = entryPlace{word, entry, false, hasID}, age
+			oldest, oldestAge = entryPosition{word, entry, false, hasID}, age
 		}
 	}
 	return oldest
@@ -153,23 +152,23 @@ func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPlace {
 
 // add writes the entry for a payment that is about to be counted. place is the result of find. If
 // the returned isCounted is true, the payment was already counted.
-func (p *paymentTable) add(place entryPlace, hash uint64, now int64) entryPlace {
+func (p *paymentTable) add(place entryPosition, hash uint64, now int64) entryPosition {
 	entry := newPaymentEntry(hash, now)
 	for range maxAttempts {
 		if place.isCounted || place.word == nil {
 			return place
 		}
 		if atomic.CompareAndSwapUint64(place.word, place.entry, entry) {
-			return entryPlace{place.word, entry, false, place.hasID}
+			return entryPosition{place.word, entry, false, place.hasID}
 		}
 		place = p.find(hash, now, place.hasID)
 	}
-	return entryPlace{} // gave up; a repeated query will count the payment again
+	return entryPosition{} // gave up; a repeated query will count the payment again
 }
 
 // finish stores the change flags in the payment's entry. If counted is false, it removes the entry
 // instead, so that the next query counts the payment.
-func (place entryPlace) finish(changeFlags uint64, counted bool) {
+func (place entryPosition) finish(changeFlags uint64, counted bool) {
 	switch {
 	case place.word == nil:
 	case counted:

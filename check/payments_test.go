@@ -49,8 +49,8 @@ func (test *payerTest) payeeVelocity(q *Query) rules.Velocity {
 // countToday returns the number of the payer's payments in the last 24 hours.
 func (test *payerTest) countToday() int64 {
 	test.t.Helper()
-	m, _ := test.check(risk.Payment{Phase: risk.PhasePost}, 0)
-	return m.Count[3]
+	velocity, _ := test.check(risk.Payment{Phase: risk.PhasePost}, 0)
+	return velocity.Count[3]
 }
 
 const countingRules = `
@@ -99,7 +99,7 @@ func TestRepeatedQueryCountsOnePayment(t *testing.T) {
 			test.now = test.now.Add(c.delay)
 			test.check(c.second, c.payee)
 			if got := test.countToday(); got != c.want {
-				t.Errorf("%d payments are counted, want %d", got, c.want)
+				t.Errorf("got %d counted payments, want %d", got, c.want)
 			}
 		})
 	}
@@ -125,15 +125,15 @@ func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
 		"a retry after a timeout":                      {first, first, 1, time.Second, 1},
 		"a retry after a minute":                       {first, first, 1, time.Minute, 1},
 		"a query in phase pre and another in phase in": {first, editPayment(func(p *risk.Payment) { p.Phase = risk.PhaseIn }), 1, 40 * time.Second, 1},
-		"an equal payment after two minutes":           {first, first, 1, 2 * time.Minute, 2},
-		"an equal payment after an hour":               {first, first, 1, time.Hour, 2},
+		"an identical payment after two minutes":       {first, first, 1, 2 * time.Minute, 2},
+		"an identical payment after an hour":           {first, first, 1, time.Hour, 2},
 		"another amount":                               {first, editPayment(func(p *risk.Payment) { p.Amount = 200 }), 1, time.Second, 2},
 		"another currency":                             {first, editPayment(func(p *risk.Payment) { p.Currency = "EUR" }), 1, time.Second, 2},
 		"another payee":                                {first, first, 2, time.Second, 2},
 		"a second query with an id":                    {first, editPayment(func(p *risk.Payment) { p.TransactionID = "T-1" }), 1, time.Second, 2},
 		"queries without an id and an amount":          {editPayment(func(p *risk.Payment) { p.Amount, p.Phase = 0, risk.PhaseIn }), editPayment(func(p *risk.Payment) { p.Amount, p.Phase = 0, risk.PhaseIn }), 1, time.Second, 2},
-		"two earlier payments with different times":    {editPayment(setTime(-time.Hour)), editPayment(setTime(-2 * time.Hour)), 1, time.Second, 2},
-		"the same earlier payment after an hour":       {editPayment(setTime(-time.Hour)), editPayment(setTime(-time.Hour)), 1, time.Hour, 1},
+		"two backdated payments with different times":  {editPayment(setTime(-time.Hour)), editPayment(setTime(-2 * time.Hour)), 1, time.Second, 2},
+		"a backdated payment, repeated after an hour":  {editPayment(setTime(-time.Hour)), editPayment(setTime(-time.Hour)), 1, time.Hour, 1},
 		"a time only in the second query":              {first, editPayment(setTime(3 * time.Second)), 1, 5 * time.Second, 1},
 		"two queries with times 10 seconds apart":      {editPayment(setTime(0)), editPayment(setTime(-10 * time.Second)), 1, time.Second, 1},
 	} {
@@ -147,7 +147,7 @@ func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
 			test.now = test.now.Add(c.delay)
 			test.check(c.second, c.payee)
 			if got := test.countToday(); got != c.want {
-				t.Errorf("%d payments are counted, want %d", got, c.want)
+				t.Errorf("got %d counted payments, want %d", got, c.want)
 			}
 		})
 	}
@@ -160,14 +160,14 @@ func TestQueriesWithoutIDOrPayerAreCountedSeparately(t *testing.T) {
 	for i := range 4 {
 		q := queryFor(Key{risk.KindMerchant, risk.Token{9}})
 		q.Payment = risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}
-		if m := test.payeeVelocity(q); m.Count[2] != int64(i) {
-			t.Errorf("payment %d: got a count of %d, want the number of earlier payments", i+1, m.Count[2])
+		if velocity := test.payeeVelocity(q); velocity.Count[2] != int64(i) {
+			t.Errorf("payment %d: got a count of %d, want the number of earlier payments", i+1, velocity.Count[2])
 		}
 	}
 }
 
 // A payment is not counted in its own check, so repeating the check yields the same result.
-func TestPaymentDoesNotCountInItsOwnAnswer(t *testing.T) {
+func TestCheckExcludesItsOwnPayment(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	checkedOnce, checkedRepeatedly := newPayerTest(t, countingRules), newPayerTest(t, countingRules)
 	for i := range 5000 {
@@ -182,7 +182,7 @@ func TestPaymentDoesNotCountInItsOwnAnswer(t *testing.T) {
 			got, gotAdvice := checkedRepeatedly.check(p, payee)
 			if got.Count != want.Count || got.Amount != want.Amount || got.Parties != want.Parties || got.Payments != want.Payments ||
 				!isNearlyEqual(got.Mean, want.Mean) || !isNearlyEqual(got.Spread, want.Spread) || phase == risk.PhaseIn && gotAdvice != wantAdvice {
-				t.Fatalf("payment %d, phase %s: %s on %+v\nwant %s on %+v", i, phase, gotAdvice, got, wantAdvice, want)
+				t.Fatalf("payment %d, phase %s: got %s with %+v\nwant %s with %+v", i, phase, gotAdvice, got, wantAdvice, want)
 			}
 		}
 		pause := time.Duration(rng.Int64N(int64(4 * time.Minute)))
@@ -201,29 +201,29 @@ func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
 
 // A payment's amount is part of the payer's usual amounts unless the latest check stopped the
 // payment.
-func TestLastAnswerDecidesWhetherAnAmountIsUsual(t *testing.T) {
+func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
-	countAnswered := func(id string, amount int64, isUsual bool) {
+	count := func(id string, amount int64, isUsual bool) {
 		countOnce(d, k, subjectPayment{now: startTime, amount: amount, currency: encodeCurrency("CNY"), hash: hashID(id), isUsual: isUsual})
 	}
-	countAnswered("a", 100, true)
-	countAnswered("b", 100, true)
-	countAnswered("c", 9000, true)
-	countAnswered("c", 9000, false) // refused in the last answer
-	if m := velocityAt(d, k, startTime, 1); m.Payments != 2 || !isNearlyEqual(m.Mean, 100) || m.Count[0] != 3 {
-		t.Errorf("the usual amounts include a stopped payment: %+v", m)
+	count("a", 100, true)
+	count("b", 100, true)
+	count("c", 9000, true)
+	count("c", 9000, false) // refused in the last answer
+	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 2 || !isNearlyEqual(velocity.Mean, 100) || velocity.Count[0] != 3 {
+		t.Errorf("the usual amounts include a stopped payment: %+v", velocity)
 	}
-	countAnswered("d", 400, false)
-	countAnswered("d", 400, true) // allowed in the last answer, after an identity check
-	if m := velocityAt(d, k, startTime, 1); m.Payments != 3 || !isNearlyEqual(m.Mean, 200) || m.Count[0] != 4 {
-		t.Errorf("the usual amounts lack a payment that was allowed: %+v", m)
+	count("d", 400, false)
+	count("d", 400, true) // allowed in the last answer, after an identity check
+	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 3 || !isNearlyEqual(velocity.Mean, 200) || velocity.Count[0] != 4 {
+		t.Errorf("the usual amounts lack a payment that was allowed: %+v", velocity)
 	}
 }
 
 func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 	for round := range 2000 {
 		d, k := NewVelocityCounters(4), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
-		d.payments = newPaymentTable(placesPerSet)
+		d.payments = newPaymentTable(entriesPerSet)
 		start := make(chan struct{})
 		var wg sync.WaitGroup
 		for i := range 4 {
@@ -235,8 +235,8 @@ func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 		}
 		close(start)
 		wg.Wait()
-		if m := velocityAt(d, k, startTime, 1); m.Count[0] > 5 || m.Count[0] < 5 && d.Lost() == 0 {
-			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, m.Count[0], d.Lost())
+		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] > 5 || velocity.Count[0] < 5 && d.Lost() == 0 {
+			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, velocity.Count[0], d.Lost())
 		}
 	}
 }

@@ -2,15 +2,15 @@ package check
 
 import "github.com/risknet/risknet/risk"
 
-// dropPlaceholderListings filters the listings of a placeholder, which is a value that many people
-// share, such as the device id 0; see [Config.Nobody]. Only the hub's listings are kept, because
-// the hub (the network operator) lists such a value only on purpose. Otherwise one careless report
-// could stop every customer without a device id, or every company whose domain ends in com.cn.
-func (w *work) dropPlaceholderListings(q *Query, subject int, asked *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
+// dropPlaceholderListings returns list unchanged unless the value is a placeholder that many people
+// share, such as the device id 0; see [Config.Nobody]. For a placeholder it keeps only the listings
+// (blacklist entries) made by the hub, the network's operator. Otherwise one careless report could
+// block every customer without a device id.
+func (w *work) dropPlaceholderListings(q *Query, subject int, lookup *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
 	if w.checker.config.Nobody == nil {
 		return list
 	}
-	note, isPlaceholder := w.checker.config.Nobody(q, subject, asked)
+	note, isPlaceholder := w.checker.config.Nobody(q, subject, lookup)
 	if !isPlaceholder {
 		return list
 	}

@@ -1,9 +1,10 @@
 package check
 
-// Products lists the payment products that the payee's acquirer may use.
+// Products lists the payment products, such as in-app payment, that the payee's acquirer (its bank)
+// may offer.
 type Products struct {
 	IDs   string // separated by spaces
-	InUse bool   // true once the hub has opened some product to some acquirer
+	InUse bool   // some acquirer has a permit for some product
 	Note  *Note  // set if IDs is empty because the query has an error
 }
 

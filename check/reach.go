@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// reachSets is the number of evenly spaced sets of slots that [VelocityCounters.Retention] samples.
-const reachSets = 1024
+// numSampledSets is the number of evenly spaced sets of slots that [VelocityCounters.Retention] samples.
+const numSampledSets = 1024
 
 // VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.
 func (c *Checker) VelocityRetention() time.Duration {
@@ -17,12 +17,13 @@ func (c *Checker) VelocityRetention() time.Duration {
 	return c.config.Dynamics.Retention(c.config.Now())
 }
 
-// Retention estimates how long an idle subject's counters survive before they are evicted. Each set of
-// slots evicts the subject that has been idle longest, so Retention returns the median of that idle
-// time across sets. While slots are still free, this is roughly the time since counting began.
+// Retention estimates how long an idle subject's counters survive before they are evicted. The
+// counters are stored in small sets of slots, and each set evicts its longest-idle subject.
+// Retention returns the median of that subject's idle time across sets. While slots are still free,
+// this is roughly the time since counting began.
 func (d *VelocityCounters) Retention(now time.Time) time.Duration {
 	var ages []int64
-	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
+	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/numSampledSets) {
 		oldest := int64(0)
 		for i := range d.slots[setIndex*slotsPerSet : (setIndex+1)*slotsPerSet] {
 			slot := &d.slots[setIndex*slotsPerSet+uint64(i)]

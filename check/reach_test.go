@@ -8,10 +8,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestReachGrowsWithTheNumberOfSlots(t *testing.T) {
+func TestRetention(t *testing.T) {
 	d, now := NewVelocityCounters(64), startTime
-	reach := func() time.Duration { return d.Retention(time.UnixMilli(now)) }
-	if got := reach(); got != 0 {
+	retention := func() time.Duration { return d.Retention(time.UnixMilli(now)) }
+	if got := retention(); got != 0 {
 		t.Errorf("without payments: got %v, want 0", got)
 	}
 	for i := range 20_000 { // one new subject per second, so 64 slots last about a minute
@@ -20,11 +20,11 @@ func TestReachGrowsWithTheNumberOfSlots(t *testing.T) {
 		binary.BigEndian.PutUint64(key.Token[:], uint64(i)*0x9e3779b97f4a7c15)
 		countUsual(d, key, now, 1)
 	}
-	if got := reach(); got < 30*time.Second || got > 90*time.Second {
+	if got := retention(); got < 30*time.Second || got > 90*time.Second {
 		t.Errorf("with 64 slots: got %v, want about a minute", got)
 	}
 	now += time.Hour.Milliseconds()
-	if got := reach(); got < time.Hour {
+	if got := retention(); got < time.Hour {
 		t.Errorf("after an idle hour: got %v, want at least an hour", got)
 	}
 }

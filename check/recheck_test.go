@@ -20,10 +20,10 @@ rules:
 
 // CheckAgain uses the original counters with the current listings. It does not count the payment,
 // nor report its unknown channel again.
-func TestCheckAgainUsesTheCountsOfTheEarlierPayment(t *testing.T) {
+func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 	source, key := newTestSource(), keyNumber(1)
-	dynamics, unknownWordCount := NewVelocityCounters(100), 0
-	c := newChecker(t, source, 0, Config{Dynamics: dynamics, Noted: func(string) { unknownWordCount++ }})
+	counters, unknownValues := NewVelocityCounters(100), 0
+	c := newChecker(t, source, 0, Config{Dynamics: counters, Noted: func(string) { unknownValues++ }})
 	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})
 	q, v, earlierFacts := queryFor(key), &risk.Verdict{}, &rules.Facts{}
 	q.Subjects[0].Role = risk.RolePayer
@@ -31,7 +31,7 @@ func TestCheckAgainUsesTheCountsOfTheEarlierPayment(t *testing.T) {
 	expectAdvice := func(want risk.Advice) {
 		t.Helper()
 		if err := c.CheckAgain(q, earlierFacts, v); err != nil || v.Advice != want {
-			t.Errorf("%v: %+v, want %s", err, v, want)
+			t.Errorf("got error %v and verdict %+v, want %s", err, v, want)
 		}
 	}
 	expectAdvice(risk.Allow)
@@ -41,10 +41,10 @@ func TestCheckAgainUsesTheCountsOfTheEarlierPayment(t *testing.T) {
 	expectAdvice(risk.Allow)
 	c.Absorb(source.list(key))
 	expectAdvice(risk.Deny)
-	if dynamics.Subjects() != 0 || unknownWordCount != 0 {
-		t.Errorf("%d subjects and %d words were counted, want none", dynamics.Subjects(), unknownWordCount)
+	if counters.Subjects() != 0 || unknownValues != 0 {
+		t.Errorf("CheckAgain counted %d subjects and %d unknown values, want none", counters.Subjects(), unknownValues)
 	}
-	if mustCheck(t, c, q); dynamics.Subjects() != 1 || unknownWordCount != 1 {
-		t.Errorf("a first check counts %d subjects and %d words, want one of each", dynamics.Subjects(), unknownWordCount)
+	if mustCheck(t, c, q); counters.Subjects() != 1 || unknownValues != 1 {
+		t.Errorf("Check counted %d subjects and %d unknown values, want one of each", counters.Subjects(), unknownValues)
 	}
 }

@@ -12,9 +12,9 @@ import (
 type Restorer struct {
 	d   *VelocityCounters
 	now int64
-	// restored holds, for each slot, the restoredMark of the subject that was restored into it.
-	// Portions arrive newest first, so any further record of that subject is out of date and is
-	// ignored.
+	// restored holds, for each slot of d, the fingerprint of the subject (payer or payee) that was
+	// restored into it. Portions arrive newest first, so any further record of that subject is out
+	// of date and is ignored.
 	restored []uint32
 	record   savedSubject
 
@@ -29,8 +29,8 @@ type Restorer struct {
 	Resized bool
 }
 
-// maxClockLead is how far a record may be ahead of this node's clock, in milliseconds. Records can
-// carry the network's time, which may be up to 5 minutes ahead.
+// maxClockLead is how far a record may be ahead of this node's clock, in milliseconds. Timestamps
+// can come from the network's shared clock, which may be up to 5 minutes ahead.
 const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
 
 // Restore starts loading saved portions. now is in Unix milliseconds. Until [Restorer.Done] is
@@ -46,9 +46,9 @@ func (r *Restorer) Done() { r.d.isRestoring.Store(false) }
 // Add loads a portion that was saved at savedAt, in Unix milliseconds. If the portion is damaged,
 // Add loads the records before the damage and returns an error.
 //
-// Portions must be added newest first, because only the first record of each subject is used.
-// Portions of payments should precede portions of subjects, or a payment that is checked again
-// meanwhile may be counted twice.
+// Portions must be added newest first, because only the first record of each subject is used. Add
+// the portions for which [IsPaymentsPortion] is true before the others. Otherwise a payment that is
+// checked again during the restore may be counted twice.
 func (r *Restorer) Add(portion []byte, savedAt int64) error {
 	reader := &portionReader{data: portion}
 	switch reader.byte() {
@@ -95,10 +95,10 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 	sl := &r.d.slots[i]
 	slotHash := atomic.LoadUint64(&sl.hash)
 	switch {
-	case slotHash == subject.hash && r.restored[i] == restoredMark(subject.hash): // a newer record was restored
+	case slotHash == subject.hash && r.restored[i] == subjectFingerprint(subject.hash): // a newer record was restored
 		atomic.StoreUint32(&sl.sequence, sequence)
 		return
-	case slotHash != 0 && slotHash != subject.hash && sl.last >= subject.last: // the set is full of newer subjects
+	case slotHash != 0 && slotHash != subject.hash && sl.last >= subject.last: // all candidate slots hold newer subjects
 		atomic.StoreUint32(&sl.sequence, sequence)
 		if e, ok := newHabitEntry(subject.hash, subject.habit, subject.currency, subject.last, subject.signs); ok && subject.habit.count > 0 {
 			r.d.habits.put(e)
@@ -114,7 +114,7 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 	atomic.StoreUint64(&sl.hash, subject.hash)
 	sl.merge(subject)
 	atomic.StoreUint32(&sl.sequence, sequence+2)
-	r.restored[i] = restoredMark(subject.hash)
+	r.restored[i] = subjectFingerprint(subject.hash)
 	r.Subjects++
 	r.Newest = max(r.Newest, subject.last)
 }
@@ -152,8 +152,8 @@ func (r *Restorer) restoreHabit(e habitEntry) {
 	r.Newest = max(r.Newest, e.last())
 }
 
-// restoredMark returns a non-zero fingerprint of a subject's hash.
-func restoredMark(hash uint64) uint32 { return uint32(hash>>32^hash) | 1 }
+// subjectFingerprint returns a non-zero fingerprint of a subject's hash.
+func subjectFingerprint(hash uint64) uint32 { return uint32(hash>>32^hash) | 1 }
 
 // merge adds a record to a slot that the caller has locked.
 func (sl *slot) merge(subject *savedSubject) {

@@ -129,7 +129,7 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 	}
 }
 
-func TestRestoredCountsKeepTheirTime(t *testing.T) {
+func TestRestoredCountsAge(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	countUsual(d, keyNumber(1), startTime, 100)
@@ -141,7 +141,7 @@ func TestRestoredCountsKeepTheirTime(t *testing.T) {
 		count [rules.Windows]int64
 		ahead int
 	}{
-		"a restart at once":                 {startTime + 1, [rules.Windows]int64{1, 1, 1, 1, 1, 1}, 0},
+		"an immediate restart":              {startTime + 1, [rules.Windows]int64{1, 1, 1, 1, 1, 1}, 0},
 		"a restart after two hours":         {startTime + 2*hour, [rules.Windows]int64{0, 0, 0, 1, 1, 1}, 0},
 		"a restart after ten days":          {startTime + 10*day, [rules.Windows]int64{0, 0, 0, 0, 0, 1}, 0},
 		"a restart after a year":            {startTime + 365*day, [rules.Windows]int64{}, 0},
@@ -149,8 +149,8 @@ func TestRestoredCountsKeepTheirTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			restarted, r := saved.restart(t, c.now, 100)
-			if m := velocityAt(restarted, keyNumber(1), c.now, 1); m.Count != c.count || r.Ahead != c.ahead {
-				t.Errorf("counts %v and %d records ahead, want %v and %d", m.Count, r.Ahead, c.count, c.ahead)
+			if velocity := velocityAt(restarted, keyNumber(1), c.now, 1); velocity.Count != c.count || r.Ahead != c.ahead {
+				t.Errorf("got counts %v and %d future records, want %v and %d", velocity.Count, r.Ahead, c.count, c.ahead)
 			}
 			if isCounted := restarted.payments.find(77, c.now, true).isCounted; isCounted != (c.now >= startTime && c.now < startTime+day) {
 				t.Errorf("got isCounted = %v, want the opposite", isCounted)
@@ -159,7 +159,7 @@ func TestRestoredCountsKeepTheirTime(t *testing.T) {
 	}
 }
 
-// Counts and usual amounts of a person are deleted half a year after the last payment, in memory
+// A subject's counters and usual amounts are deleted half a year after the last payment, in memory
 // and on disk.
 func TestIdleSubjectsAreDeleted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
@@ -170,17 +170,17 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 	}
 	saved.save(d, startTime+3, true)
 	last := startTime + 2 + IdleMillis
-	if m := velocityAt(d, keyNumber(1), last, 100); m.Payments != 3 {
-		t.Errorf("on the last day %d payments are known, want 3", m.Payments)
+	if velocity := velocityAt(d, keyNumber(1), last, 100); velocity.Payments != 3 {
+		t.Errorf("just before expiry: got %d payments, want 3", velocity.Payments)
 	}
 	countUsual(d, keyNumber(2), last+1, 500)
 	for i, want := range []int64{0, 1} {
-		if m := velocityAt(d, keyNumber(i+1), last+1, 100); m.Payments != want {
-			t.Errorf("after the last day %d payments of subject %d are known, want %d", m.Payments, i+1, want)
+		if velocity := velocityAt(d, keyNumber(i+1), last+1, 100); velocity.Payments != want {
+			t.Errorf("after expiry: got %d payments for subject %d, want %d", velocity.Payments, i+1, want)
 		}
 	}
 	if restarted, _ := saved.restart(t, last+1, 100); restarted.Subjects() != 0 {
-		t.Errorf("a restart brings back %d subjects", restarted.Subjects())
+		t.Errorf("got %d subjects after a restart, want 0", restarted.Subjects())
 	}
 	saved = &savedPortions{}
 	if saved.save(d, last+1, true); d.Subjects() != 1 {
@@ -219,7 +219,7 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	saved.save(d, startTime+400, false)
 	restarted, r := saved.restart(t, startTime+500, 40)
 	if !r.Resized || r.Payments != 0 || restarted.Subjects() < 38 {
-		t.Errorf("%d subjects and %d payments are restored", restarted.Subjects(), r.Payments)
+		t.Errorf("restored %d subjects and %d payments, want at least 38 and 0", restarted.Subjects(), r.Payments)
 	}
 	newest := 0
 	for i := 300; i < 400; i++ {
@@ -231,9 +231,9 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 }
 
 // Until the restore is done, answers must warn that the counts may be too low.
-func TestAnswersNoteMissingCountsDuringRestore(t *testing.T) {
+func TestAnswersWarnDuringRestore(t *testing.T) {
 	test := newPayerTest(t, countingRules)
-	restoring := test.c.config.Dynamics.Restore(startTime)
+	restorer := test.c.config.Dynamics.Restore(startTime)
 	hasNote := func() bool {
 		v := mustCheck(t, test.c, test.q)
 		return len(v.Reasons) == 1 && v.Reasons[0].Rule == risk.ReasonInput && strings.Contains(v.Reasons[0].Text, "may see too few")
@@ -242,7 +242,7 @@ func TestAnswersNoteMissingCountsDuringRestore(t *testing.T) {
 	if !hasNote() {
 		t.Error("an answer has no note, although counts may be too low")
 	}
-	if restoring.Done(); hasNote() {
+	if restorer.Done(); hasNote() {
 		t.Error("an answer still has the note after the restore")
 	}
 }
@@ -266,11 +266,11 @@ func FuzzRestore(f *testing.F) {
 		r.Done()
 		for i := range d.slots {
 			if sl := &d.slots[i]; sl.hash != 0 {
-				var m rules.Velocity
-				d.read(sl.hash, &subjectPayment{now: startTime, amount: 1, currency: sl.currency}, &m)
-				for w := range m.Count {
-					if m.Count[w] < 0 || m.Parties[w] < 0 {
-						t.Errorf("%+v", m)
+				var velocity rules.Velocity
+				d.read(sl.hash, &subjectPayment{now: startTime, amount: 1, currency: sl.currency}, &velocity)
+				for w := range velocity.Count {
+					if velocity.Count[w] < 0 || velocity.Parties[w] < 0 {
+						t.Errorf("got a negative count in %+v", velocity)
 					}
 				}
 			}
@@ -279,7 +279,7 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-func TestChecksSavingAndRestoringRunInParallel(t *testing.T) {
+func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 	d, saved := NewVelocityCounters(64), &savedPortions{}
 	d.TrackChanges()
 	for i := range 200 {

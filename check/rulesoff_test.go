@@ -18,14 +18,14 @@ func TestCheckAllocatesNothingWhileARuleIsOff(t *testing.T) {
 	}
 	check()
 	if n := testing.AllocsPerRun(100, check); n != 0 {
-		t.Errorf("a check allocates %v times", n)
+		t.Errorf("got %v allocations per check, want 0", n)
 	}
 	if len(c.RulesOff()) != 1 {
-		t.Errorf("got rules off %v, want one", c.RulesOff())
+		t.Errorf("got disabled rules %v, want one", c.RulesOff())
 	}
 }
 
-func TestTurningARuleOffDoesNotCompileTheSetAgain(t *testing.T) {
+func TestDisablingRuleDoesNotRecompile(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{})
 	set := []RuleSet{{Version: 1, Text: industry.Source}}
 	c.Absorb(Batch{Rules: set})

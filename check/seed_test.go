@@ -6,5 +6,5 @@ import (
 	_ "pgregory.net/rapid" // defines the flag
 )
 
-// Property tests draw the same values in each run; -rapid.seed=0 draws others.
+// Fix the seed so that property tests are repeatable. Use -rapid.seed=0 for a random seed.
 func init() { _ = flag.Set("rapid.seed", "1") }

@@ -8,21 +8,20 @@ import (
 )
 
 // A verdict advises separately on the payment and on its settlement, that is, on when the payee
-// gets the money. This file computes the settlement advice. It has an effect only on verdicts that
-// have reasons.
+// gets the money. This file computes the settlement advice.
 
-// payeeListings collects data about the payee's listings while the subjects are looked up. The
-// settlement advice is computed from it afterwards.
+// payeeListings collects data about the payee's listings (blacklist entries) while the subjects are
+// looked up. The settlement advice is computed from it afterwards.
 type payeeListings struct {
-	listed      rules.Party           // the payee's subjects whose listings the rules see
+	listed      rules.Party           // the payee's identifiers that rules see as listed
 	started     []*risk.ListingDetail // listings that started a settlement delay, even if ended
-	unconfirmed []firstReport
+	unconfirmed []unconfirmedReport
 	endangering []*risk.ListingDetail // scratch buffer for weighPrepayments
 }
 
-// firstReport is a credible report that money paid to a merchant in advance is at risk. No report
-// from a second origin has confirmed it yet.
-type firstReport struct {
+// unconfirmedReport is a credible report that money paid to a merchant in advance is at risk. No
+// independent report has confirmed it yet.
+type unconfirmedReport struct {
 	listing *risk.Listing
 	weight  int // index in Verdict.Weights
 }
@@ -50,15 +49,15 @@ func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	}
 }
 
-// weighPrepayments weighs those listings of the current subject whose reason codes say that money
-// paid in advance is at risk. They are weighed separately, because a report about something else
+// weighPrepayments evaluates the current subject's listings that warn of a risk to money paid in
+// advance. They are evaluated apart from the other listings, because a report about something else
 // does not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
 // strictest advice that its listings may cause.
 func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.endangering[:0]
-	for _, s := range w.matching {
-		if risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.ActiveAt(w.now) && s.Body.Category != risk.CategoryName {
-			list = append(list, s)
+	for _, detail := range w.matching {
+		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.PartVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
+			list = append(list, detail)
 		}
 	}
 	if w.payee.endangering = list; len(list) == 0 {
@@ -67,17 +66,17 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	defer clear(list)
 	weight, last := w.view.policy.Weigh(w.now, list), len(w.verdict.Weights)-1
 	result := &w.verdict.Weights[last].Prepayments
-	for i, s := range list {
-		if adviceOf(s, w.now, w.phase, min(maxAdvice, weight.AtMost)) < risk.StepUp {
+	for i, detail := range list {
+		if adviceOf(detail, w.now, w.phase, min(maxAdvice, weight.AtMost)) < risk.StepUp {
 			continue
 		}
 		result.WarnsPayer = true
 		switch {
-		case w.view.protocol < risk.FirstProtocolWithSettlement || !s.Listing.MayDelayMoneyAt(w.now):
+		case w.view.protocol < risk.FirstProtocolWithSettlement || !detail.Listing.MayDelayMoneyAt(w.now):
 		case weight.Origins >= 2 || weight.Authority:
 			result.Delays = true
 		case len(list) == 1 || w.view.policy.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
-			w.payee.unconfirmed = append(w.payee.unconfirmed, firstReport{&s.Listing, last})
+			w.payee.unconfirmed = append(w.payee.unconfirmed, unconfirmedReport{&detail.Listing, last})
 		}
 	}
 }
@@ -86,9 +85,9 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 // advice for the payment; see [risk.Measures.Advice].
 func (w *work) setSettlement() risk.Advice {
 	v := w.verdict
-	for _, first := range w.payee.unconfirmed {
-		if end, p := risk.DelayEnd(first.listing, w.payee.started, w.now), &v.Weights[first.weight].Prepayments; w.now < end {
-			p.Delays, p.Until = true, max(p.Until, end)
+	for _, report := range w.payee.unconfirmed {
+		if end, prepayments := risk.DelayEnd(report.listing, w.payee.started, w.now), &v.Weights[report.weight].Prepayments; w.now < end {
+			prepayments.Delays, prepayments.Until = true, max(prepayments.Until, end)
 		}
 	}
 	var measures risk.Measures
@@ -111,9 +110,8 @@ func (w *work) setSettlement() risk.Advice {
 func (w *work) isOfPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
-		// A fault, such as stale data, says nothing about this payer. But the answer must be at
-		// least as strict as the fault's advice, so milder advice for the payer must not replace
-		// it.
+		// A fault, such as stale data, is not specific to the payer. Strict advice is attributed to
+		// the payer anyway, so that milder advice for the payer cannot replace it.
 		return r.Advice > risk.Limit
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
@@ -144,20 +142,21 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 }
 
 // Settlement returns the settlement advice that the listings of one token cause for a merchant, and
-// the time until which it applies. It returns zeros unless, in some phase of a payment, the
-// listings delay settlement because money paid in advance is at risk. Like [View.StrictestAdvice],
-// it considers neither rules nor exceptions. The slice all must contain every listing of the token.
-func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.ListingDetail, now int64) (advice risk.Advice, until int64) {
-	at := slices.IndexFunc(all, func(s risk.ListingDetail) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
-	if at < 0 {
+// the time until which it applies. It considers only delays that protect money paid in advance, and
+// returns zeros if there is none in any phase of a payment. Like [View.StrictestAdvice], it
+// considers neither rules nor exceptions. The slice listings must contain every listing of the
+// token.
+func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.ListingDetail, now int64) (advice risk.Advice, until int64) {
+	index := slices.IndexFunc(listings, func(s risk.ListingDetail) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
+	if index < 0 {
 		return 0, 0
 	}
-	asked := risk.TokenLookup{Kind: kind, Scope: all[at].Listing.Item.Scope, Token: token}
-	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{asked}}}}
-	w.addDelayStarts(&w.subjects[0], all)
+	lookup := risk.TokenLookup{Kind: kind, Scope: listings[index].Listing.Item.Scope, Token: token}
+	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{lookup}}}}
+	w.addDelayStarts(&w.subjects[0], listings)
 	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
 		first := len(w.inForce)
-		w.addMatching(&asked, all, risk.PurposeScreening, 0, first)
+		w.addMatching(&lookup, listings, risk.PurposeScreening, 0, first)
 		w.weighListings(&w.subjects[0], first, false)
 	}
 	w.setSettlement()

@@ -25,20 +25,21 @@ var (
 	deviceKey   = Key{Kind: risk.KindDevice, Token: risk.Token{3}}
 )
 
-// ownReport returns a proven report that an institution has made at reportTime.
-func ownReport(k Key, reporter byte, code uint16, wanted risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
-	s := risk.ListingDetail{
+// newProvenReport returns a blacklist entry that an institution reported at reportTime from its own
+// evidence.
+func newProvenReport(k Key, reporter byte, code uint16, advice risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
+	detail := risk.ListingDetail{
 		Listing: risk.Listing{ID: risk.ListingID{Item: uint16(k.Kind)<<8 | uint16(reporter)}, Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: reportTime, ChangedAt: reportTime,
 			Item: risk.Item{Kind: k.Kind, Code: code, Level: 2, List: risk.ListBlack, Expiry: farFuture, Origin: risk.Origin{Kind: risk.OriginOwn}}},
-		Body: risk.ListingBody{Token: k.Token, Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: wanted, Tier: 2},
+		Body: risk.ListingBody{Token: k.Token, Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: advice, Tier: 2},
 	}
 	if risk.EndangersPrepayments(code) {
-		s.Listing.DelayFrom = reportTime
+		detail.Listing.DelayFrom = reportTime
 	}
 	for _, change := range changes {
-		change(&s)
+		change(&detail)
 	}
-	return s
+	return detail
 }
 
 type settlementCase struct {
@@ -52,60 +53,62 @@ type settlementCase struct {
 	want                      string
 }
 
+// settlementCases returns the test cases. Each want lists the payment advice, the settlement advice,
+// the end of the delay, and "warned" if the payer is warned. Absent parts are omitted.
 func settlementCases() []settlementCase {
-	list := func(all ...risk.ListingDetail) []risk.ListingDetail { return all }
-	closed := func(changes ...func(*risk.ListingDetail)) []risk.ListingDetail {
-		return list(ownReport(merchantKey, 1, 9, risk.Deny, changes...))
+	list := func(details ...risk.ListingDetail) []risk.ListingDetail { return details }
+	prepaymentReport := func(changes ...func(*risk.ListingDetail)) []risk.ListingDetail {
+		return list(newProvenReport(merchantKey, 1, 9, risk.Deny, changes...))
 	}
-	asCopy := func(s *risk.ListingDetail) {
-		s.Body.Tier, s.Listing.Item.Origin = 3, risk.OriginNamed(risk.OriginCopy, "a list")
+	asCopy := func(detail *risk.ListingDetail) {
+		detail.Body.Tier, detail.Listing.Item.Origin = 3, risk.OriginNamed(risk.OriginCopy, "a list")
 	}
-	byCourt := func(s *risk.ListingDetail) {
-		s.ByHub, s.Listing.Item.Origin = true, risk.OriginNamed(risk.OriginAuthority, "a court")
+	byCourt := func(detail *risk.ListingDetail) {
+		detail.ByHub, detail.Listing.Item.Origin = true, risk.OriginNamed(risk.OriginAuthority, "a court")
 	}
-	held, payer := ownReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), ownReport(accountKey, 2, 3, risk.StepUp)
-	mild := ownReport(merchantKey, 1, 9, risk.StepUp)
+	holdOnMerchant, payerReport := newProvenReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), newProvenReport(accountKey, 2, 3, risk.StepUp)
+	mildReport := newProvenReport(merchantKey, 1, 9, risk.StepUp)
 	return []settlementCase{
-		{name: "one report", listings: closed(), hours: 71, want: "step_up delay_settlement 72h warned"},
-		{name: "after 72 hours", listings: closed(), hours: 72, want: "step_up warned"},
-		{name: "identified payer", listings: closed(), isIdentified: true, want: "allow delay_settlement 72h warned"},
-		{name: "merchant without a role", listings: closed(), role: risk.RoleOther, want: "step_up delay_settlement 72h warned"},
-		{name: "merchant that pays", listings: closed(), role: risk.RolePayer, want: "step_up"},
-		{name: "protocol 7", listings: closed(), protocol: 7, want: "step_up warned"},
-		{name: "protected", listings: closed(), isProtected: true, want: "step_up"},
-		{name: "own exception", listings: closed(), exception: risk.Allow, want: "allow"},
-		{name: "own exception that holds", exception: risk.HoldFunds, want: "hold_funds hold_funds"},
-		{name: "suspended", listings: closed(func(s *risk.ListingDetail) { s.Listing.State = risk.Suspended }), want: "allow"},
-		{name: "victim", listings: closed(func(s *risk.ListingDetail) { s.Body.Part = risk.PartVictim }), want: "step_up"},
-		{name: "other purpose", listings: closed(func(s *risk.ListingDetail) { s.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
-		{name: "other phase", listings: closed(func(s *risk.ListingDetail) { s.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
-		{name: "reporter wants observe", listings: closed(func(s *risk.ListingDetail) { s.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
-		{name: "late answer to a complaint", listings: closed(func(s *risk.ListingDetail) { s.Listing.Dispute.Late = 1 }), want: "step_up warned"},
-		{name: "two copies of a list", listings: append(closed(asCopy), ownReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
-		{name: "second origin", listings: list(mild, ownReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
-		{name: "second origin with another code", listings: list(mild, ownReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
-		{name: "authority", listings: closed(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
-		{name: "rule without an end", listings: closed(), amount: 4000, want: "delay_settlement delay_settlement warned"},
+		{name: "one report", listings: prepaymentReport(), hours: 71, want: "step_up delay_settlement 72h warned"},
+		{name: "after 72 hours", listings: prepaymentReport(), hours: 72, want: "step_up warned"},
+		{name: "identified payer", listings: prepaymentReport(), isIdentified: true, want: "allow delay_settlement 72h warned"},
+		{name: "merchant without a role", listings: prepaymentReport(), role: risk.RoleOther, want: "step_up delay_settlement 72h warned"},
+		{name: "merchant that pays", listings: prepaymentReport(), role: risk.RolePayer, want: "step_up"},
+		{name: "protocol 7", listings: prepaymentReport(), protocol: 7, want: "step_up warned"},
+		{name: "protected", listings: prepaymentReport(), isProtected: true, want: "step_up"},
+		{name: "own exception", listings: prepaymentReport(), exception: risk.Allow, want: "allow"},
+		{name: "own exception that holds funds", exception: risk.HoldFunds, want: "hold_funds hold_funds"},
+		{name: "suspended", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.State = risk.Suspended }), want: "allow"},
+		{name: "victim", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Part = risk.PartVictim }), want: "step_up"},
+		{name: "other purpose", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
+		{name: "other phase", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
+		{name: "reporter wants observe", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
+		{name: "late answer to a complaint", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.Dispute.Late = 1 }), want: "step_up warned"},
+		{name: "two copies of a list", listings: append(prepaymentReport(asCopy), newProvenReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
+		{name: "second origin", listings: list(mildReport, newProvenReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
+		{name: "second origin with another code", listings: list(mildReport, newProvenReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
+		{name: "authority", listings: prepaymentReport(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
+		{name: "rule that delays indefinitely", listings: prepaymentReport(), amount: 4000, want: "delay_settlement delay_settlement warned"},
 
-		{name: "held payee", listings: list(held), want: "hold_funds hold_funds"},
-		{name: "listed payer, held payee", listings: list(held, payer), want: "step_up hold_funds"},
-		{name: "the same under protocol 7", listings: list(held, payer), protocol: 7, want: "hold_funds hold_funds"},
-		{name: "the same after an identity check", listings: list(held, payer), isIdentified: true, want: "hold_funds hold_funds"},
-		{name: "large payment, held payee", listings: list(held), amount: 1000, want: "step_up hold_funds"},
-		{name: "limited payment, held payee", listings: list(held), amount: 2000, want: "limit hold_funds"},
-		{name: "limit because of the payee", listings: list(held), amount: 3000, want: "hold_funds hold_funds"},
-		{name: "step_up because of the payee", listings: list(held, ownReport(merchantKey, 2, 3, risk.StepUp)), want: "hold_funds hold_funds"},
-		{name: "held payer", listings: list(held, ownReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "hold_funds hold_funds"},
-		{name: "denied payer", listings: list(held, ownReport(accountKey, 1, 4, risk.Deny, byCourt)), want: "deny hold_funds"},
+		{name: "held payee", listings: list(holdOnMerchant), want: "hold_funds hold_funds"},
+		{name: "listed payer, held payee", listings: list(holdOnMerchant, payerReport), want: "step_up hold_funds"},
+		{name: "the same under protocol 7", listings: list(holdOnMerchant, payerReport), protocol: 7, want: "hold_funds hold_funds"},
+		{name: "the same after an identity check", listings: list(holdOnMerchant, payerReport), isIdentified: true, want: "hold_funds hold_funds"},
+		{name: "large payment, held payee", listings: list(holdOnMerchant), amount: 1000, want: "step_up hold_funds"},
+		{name: "limited payment, held payee", listings: list(holdOnMerchant), amount: 2000, want: "limit hold_funds"},
+		{name: "limit because of the payee", listings: list(holdOnMerchant), amount: 3000, want: "hold_funds hold_funds"},
+		{name: "step_up because of the payee", listings: list(holdOnMerchant, newProvenReport(merchantKey, 2, 3, risk.StepUp)), want: "hold_funds hold_funds"},
+		{name: "held payer", listings: list(holdOnMerchant, newProvenReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "hold_funds hold_funds"},
+		{name: "denied payer", listings: list(holdOnMerchant, newProvenReport(accountKey, 1, 4, risk.Deny, byCourt)), want: "deny hold_funds"},
 	}
 }
 
 func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 	source, now := newTestSource(), time.UnixMilli(reportTime).Add(time.Duration(c.hours)*time.Hour)
-	source.write(func(page map[Key][]risk.ListingDetail) {
-		for _, s := range c.listings {
-			k := Key{s.Listing.Item.Kind, s.Body.Token}
-			page[k] = append(page[k], s)
+	source.write(func(byKey map[Key][]risk.ListingDetail) {
+		for _, detail := range c.listings {
+			k := Key{detail.Listing.Item.Kind, detail.Body.Token}
+			byKey[k] = append(byKey[k], detail)
 		}
 	}, nil, nil)
 	checker := newChecker(t, source, 1, Config{Now: func() time.Time { return now }})
@@ -135,7 +138,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 	return mustCheck(t, checker, q)
 }
 
-func TestAdviceForThePayerAndForThePayeesMoney(t *testing.T) {
+func TestSettlementAdvice(t *testing.T) {
 	for _, c := range settlementCases() {
 		t.Run(c.name, func(t *testing.T) {
 			v := c.check(t)

@@ -9,12 +9,12 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// MemoryShortage reports that the node evicts payment data that an active rule still needs. That
-// rule then sees too few payments.
+// MemoryShortage describes a situation in which the node evicts payment data that an active rule
+// still needs. That rule then sees too few payments.
 type MemoryShortage struct {
 	Needed     time.Duration // how far the rule looks back
 	Remembered time.Duration // roughly how long an idle subject is remembered
-	OfHabits   bool          // the rule reads usual amounts; otherwise it reads counts
+	OfHabits   bool          // the rule reads amount statistics, not counts
 }
 
 // maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
@@ -25,23 +25,23 @@ const maxRetention = time.Duration(IdleMillis) * time.Millisecond
 const minFullPercent = 20
 
 // FindMemoryShortage compares how long payments are remembered with how far the active rules look
-// back. It returns nil if the memory is sufficient. If it is not, answers include a warning until a
-// later call finds no shortage.
+// back. It returns nil if they are remembered long enough. Otherwise answers include a warning
+// until a later call finds no shortage.
 func (c *Checker) FindMemoryShortage() *MemoryShortage {
 	d := c.config.Dynamics
 	if d == nil {
 		return nil
 	}
 	now := c.config.Now()
-	wants := c.view.Load().rules.periodAt(now.UnixMilli()).wants
+	needed := c.view.Load().rules.periodAt(now.UnixMilli()).wants
 	var worst *MemoryShortage
-	for _, memory := range []MemoryShortage{
-		{Needed: longestWindow(wants.Windows), Remembered: d.rememberedCounts(now)},
-		{Needed: habitWindow(wants.Habits), Remembered: d.rememberedHabits(now), OfHabits: true},
+	for _, candidate := range []MemoryShortage{
+		{Needed: longestWindow(needed.Windows), Remembered: d.countRetention(now)},
+		{Needed: habitWindow(needed.Habits), Remembered: d.usualAmountRetention(now), OfHabits: true},
 	} {
 		// Windows are only accurate to one bucket, so allow that much slack.
-		if memory.Remembered < memory.Needed-memory.Needed/bucketsPerWindow && (worst == nil || memory.Remembered < worst.Remembered) {
-			worst = &memory
+		if candidate.Remembered < candidate.Needed-candidate.Needed/bucketsPerWindow && (worst == nil || candidate.Remembered < worst.Remembered) {
+			worst = &candidate
 		}
 	}
 	d.shortNote.Store(worst.note())
@@ -95,10 +95,10 @@ func (m *MemoryShortage) String() string {
 	return fmt.Sprintf("%s instead of %s", formatDuration(m.Remembered), formatDuration(m.Needed))
 }
 
-// rememberedCounts returns how long an idle subject's counters are remembered.
-func (d *VelocityCounters) rememberedCounts(now time.Time) time.Duration {
+// countRetention returns how long an idle subject's counters are remembered.
+func (d *VelocityCounters) countRetention(now time.Time) time.Duration {
 	fullSets, sampledSets := 0, 0
-	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
+	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/numSampledSets) {
 		usedSlots := 0
 		for i := setIndex * slotsPerSet; i < (setIndex+1)*slotsPerSet; i++ {
 			if atomic.LoadUint64(&d.slots[i].hash) != 0 {
@@ -115,16 +115,16 @@ func (d *VelocityCounters) rememberedCounts(now time.Time) time.Duration {
 	return d.Retention(now)
 }
 
-// rememberedHabits returns how long an idle subject's usual amounts are remembered. It takes the
+// usualAmountRetention returns how long an idle subject's usual amounts are remembered. It takes the
 // median age of the entries that are next in line for eviction.
-func (d *VelocityCounters) rememberedHabits(now time.Time) time.Duration {
+func (d *VelocityCounters) usualAmountRetention(now time.Time) time.Duration {
 	table := d.habits.current.Load()
 	if table == nil {
-		return d.rememberedCounts(now)
+		return d.countRetention(now)
 	}
 	var ages []int64
 	sampled := 0
-	for setIndex := 0; setIndex < len(table.sets); setIndex += max(1, len(table.sets)/reachSets) {
+	for setIndex := 0; setIndex < len(table.sets); setIndex += max(1, len(table.sets)/numSampledSets) {
 		sampled++
 		if victim, full := table.sets[setIndex].lowest(now.UnixMilli()); full {
 			ages = append(ages, now.UnixMilli()-victim.last())

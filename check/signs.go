@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// signs records a payer's recent warning signs. A sign is a payment that suggests that the card was
-// stolen; see [blame.SuggestsStolenCard].
+// signs records a payer's recent suspicious payments. Each such payment is a "sign" (an indication)
+// that the card was stolen; see [blame.SuggestsStolenCard].
 //
 // The value consists of two bitmaps of signDays bits. The lower bitmap records the first sign of
 // each day, and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last
@@ -39,17 +39,17 @@ func (s signs) moveTo(last, next int64) signs {
 // set adds or removes a sign on the day of paidAt, depending on isSign. last is the time of the
 // payer's last payment.
 func (s signs) set(last, paidAt int64, isSign bool) signs {
-	first := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & firstSigns
-	second := first << signDays
+	firstBit := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & firstSigns
+	secondBit := firstBit << signDays
 	switch {
-	case isSign && s&first != 0:
-		return s | second
+	case isSign && s&firstBit != 0:
+		return s | secondBit
 	case isSign:
-		return s | first
-	case s&second != 0:
-		return s &^ second
+		return s | firstBit
+	case s&secondBit != 0:
+		return s &^ secondBit
 	}
-	return s &^ first
+	return s &^ firstBit
 }
 
 // setFacts stores the number of signs as of now in facts.
@@ -81,7 +81,7 @@ func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isS
 }
 
 // setSign adds or removes a payer's sign. The caller must have locked sl. If sl holds another
-// subject, the payer is looked up in the habit table instead.
+// subject, the payer's entry in d.habits is updated instead.
 func (d *VelocityCounters) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
 	if atomic.LoadUint64(&sl.hash) == hash {
 		sl.setSign(paidAt, isSign)
@@ -103,8 +103,8 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 			continue
 		}
 		for _, r := range p.Rules() {
-			// The advice "limit" depends on the type of payment, so it says nothing about the
-			// payer.
+			// A rule with the advice "limit" enforces a cap for a type of payment, which does not
+			// make the payer suspicious.
 			if r.Advice > risk.Observe && r.Advice != risk.Limit && blame.IsAmountRule(r.When) {
 				ids = append(ids, r.ID)
 			}

@@ -9,8 +9,9 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// signRules stop unusual amounts. A stopped payment is a "sign" that the card may be stolen. The
-// two shadow rules reveal how many signs the payer has.
+// signRules stop unusual amounts. Each stopped payment counts as a "sign" (an indication) that the
+// card may be stolen. The two shadow rules do not affect the advice, and only reveal how many signs
+// the payer has.
 const signRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}
@@ -31,103 +32,103 @@ type signTest struct {
 }
 
 func newSignTest(t *testing.T) *signTest {
-	w := &signTest{T: t, now: startTime}
-	d := newDynamicsWithHabits(4, 1000)
-	w.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(w.now) }, MaxAge: 1000 * time.Hour})
-	w.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
+	st := &signTest{T: t, now: startTime}
+	d := newCountersWithHabits(4, 1000)
+	st.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(st.now) }, MaxAge: 1000 * time.Hour})
+	st.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
 	k := newPhoneKey(1)
-	w.payer = Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}}
-	return w
+	st.payer = Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}}
+	return st
 }
 
 // pay checks a payment, and returns the number of signs that the payer had before it, up to two.
-func (w *signTest) pay(id string, amount int64, channel string) int {
-	w.Helper()
-	w.query.Subjects = []Subject{w.payer}
-	w.query.Payment = risk.Payment{TransactionID: id, Amount: amount, Currency: "CNY", Phase: risk.PhaseIn, Channel: channel}
+func (st *signTest) pay(id string, amount int64, channel string) int {
+	st.Helper()
+	st.query.Subjects = []Subject{st.payer}
+	st.query.Payment = risk.Payment{TransactionID: id, Amount: amount, Currency: "CNY", Phase: risk.PhaseIn, Channel: channel}
 	var v risk.Verdict
-	if err := w.checker.Check(&w.query, &v); err != nil {
-		w.Fatal(err)
+	if err := st.checker.Check(&st.query, &v); err != nil {
+		st.Fatal(err)
 	}
 	return len(v.Shadow)
 }
 
-func (w *signTest) expect(want int, when string) {
-	w.Helper()
-	if got := w.pay("", 1, ""); got != want {
-		w.Errorf("%s: got %d signs, want %d", when, got, want)
+func (st *signTest) expect(want int, when string) {
+	st.Helper()
+	if got := st.pay("", 1, ""); got != want {
+		st.Errorf("%s: got %d signs, want %d", when, got, want)
 	}
 }
 
-func TestPaymentStoppedForItsAmountIsASignForAWeek(t *testing.T) {
-	w := newSignTest(t)
-	w.expect(0, "before any payment")
-	w.pay("limited", 5000, "qr_static")
-	w.expect(0, "after a payment above the limit of a printed code")
-	w.pay("first", 20_000, "")
-	w.expect(1, "after a stopped payment")
-	w.now += 3 * dayMillis
-	w.pay("second", 20_000, "")
-	w.expect(2, "after two days with stopped payments")
-	w.now += 4 * dayMillis
-	w.expect(1, "a week after the first one")
-	w.now += 3 * dayMillis
-	w.expect(0, "a week after the second one")
+func TestStolenCardSignExpiresAfterAWeek(t *testing.T) {
+	st := newSignTest(t)
+	st.expect(0, "before any payment")
+	st.pay("limited", 5000, "qr_static")
+	st.expect(0, "after a payment above the limit for static QR codes")
+	st.pay("first", 20_000, "")
+	st.expect(1, "after a stopped payment")
+	st.now += 3 * dayMillis
+	st.pay("second", 20_000, "")
+	st.expect(2, "after two days with stopped payments")
+	st.now += 4 * dayMillis
+	st.expect(1, "a week after the first one")
+	st.now += 3 * dayMillis
+	st.expect(0, "a week after the second one")
 }
 
-func TestOutcomeAddsAndEndsSigns(t *testing.T) {
+func TestSetStolenCardSign(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
-		w := newSignTest(t)
-		d := w.checker.VelocityCounters()
-		w.pay("usual", 100, "")
-		w.pay("large", 20_000, "")
-		paidAt := w.now
-		w.now += dayMillis
-		w.pay("usual too", 100, "")
+		st := newSignTest(t)
+		d := st.checker.VelocityCounters()
+		st.pay("usual", 100, "")
+		st.pay("large", 20_000, "")
+		paidAt := st.now
+		st.now += dayMillis
+		st.pay("usual too", 100, "")
 		if !isInSlot {
 			for other := 10; other < 60; other++ {
-				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
+				countUsual(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
-		d.SetStolenCardSign(&w.payer, paidAt, false)
-		w.expect(0, "after the customer was identified")
-		d.SetStolenCardSign(&w.payer, paidAt, true)
-		w.expect(1, "after a fraud")
-		d.SetStolenCardSign(&w.payer, w.now-8*dayMillis, true)
-		w.expect(1, "after an old fraud")
-		payee := Subject{Kind: w.payer.Kind, Role: risk.RolePayee, Asked: w.payer.Asked}
-		d.SetStolenCardSign(&payee, w.now, true)
-		w.expect(1, "after a fraud in which the customer was the payee")
+		d.SetStolenCardSign(&st.payer, paidAt, false)
+		st.expect(0, "after the customer was identified")
+		d.SetStolenCardSign(&st.payer, paidAt, true)
+		st.expect(1, "after a fraud")
+		d.SetStolenCardSign(&st.payer, st.now-8*dayMillis, true)
+		st.expect(1, "after an old fraud")
+		payee := Subject{Kind: st.payer.Kind, Role: risk.RolePayee, Asked: st.payer.Asked}
+		d.SetStolenCardSign(&payee, st.now, true)
+		st.expect(1, "after a fraud in which the customer was the payee")
 	}
 }
 
 // A thief's payment is stopped. On the same day the cardholder is stopped too, but passes an
 // identity check. The thief's sign must remain.
-func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
+func TestClearingOneSignKeepsTheOther(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
-		w := newSignTest(t)
-		d := w.checker.VelocityCounters()
-		w.pay("usual", 100, "")
-		w.pay("thief", 20_000, "")
-		w.pay("holder", 30_000, "")
-		w.expect(2, "after two stopped payments")
+		st := newSignTest(t)
+		d := st.checker.VelocityCounters()
+		st.pay("usual", 100, "")
+		st.pay("thief", 20_000, "")
+		st.pay("holder", 30_000, "")
+		st.expect(2, "after two stopped payments")
 		if !isInSlot {
 			for other := 10; other < 60; other++ {
-				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
+				countUsual(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
-		d.SetStolenCardSign(&w.payer, w.now, false)
-		w.now += 6 * dayMillis
-		w.expect(1, "after one of them was cleared")
-		w.now += dayMillis
-		w.expect(0, "a week later")
+		d.SetStolenCardSign(&st.payer, st.now, false)
+		st.now += 6 * dayMillis
+		st.expect(1, "after one of them was cleared")
+		st.now += dayMillis
+		st.expect(0, "a week later")
 	}
 }
 
 // A payment that passes on a repeated check is no longer a sign, even if midnight has passed in
 // between.
 func TestClearedPaymentIsNotASign(t *testing.T) {
-	k, d := newPhoneKey(1), newDynamicsWithHabits(4, 1000)
+	k, d := newPhoneKey(1), newCountersWithHabits(4, 1000)
 	payment := subjectPayment{now: startTime - 1000, amount: 20_000, currency: encodeCurrency("CNY"), hash: 1 << 40, hasID: true, hasUnusualAmount: true}
 	count := func(isUsual bool) int64 {
 		payment.isUsual = isUsual
@@ -148,7 +149,7 @@ func TestClearedPaymentIsNotASign(t *testing.T) {
 }
 
 func TestSignsSurviveRestart(t *testing.T) {
-	d, saved, now := newDynamicsWithHabits(4, 1000), &savedPortions{}, startTime
+	d, saved, now := newCountersWithHabits(4, 1000), &savedPortions{}, startTime
 	const payers = 20 // more than there are slots
 	for day := range int64(3) {
 		now += dayMillis
@@ -160,7 +161,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 		}
 		saved.save(d, now, false)
 	}
-	restarted := newDynamicsWithHabits(4, 1000)
+	restarted := newCountersWithHabits(4, 1000)
 	r := restarted.Restore(now)
 	for i := len(saved.portions) - 1; i >= 0; i-- {
 		if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
@@ -169,9 +170,9 @@ func TestSignsSurviveRestart(t *testing.T) {
 	}
 	for i := range payers {
 		want := int64(3 - i%2*3)
-		for name, dynamics := range map[string]*VelocityCounters{"before": d, "after": restarted} {
-			if m := velocityAt(dynamics, newPhoneKey(i), now, 1000); m.Signs != want || m.Payments != 3 || m.Mean != 1000 {
-				t.Errorf("payer %d %s the restart: %d signs instead of %d, %d payments with the mean %d", i, name, m.Signs, want, m.Payments, m.Mean)
+		for name, counters := range map[string]*VelocityCounters{"before": d, "after": restarted} {
+			if velocity := velocityAt(counters, newPhoneKey(i), now, 1000); velocity.Signs != want || velocity.Payments != 3 || velocity.Mean != 1000 {
+				t.Errorf("payer %d %s the restart: got %d signs, want %d; got %d payments with mean %d, want 3 and 1000", i, name, velocity.Signs, want, velocity.Payments, velocity.Mean)
 			}
 		}
 	}

@@ -15,15 +15,15 @@ rules:
   - {id: mule, phase: in, when: "4 in payee.codes && !payee.victim", advice: deny, reason: {en: A mule., zh: 赃款。}}
 `
 
-// listWithReporters returns an edit that lists k once per template, each time with a different
-// reporter. The templates supply the code, the role and the advice.
+// listWithReporters returns a function that blacklists k once per template, each time with a
+// different reporter. The templates supply the code, the role and the advice.
 func listWithReporters(k Key, templates ...risk.ListingDetail) func(map[Key][]risk.ListingDetail) {
 	return func(byKey map[Key][]risk.ListingDetail) {
-		for i, s := range templates {
+		for i, template := range templates {
 			listing := authorityListing(k, uint64(i+1))
-			listing.Listing.Reporter, listing.Listing.Item.Code, listing.Body.Part = risk.ID{byte(i + 1)}, s.Listing.Item.Code, s.Body.Part
-			if s.Body.Action != 0 {
-				listing.Body.Action = s.Body.Action
+			listing.Listing.Reporter, listing.Listing.Item.Code, listing.Body.Part = risk.ID{byte(i + 1)}, template.Listing.Item.Code, template.Body.Part
+			if template.Body.Action != 0 {
+				listing.Body.Action = template.Body.Action
 			}
 			byKey[k] = append(byKey[k], listing)
 		}
@@ -44,7 +44,7 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 	}{
 		"a victim on one list":                         {[]risk.ListingDetail{victimListing}, risk.StepUp, true, false},
 		"a victim on three lists":                      {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim by the role of the listing":          {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim under a risk code for suspects":      {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
 		"a victim, and a suspect on another list":      {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
 		"a suspect, and a victim on another list":      {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
 		"a suspect with a risk type of persons":        {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
@@ -59,7 +59,7 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		q := queryFor(k)
 		q.Payment.Phase = risk.PhaseIn
 		if v := mustCheck(t, checker, q); v.Advice != c.wantAdvice {
-			t.Errorf("%s: %s, want %s, because of %+v", name, v.Advice, c.wantAdvice, v.Reasons)
+			t.Errorf("%s: got %s, want %s; reasons %+v", name, v.Advice, c.wantAdvice, v.Reasons)
 		}
 		if got := q.Facts().ByRole[risk.RolePayee].Victim; got != c.wantVictim {
 			t.Errorf("%s: got payee.victim = %t, want the opposite", name, got)

@@ -16,9 +16,9 @@ var noRules = &rules.Program{}
 // enumerated field, such as the channel. It is unknown unless it is documented, used by a rule, or
 // declared by the institution.
 //
-// If a rule might have matched with a documented word instead, the reason carries the on_error
-// advice. Otherwise the reason is only a warning, so that an institution's custom words do not stop
-// payments.
+// If a rule might have matched had the word been a documented one, the reason carries the rule
+// set's on_error advice. Otherwise the reason is only a warning, so that an institution's custom
+// words do not stop payments.
 func (w *work) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropKnownWords(decision)
@@ -46,9 +46,8 @@ func (w *work) addUnknownWords(program *rules.Program) {
 	clear(decision.Unknown) // release the strings of the caller's query
 }
 
-// dropKnownWords removes the words that the institution has declared. If [Checker.Brake] has
-// reverted any rules to the former set, dropKnownWords also removes the words that the former set
-// uses, because those words used to be accepted.
+// dropKnownWords removes the words that the institution has declared. While [Checker.Brake] has
+// reverted any rules to the previous rule set, it also removes the words that this set uses.
 func (w *work) dropKnownWords(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {

@@ -28,7 +28,7 @@ rules:
 
 // The answer mentions each unknown word. If a rule might have matched with a documented word
 // instead, the on_error advice applies, which is limit here.
-func TestUnknownWordGetsAReasonInTheAnswer(t *testing.T) {
+func TestUnknownWordAddsReason(t *testing.T) {
 	var notedFields []string
 	isDeclared := func(field, word string) bool { return field == "payment.channel" && word == "counter" }
 	c := newChecker(t, newTestSource(), 0, Config{Known: isDeclared, Noted: func(field string) { notedFields = append(notedFields, field) }})
@@ -57,19 +57,19 @@ func TestUnknownWordGetsAReasonInTheAnswer(t *testing.T) {
 	} {
 		v := check(test.channel, test.scene, test.amount)
 		if v.Advice != test.advice || strings.Join(notedFields, " ") != test.notedFields {
-			t.Errorf("%s: %s, noted %v: %+v", test.name, v.Advice, notedFields, v.Reasons)
+			t.Errorf("%s: got advice %s, noted fields %v, reasons %+v", test.name, v.Advice, notedFields, v.Reasons)
 		}
 		for _, field := range notedFields {
 			if !strings.Contains(v.Reasons[len(v.Reasons)-1].Text+v.Reasons[0].Text, field+": ") {
-				t.Errorf("%s: the answer does not name %s: %+v", test.name, field, v.Reasons)
+				t.Errorf("%s: the answer does not mention %s: %+v", test.name, field, v.Reasons)
 			}
 		}
 	}
 }
 
-// If a payment has no time, rules use the current time. In phase post the payment may be much
-// older, so rules about the hour do not match.
-func TestPaymentWithoutATimeIsCheckedWithThePresentTime(t *testing.T) {
+// If a payment has no time, rules use the current time. The exception is phase post (after the
+// payment): the payment may be much older, so rules about the hour do not match.
+func TestPaymentTimeDefaultsToNow(t *testing.T) {
 	night := time.Date(2026, 3, 1, 3, 30, 0, 0, time.FixedZone("", 8*3600))
 	c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return night }})
 	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
@@ -78,7 +78,7 @@ func TestPaymentWithoutATimeIsCheckedWithThePresentTime(t *testing.T) {
 		q := queryFor(keysFrom(0, 1)...)
 		q.Payment.Phase = phase
 		if v := mustCheck(t, c, q); v.Advice != want {
-			t.Errorf("%s: %s, want %s", phase, v.Advice, want)
+			t.Errorf("%s: got %s, want %s", phase, v.Advice, want)
 		}
 	}
 }

@@ -27,15 +27,15 @@ func FuzzArchive(f *testing.F) {
 	f.Add(uint32(len(archive)/2), byte(1), uint32(len(archive)))
 	f.Add(uint32(0), byte(0), uint32(len(archive)/2))
 	f.Fuzz(func(t *testing.T, offset uint32, mask byte, length uint32) {
-		changed := bytes.Clone(archive[:min(int(length), len(archive))])
-		if int(offset) < len(changed) {
-			changed[offset] ^= mask
+		corrupted := bytes.Clone(archive[:min(int(length), len(archive))])
+		if int(offset) < len(corrupted) {
+			corrupted[offset] ^= mask
 		}
-		sum := sha256.Sum256(changed)
+		sum := sha256.Sum256(corrupted)
 		dir := filepath.Join(t.TempDir(), "state")
-		got, err := ReadArchive(dir, bytes.NewReader(append(changed, sum[:]...)), Options{Logger: discardLogger})
+		got, err := ReadArchive(dir, bytes.NewReader(append(corrupted, sum[:]...)), Options{Logger: discardLogger})
 		if got.Bytes = 0; err == nil && got != want {
-			t.Fatalf("offset %d, mask %#x, length %d: got %+v, want %+v", offset, mask, len(changed), got, want)
+			t.Fatalf("offset %d, mask %#x, length %d: got %+v, want %+v", offset, mask, len(corrupted), got, want)
 		}
 		if files, _ := os.ReadDir(dir); err != nil && len(files) > 0 {
 			t.Fatalf("ReadArchive failed (%v) but left %s behind", err, files[0].Name())

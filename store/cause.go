@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ChangeReason returns the reason given when the listing was last lifted, suspended or resumed. It returns
-// "" if no reason was given or the text has been deleted.
+// ChangeReason returns the reason given when the listing (a blacklist entry) was last lifted,
+// suspended or resumed. It returns "" if no reason was given or the text has been deleted.
 func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err error) {
 	if l.Cause == (risk.ItemID{}) {
 		return "", nil
@@ -22,7 +22,8 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 	return text, err
 }
 
-// verifyCauses verifies that the text of each [risk.Cause] matches the hash recorded for it.
+// verifyCauses verifies that the text of each change reason (a [risk.Cause]) matches its recorded
+// hash.
 func verifyCauses(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableCauses}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {

@@ -14,9 +14,10 @@ import (
 )
 
 // An institution can have many listings (blacklist entries) about one subject, because it may
-// report the subject under every list and risk code. Ended listings also stay in the state for half
-// a year. A payment check uses at most risk.MaxListingsPerReporter listings per reporting institution. It
-// prefers listings that are in force, and among these the most serious.
+// report the subject once for each combination of blacklist and risk code. Ended listings also stay
+// in the state for half a year. A payment check uses at most risk.MaxListingsPerReporter listings
+// per reporting institution. It prefers listings that are in force, and among these the most
+// serious.
 //
 // Making this choice requires reading all of the subject's listings. The choice is therefore cached
 // until one of the listings changes, takes effect or ends.
@@ -107,11 +108,11 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.L
 func readLinkedListings(txn *badger.Txn, links []link) ([]risk.ListingDetail, error) {
 	list := make([]risk.ListingDetail, 0, len(links))
 	for i := range links {
-		standing, err := standingBehind(txn, &links[i])
+		detail, err := standingBehind(txn, &links[i])
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, *standing)
+		list = append(list, *detail)
 	}
 	return list, nil
 }
@@ -141,19 +142,19 @@ func mostSerious(list []risk.ListingDetail, now int64) []int {
 	if len(list) <= risk.MaxListingsPerReporter {
 		return indexes
 	}
-	rank := func(i int) (isEnded, level int) {
+	rank := func(i int) (inactive, level int) {
 		if !list[i].ActiveAt(now) {
-			isEnded = 1
+			inactive = 1
 		}
 		if level = int(list[i].Listing.Item.Level); level == 0 {
 			level = math.MaxInt // level 0 means unset; 1 is the most serious
 		}
-		return isEnded, level
+		return inactive, level
 	}
 	slices.SortStableFunc(indexes, func(a, b int) int {
-		endedA, levelA := rank(a)
-		endedB, levelB := rank(b)
-		return cmp.Or(endedA-endedB, cmp.Compare(levelA, levelB),
+		inactiveA, levelA := rank(a)
+		inactiveB, levelB := rank(b)
+		return cmp.Or(inactiveA-inactiveB, cmp.Compare(levelA, levelB),
 			cmp.Compare(list[b].Listing.Item.Expiry, list[a].Listing.Item.Expiry))
 	})
 	if first := firstDelay(list); first >= 0 && !slices.Contains(indexes[:risk.MaxListingsPerReporter], first) {
@@ -164,9 +165,9 @@ func mostSerious(list []risk.ListingDetail, now int64) []int {
 	return indexes
 }
 
-// firstDelay returns the index of the listing whose settlement delay starts first, or -1. This
-// listing is always chosen. Otherwise its reporter could hide it behind other listings and start a
-// new delay.
+// firstDelay returns the index of the listing that was first to delay the settlement of the
+// subject's funds, or -1. That listing is always chosen. Otherwise its reporter could hide it
+// behind other listings and so restart the delay.
 func firstDelay(list []risk.ListingDetail) int {
 	first := -1
 	for i := range list {

@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportCodes lists one subject once for each risk code in the range [from, to].
+// reportCodes blacklists one subject once for each risk code in the range [from, to].
 func (log *testLog) reportCodes(a author, level uint8, lifetime int64, from, to uint16) *risk.Signed {
 	var items []risk.Item
 	var bodies []risk.Body
@@ -41,10 +41,10 @@ func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 		t.Helper()
 		list, sum, err := s.Reader().StandingAt(s.Version(), risk.KindIP, tokenOf(1), now)
 		if err != nil || len(list) != risk.MaxListingsPerReporter+1 {
-			t.Fatalf("%d listings, %v", len(list), err)
+			t.Fatalf("got %d listings and error %v", len(list), err)
 		}
-		if _, sumNow, _ := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(1)); sumNow != sum {
-			t.Fatal("the sum depends on the time")
+		if _, currentSum, _ := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(1)); currentSum != sum {
+			t.Fatal("the checksum of the listings depends on the time of the query")
 		}
 		codes := map[uint16]bool{}
 		for _, code := range riskCodes(list) {
@@ -60,7 +60,7 @@ func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 	}
 	for code := range codesAt(log.now + 2*day) {
 		if code <= 100 && code != 7 {
-			t.Errorf("the ended listing with code %d is used", code)
+			t.Errorf("got the expired listing with code %d, want only listings in force", code)
 		}
 	}
 	codesAt(log.now)

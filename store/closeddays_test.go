@@ -11,7 +11,7 @@ import (
 
 // An institution "closes" a day by publishing a hash of the day's payment totals. The hash must
 // survive a restart and be included in backups.
-func TestClosedDaysAreKept(t *testing.T) {
+func TestClosedDaysSurviveRestartAndBackup(t *testing.T) {
 	log := newTestLog()
 	log.propose(log.acquirer, &risk.CloseDays{Days: []risk.DayCommitment{{Day: currentDay(log), Version: 1, Hash: risk.Hash{1}}}}, nil, nil)
 	dir := filepath.Join(t.TempDir(), "state")

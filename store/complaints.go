@@ -9,7 +9,7 @@ import (
 )
 
 // Complaint returns a complaint from the newest state, along with the encrypted text of each step.
-// A destroyed text is empty. If no complaint has this id, c is nil.
+// A text that has been deleted is empty. If no complaint has this id, c is nil.
 func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, texts [][]byte, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		c, err = risk.LoadComplaint(&reader{meta: m, txn: txn}, id)
@@ -47,9 +47,9 @@ func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) err
 
 // MayComplain returns nil if author's complaint about the listing would be accepted now. Otherwise
 // it returns the reason for the refusal. See [risk.MayComplain].
-func (s *Store) MayComplain(author risk.ID, listing risk.ListingID, at int64) error {
+func (s *Store) MayComplain(author risk.ID, listing risk.ListingID, now int64) error {
 	return s.newest(func(m *meta, txn *badger.Txn) error {
-		return risk.MayComplain(&reader{meta: m, txn: txn}, author, listing, at)
+		return risk.MayComplain(&reader{meta: m, txn: txn}, author, listing, now)
 	})
 }
 
@@ -79,7 +79,7 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 	return keys, nil
 }
 
-// Holidays returns the periods during which deadlines are paused.
+// Holidays returns the periods during which the deadlines of complaints are paused.
 func (s *Store) Holidays() (risk.Holidays, error) { return risk.LoadHolidays(s.state()) }
 
 // ClosedDays is the old name of Holidays.

@@ -11,8 +11,8 @@ import (
 // Deprecated: see [Store.DayCommitments].
 func (s *Store) DaysClosed(visit func(*risk.ClosedDay)) error { return s.DayCommitments(visit) }
 
-// DayCommitments calls visit for each day that an institution has closed. The record of a closed
-// day contains a hash of the institution's payment totals for the day.
+// DayCommitments calls visit for each closed day. An institution closes a day by publishing a hash
+// of its payment totals for that day.
 func (s *Store) DayCommitments(visit func(*risk.ClosedDay)) error {
 	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableDaysClosed}, func(item *badger.Item) error {

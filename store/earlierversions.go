@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// verifyEarlierVersions verifies the bodies of superseded listing versions. They are kept so that
-// an import can be undone.
+// verifyEarlierVersions verifies the stored contents (bodies) of superseded listing versions. These
+// versions are kept so that an import can be undone.
 func verifyEarlierVersions(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableEarlierVersions}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
@@ -22,12 +22,12 @@ func verifyEarlierVersions(txn *badger.Txn) error {
 // verifyEarlierVersion verifies one superseded version, and returns the number of bodies stored for
 // it (0 or 1).
 func verifyEarlierVersion(txn *badger.Txn, key, value []byte) (bodies uint64, err error) {
-	earlier, err := risk.ReadEarlierVersion(key, value)
+	version, err := risk.ReadEarlierVersion(key, value)
 	if err != nil {
 		return 0, fmt.Errorf("an earlier listing: %w", err)
 	}
-	if !earlier.HasWords {
+	if !version.HasWords {
 		return 0, nil
 	}
-	return 1, verifyBody(txn, earlier.Listing.Rev, earlier.Listing.Item.Commitment)
+	return 1, verifyBody(txn, version.Listing.Rev, version.Listing.Item.Commitment)
 }

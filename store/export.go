@@ -15,9 +15,9 @@ func (s *Store) Listings(ctx context.Context, visit func(*risk.ListingDetail) er
 	return s.Export(ctx, func(*risk.Listing) bool { return true }, visit)
 }
 
-// Export calls visit for each listing in the newest state that is linked (see below) and that
-// isWanted accepts, in the order in which the listings were first reported. The listing passed to
-// isWanted has no body.
+// Export calls visit for each linked listing in the newest state for which isWanted returns true.
+// Listings are normally visited in the order in which they were first reported. The listing passed
+// to isWanted has no body.
 //
 // A link is an index entry that points from a [risk.ListingKey] to the newest listing with that
 // key. Older listings with the same key are unlinked.
@@ -26,12 +26,12 @@ func (s *Store) Listings(ctx context.Context, visit func(*risk.ListingDetail) er
 // would read a different disk block for nearly every listing.
 func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, visit func(*risk.ListingDetail) error) error {
 	return s.scanNewest(func(m *meta, txn *badger.Txn) error {
-		net, err := risk.LoadNetwork(&reader{meta: m})
-		if err != nil || net == nil {
+		network, err := risk.LoadNetwork(&reader{meta: m})
+		if err != nil || network == nil {
 			return err
 		}
 		e := &exporter{ctx: ctx, txn: txn, isWanted: isWanted, visit: visit, now: m.lastAt, unlinked: m.listings - m.links}
-		if net.Resets > 0 || s.replayed.Load() {
+		if network.Resets > 0 || s.replayed.Load() {
 			return walkLinks(txn, e.exportLinked)
 		}
 		if err := walk(txn, []byte{risk.TableListings}, e.exportRecord); err != nil {
@@ -54,9 +54,9 @@ type exporter struct {
 	raw       []byte // reused buffer
 }
 
-// exportRecord exports a listing if it is linked and wanted. A listing that has not ended cannot
-// have been replaced, so it is always linked. For an ended listing, exportRecord looks up the link,
-// unless it has already seen all unlinked listings.
+// exportRecord exports a listing if it is linked and wanted. A listing that has not ended (expired
+// or been lifted) cannot have been replaced, so it is always linked. For an ended listing,
+// exportRecord looks up the link, unless it has already seen all unlinked listings.
 func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	if err := e.ctx.Err(); err != nil {
 		return err
@@ -78,12 +78,12 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 		e.linkedSum += targetSum(id, item.Version())
 		return nil
 	}
-	standing, err := standingOf(e.txn, id, e.raw)
+	detail, err := standingOf(e.txn, id, e.raw)
 	if err != nil {
 		return err
 	}
 	if !isLinked {
-		link, err := findLink(e.txn, standing.Key())
+		link, err := findLink(e.txn, detail.Key())
 		if err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	if !isWanted {
 		return nil
 	}
-	return e.visit(standing)
+	return e.visit(detail)
 }
 
 // compareLinks verifies that the links point to exactly the listings and versions that the scan
@@ -119,22 +119,21 @@ func (e *exporter) compareLinks() error {
 
 // targetSum hashes the listing id and version that a link points to. The hashes are added up, so
 // that two sets can be compared regardless of order.
-func targetSum(to risk.ListingID, version uint64) uint64 {
+func targetSum(id risk.ListingID, version uint64) uint64 {
 	var buffer [risk.ItemIDBytes + 8]byte
-	return maphash.Bytes(sums, binary.BigEndian.AppendUint64(to.AppendTo(buffer[:0]), version))
+	return maphash.Bytes(sums, binary.BigEndian.AppendUint64(id.AppendTo(buffer[:0]), version))
 }
 
-// exportLinked exports the listing that a link points to. Export uses it in two cases where the
-// assumptions of exportRecord do not hold. After the network's clock was reset, a replaced listing
-// may appear not to have ended. After the state was replayed from the ledger, bodies may be
-// missing.
+// exportLinked exports the listing that a link points to. Export uses it instead of exportRecord in
+// two cases: after the network's clock was reset, when a replaced listing may appear not to have
+// ended, and after the state was replayed from the ledger, when bodies may be missing.
 func (e *exporter) exportLinked(item *badger.Item) error {
-	standing, err := standingAt(e.txn, item)
+	detail, err := standingAt(e.txn, item)
 	if err != nil {
 		return err
 	}
-	if err := e.ctx.Err(); err != nil || !e.isWanted(&standing.Listing) {
+	if err := e.ctx.Err(); err != nil || !e.isWanted(&detail.Listing) {
 		return err
 	}
-	return e.visit(standing)
+	return e.visit(detail)
 }

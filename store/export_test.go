@@ -33,11 +33,11 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 		for _, includeEnded := range []bool{true, false} {
 			isWanted := func(l *risk.Listing) bool { return includeEnded || l.ActiveAt(log.now) }
 			got, want := map[risk.ListingID]risk.ListingDetail{}, map[risk.ListingID]risk.ListingDetail{}
-			err := s.Export(ctx, isWanted, func(standing *risk.ListingDetail) error {
-				if _, isDuplicate := got[standing.Listing.ID]; isDuplicate {
-					return fmt.Errorf("listing %s was visited twice", standing.Listing.ID)
+			err := s.Export(ctx, isWanted, func(detail *risk.ListingDetail) error {
+				if _, isDuplicate := got[detail.Listing.ID]; isDuplicate {
+					return fmt.Errorf("listing %s was visited twice", detail.Listing.ID)
 				}
-				got[standing.Listing.ID] = *standing
+				got[detail.Listing.ID] = *detail
 				return nil
 			})
 			if err != nil {
@@ -45,9 +45,9 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 			}
 			err = s.newest(func(_ *meta, txn *badger.Txn) error {
 				return walkLinks(txn, func(item *badger.Item) error {
-					standing, err := standingAt(txn, item)
-					if err == nil && isWanted(&standing.Listing) {
-						want[standing.Listing.ID] = *standing
+					detail, err := standingAt(txn, item)
+					if err == nil && isWanted(&detail.Listing) {
+						want[detail.Listing.ID] = *detail
 					}
 					return err
 				})
@@ -67,18 +67,18 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 
 // If a block is damaged, badger may return an older version of a record, or no record. Export must
 // detect both.
-func TestExportOfADamagedStateFails(t *testing.T) {
+func TestExportDetectsDamagedState(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2, 3)
 	id := risk.ListingID{Leaf: uint64(len(log.entries) - 1), Item: 1}
-	firstEntries := len(log.entries)
+	initialCount := len(log.entries)
 	log.publish(log.acquirer, "", 4)
-	for name, damage := range map[string]func(t *testing.T, s *Store, key []byte){
+	for name, corrupt := range map[string]func(t *testing.T, s *Store, key []byte){
 		"a listing is missing": deleteNewest,
 		"a listing and its link have different versions": func(t *testing.T, s *Store, key []byte) {
-			c := s.begin()
-			raw, _, err := c.search(key)
-			if err := errors.Join(err, c.set(key, raw), c.txn.CommitAt(s.Version(), nil)); err != nil {
+			stateTx := s.begin()
+			raw, _, err := stateTx.search(key)
+			if err := errors.Join(err, stateTx.set(key, raw), stateTx.txn.CommitAt(s.Version(), nil)); err != nil {
 				t.Fatal(err)
 			}
 		},
@@ -86,9 +86,9 @@ func TestExportOfADamagedStateFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
-			mustApply(t, s, log.entries[:firstEntries])
-			mustApply(t, s, log.entries[firstEntries:]) // the state is now newer than the listing's link
-			damage(t, s, risk.ListingRecordKey(id))
+			mustApply(t, s, log.entries[:initialCount])
+			mustApply(t, s, log.entries[initialCount:]) // the state is now newer than the listing's link
+			corrupt(t, s, risk.ListingRecordKey(id))
 			if err := s.Listings(ctx, func(*risk.ListingDetail) error { return nil }); !errors.Is(err, ErrDamaged) {
 				t.Errorf("got %v, want ErrDamaged", err)
 			}

@@ -6,8 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkRenewal compares two ways to extend 512 listings: reporting them again, and sending only
-// their ids. It measures the CPU time of one replica, including badger's background work.
+// BenchmarkRenewal compares two ways to extend 512 listings: reporting them again in full, or
+// sending only their ids. It measures the CPU time of one replica, including badger's background
+// work.
 func BenchmarkRenewal(b *testing.B) {
 	const commands = 100
 	for _, method := range []struct {
@@ -26,21 +27,21 @@ func BenchmarkRenewal(b *testing.B) {
 			for i := range commands {
 				method.renew(log, i)
 			}
-			cpu := int64(0)
+			cpuNanos := int64(0)
 			for b.Loop() {
 				recorder := &cutRecorder{}
 				s := openStore(b, b.TempDir(), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
 				mustApply(b, s, log.entries[:firstRenewal])
 				start := cpuTime()
 				for _, e := range log.entries[firstRenewal:] {
-					if out := mustApply(b, s, []Entry{e})[0].Result.Outcomes; out[len(out)-1].Status != risk.Extended {
-						b.Fatal(out)
+					if outcomes := mustApply(b, s, []Entry{e})[0].Result.Outcomes; outcomes[len(outcomes)-1].Status != risk.Extended {
+						b.Fatal(outcomes)
 					}
 				}
-				cpu += cpuTime() - start
+				cpuNanos += cpuTime() - start
 				mustClose(b, s)
 			}
-			b.ReportMetric(float64(cpu)/float64(b.N)/commands/risk.MaxItems, "cpu-ns/listing")
+			b.ReportMetric(float64(cpuNanos)/float64(b.N)/commands/risk.MaxItems, "cpu-ns/listing")
 		})
 	}
 }

@@ -17,8 +17,8 @@ import (
 // listings by passing the last key it saw, even across replicas or versions. A listing that does
 // not end in the meantime is visited exactly once.
 //
-// If a disk block is damaged while the node runs, ListingsAfter silently skips its keys, because ListingsAfter
-// does not know how many keys to expect. [Store.Listings] and the next startup detect the damage.
+// If a disk block is damaged while the node runs, ListingsAfter silently skips the keys in that
+// block. [Store.Listings] and the next startup detect the damage.
 func (r *Reader) ListingsAfter(version uint64, after risk.ListingKey, kind risk.Kind, visit func(*ListingCursor) (more bool, err error)) (end bool, err error) {
 	prefix, start := []byte{prefixLink}, []byte{prefixLink}
 	if kind != 0 {
@@ -33,12 +33,12 @@ func (r *Reader) ListingsAfter(version uint64, after risk.ListingKey, kind risk.
 	err = r.gen.scan(version, func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 		defer it.Close()
-		p := &ListingCursor{gen: r.gen, txn: txn, state: cachedState{direct{reader{txn: txn}}, map[string][]byte{}}}
-		defer p.close()
+		c := &ListingCursor{gen: r.gen, txn: txn, state: cachedState{direct{reader{txn: txn}}, map[string][]byte{}}}
+		defer c.close()
 		for it.Seek(start); it.Valid(); it.Next() {
-			p.item = it.Item()
-			p.Key = risk.ParseListingKey(p.item.Key()[1:])
-			if more, err := visit(p); err != nil || !more {
+			c.item = it.Item()
+			c.Key = risk.ParseListingKey(c.item.Key()[1:])
+			if more, err := visit(c); err != nil || !more {
 				return err
 			}
 		}
@@ -59,24 +59,24 @@ type ListingCursor struct {
 	subjectLinks *badger.Iterator // reused across calls to Subject
 }
 
-func (p *ListingCursor) close() {
-	if p.subjectLinks != nil {
-		p.subjectLinks.Close()
+func (c *ListingCursor) close() {
+	if c.subjectLinks != nil {
+		c.subjectLinks.Close()
 	}
 }
 
 // Listing returns the listing at this position.
-func (p *ListingCursor) Listing() (*risk.ListingDetail, error) { return standingAt(p.txn, p.item) }
+func (c *ListingCursor) Listing() (*risk.ListingDetail, error) { return standingAt(c.txn, c.item) }
 
 // Subject returns the listings that a payment check would use for this listing's subject. The
-// argument standing must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the
-// same result, but is three times as expensive as Subject.
-func (p *ListingCursor) Subject(standing *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
-	prefix := subjectPrefix(p.Key.Kind, p.Key.Token)
-	if p.subjectLinks == nil {
-		p.subjectLinks = p.txn.NewIterator(badger.IteratorOptions{Prefix: prefix[:1]})
+// argument detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the
+// same result at three times the cost.
+func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
+	prefix := subjectPrefix(c.Key.Kind, c.Key.Token)
+	if c.subjectLinks == nil {
+		c.subjectLinks = c.txn.NewIterator(badger.IteratorOptions{Prefix: prefix[:1]})
 	}
-	it := p.subjectLinks
+	it := c.subjectLinks
 	if !it.Valid() || !bytes.HasPrefix(it.Item().Key(), prefix) {
 		it.Seek(prefix)
 	}
@@ -94,22 +94,22 @@ func (p *ListingCursor) Subject(standing *risk.ListingDetail, now int64) (list [
 		if err != nil {
 			return nil, err
 		}
-		if l.to == standing.Listing.ID {
-			list = append(list, *standing)
+		if l.to == detail.Listing.ID {
+			list = append(list, *detail)
 			continue
 		}
-		other, err := standingBehind(p.txn, &l)
+		other, err := standingBehind(c.txn, &l)
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, *other)
 	}
 	if maxCount > risk.MaxListingsPerReporter {
-		if list, err = p.gen.chooseListings(p.txn, Key{p.Key.Kind, p.Key.Token}, now); err != nil {
+		if list, err = c.gen.chooseListings(c.txn, Key{c.Key.Kind, c.Key.Token}, now); err != nil {
 			return nil, err
 		}
 	}
-	return list, vouchBy(&p.state, list)
+	return list, vouchBy(&c.state, list)
 }
 
 // cachedState reads one version of the state and caches the records.

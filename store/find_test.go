@@ -27,20 +27,20 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 		for end := false; !end; {
 			n := 0
 			var err error
-			end, err = s.Reader().ListingsAfter(s.Version(), after, kind, func(p *ListingCursor) (bool, error) {
+			end, err = s.Reader().ListingsAfter(s.Version(), after, kind, func(cursor *ListingCursor) (bool, error) {
 				if n == pageSize {
 					return false, nil
 				}
 				n++
-				keys, after = append(keys, p.Key), p.Key
-				standing, err := p.Listing()
-				if err != nil || standing.Key() != p.Key {
-					t.Fatalf("the listing of place %+v is %+v, %v", p.Key, standing, err)
+				keys, after = append(keys, cursor.Key), cursor.Key
+				detail, err := cursor.Listing()
+				if err != nil || detail.Key() != cursor.Key {
+					t.Fatalf("cursor at %+v: got listing %+v, %v; want the same key", cursor.Key, detail, err)
 				}
-				got, err := p.Subject(standing, log.now)
-				want, _, wantErr := s.Reader().StandingAt(s.Version(), p.Key.Kind, p.Key.Token, log.now)
+				got, err := cursor.Subject(detail, log.now)
+				want, _, wantErr := s.Reader().StandingAt(s.Version(), cursor.Key.Kind, cursor.Key.Token, log.now)
 				if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
-					t.Fatalf("the subject of place %+v has %d listings (%v), want %d (%v)", p.Key, len(got), err, len(want), wantErr)
+					t.Fatalf("cursor at %+v: Subject returned %d listings (%v), want %d (%v)", cursor.Key, len(got), err, len(want), wantErr)
 				}
 				return true, nil
 			})
@@ -55,8 +55,8 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 		t.Fatalf("got %d listings, want %d, including a key with Beside set", len(allKeys), links)
 	}
 	for _, pageSize := range []int{1, 7} {
-		if parts := readPages(0, pageSize); !slices.Equal(parts, allKeys) {
-			t.Errorf("page size %d: got %d listings, want %d", pageSize, len(parts), len(allKeys))
+		if paged := readPages(0, pageSize); !slices.Equal(paged, allKeys) {
+			t.Errorf("page size %d: got %d listings, want %d", pageSize, len(paged), len(allKeys))
 		}
 	}
 	total := 0

@@ -17,7 +17,7 @@ func (r *Reader) FindingsOf(version uint64, id risk.ListingID) (counts map[risk.
 					return damage("a finding about listing %s: %w", id, err)
 				}
 				if f.Reporter.IsZero() {
-					return nil // not a finding, but a marker; see risk/reputationconfirmed.go
+					return nil // only marks the listing as confirmed
 				}
 				if counts == nil {
 					counts = map[risk.FindingResult]uint32{}

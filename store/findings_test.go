@@ -9,7 +9,7 @@ import (
 
 // When an institution confirms a listing, package risk stores two records: the institution's
 // finding, and a marker that prevents a second confirmation. FindingsOf must not count the marker.
-func TestFindingsOfCountsOnlyInstitutions(t *testing.T) {
+func TestFindingsOfSkipsConfirmationMarker(t *testing.T) {
 	log := newTestLog()
 	report := log.publish(log.acquirer, "one", 1)
 	id := idOf(t, log, report)

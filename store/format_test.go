@@ -64,16 +64,16 @@ func verifyFormat(t *testing.T, s *Store, want byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, err := s.OpenImage(func() error { return nil })
+	snapshot, err := s.OpenImage(func() error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer image.Close()
-	head := make([]byte, len(imageMagic)+len(risk.Hash{})+4+1)
-	if _, err := image.ReadAt(head, 0); err != nil && err != io.EOF {
+	defer snapshot.Close()
+	header := make([]byte, len(imageMagic)+len(risk.Hash{})+4+1)
+	if _, err := snapshot.ReadAt(header, 0); err != nil && err != io.EOF {
 		t.Fatal(err)
 	}
-	if got := head[len(head)-1]; got != want {
+	if got := header[len(header)-1]; got != want {
 		t.Errorf("a snapshot is in format %d, want %d", got, want)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// openWithAllKindsOfBodies returns a state of protocol 8 with short bodies, a long body and a revised
-// listing. The id is that of a listing with a short body.
+// openWithAllKindsOfBodies opens a protocol 8 store whose listings have short, long and revised
+// bodies (contents). It also returns the id of a listing with a short body.
 func openWithAllKindsOfBodies(t *testing.T) (*Store, risk.ListingID) {
 	t.Helper()
 	log := newTestLog()
@@ -26,15 +26,15 @@ func openWithAllKindsOfBodies(t *testing.T) (*Store, risk.ListingID) {
 	return s, risk.ListingID{Leaf: s.Head().Size - 1}
 }
 
-func TestImageOfProtocol8GivesTheSameState(t *testing.T) {
+func TestProtocol8SnapshotRestoresTheSameState(t *testing.T) {
 	source, id := openWithAllKindsOfBodies(t)
-	image := imageOf(t, source)
-	if bytes.Contains(image, append([]byte{prefixBody, 0, 0, 0, 1 + risk.ItemIDBytes}, bodyKey(id)...)) {
-		t.Error("a short body is a part of its own")
+	snapshot := imageOf(t, source)
+	if bytes.Contains(snapshot, append([]byte{prefixBody, 0, 0, 0, 1 + risk.ItemIDBytes}, bodyKey(id)...)) {
+		t.Error("the snapshot stores a short body separately, want it inside the listing's record")
 	}
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)
-	if err := install(s, image, source.Position()); err != nil {
+	if err := install(s, snapshot, source.Position()); err != nil {
 		t.Fatal(err)
 	}
 	verified, err := s.VerifyAll(t.Context())
@@ -43,26 +43,26 @@ func TestImageOfProtocol8GivesTheSameState(t *testing.T) {
 	}
 }
 
-func TestImageOfProtocol8WithWrongBodyIsRefused(t *testing.T) {
+func TestProtocol8SnapshotWithWrongBodyIsRefused(t *testing.T) {
 	source, id := openWithAllKindsOfBodies(t)
 	key := risk.ListingRecordKey(id)
 	for name, change := range map[string]func(record, body []byte) []byte{
-		"missing":    func(record, _ []byte) []byte { return joinListing(record, nil) },
-		"shortened":  func(record, body []byte) []byte { return joinListing(record, body[:3]) },
-		"changed":    func(record, body []byte) []byte { return joinListing(record, append([]byte{^body[0]}, body[1:]...)) },
-		"too long":   func(record, body []byte) []byte { return joinListing(record, bytes.Repeat(body, 20)) },
-		"cut record": func(record, _ []byte) []byte { return joinListing(record, nil)[:len(record)] },
+		"missing":          func(record, _ []byte) []byte { return joinListing(record, nil) },
+		"shortened":        func(record, body []byte) []byte { return joinListing(record, body[:3]) },
+		"changed":          func(record, body []byte) []byte { return joinListing(record, append([]byte{^body[0]}, body[1:]...)) },
+		"too long":         func(record, body []byte) []byte { return joinListing(record, bytes.Repeat(body, 20)) },
+		"truncated record": func(record, _ []byte) []byte { return joinListing(record, nil)[:len(record)] },
 	} {
 		t.Run(name, func(t *testing.T) {
-			forged := forgeImage(imageOf(t, source), func(image []byte) []byte {
-				from, to := findPart(t, image, key)
-				valueLength := from + 1 + 4 + len(key)
-				record, body, err := splitListing(image[valueLength+4 : to])
+			forged := forgeImage(imageOf(t, source), func(snapshot []byte) []byte {
+				from, to := findPart(t, snapshot, key)
+				lengthOffset := from + 1 + 4 + len(key)
+				record, body, err := splitListing(snapshot[lengthOffset+4 : to])
 				if err != nil {
 					t.Fatal(err)
 				}
 				value := change(record, body)
-				return slices.Concat(image[:valueLength], binary.BigEndian.AppendUint32(nil, uint32(len(value))), value, image[to:])
+				return slices.Concat(snapshot[:lengthOffset], binary.BigEndian.AppendUint32(nil, uint32(len(value))), value, snapshot[to:])
 			})
 			s := openStore(t, t.TempDir(), Options{})
 			defer mustClose(t, s)
@@ -73,9 +73,9 @@ func TestImageOfProtocol8WithWrongBodyIsRefused(t *testing.T) {
 	}
 }
 
-// Programs of protocol 7 expect each body as a separate part of the state's image, even if the
-// sender stores the body in its listing's record.
-func TestImageOfProtocol7HasEachBodyApart(t *testing.T) {
+// Binaries that support only protocol 7 expect each body as a separate entry in a snapshot, even if
+// the sender stores the body in its listing's record.
+func TestProtocol7SnapshotStoresBodiesSeparately(t *testing.T) {
 	log := newTestLogOf(7)
 	log.publish(log.acquirer, "", 1, 2)
 	log.publish(log.acquirer, strings.Repeat("x", besideBytes), 3)
@@ -85,10 +85,10 @@ func TestImageOfProtocol7HasEachBodyApart(t *testing.T) {
 	restored := openImageOf(t, t.TempDir(), source)
 	defer mustClose(t, restored)
 	verifyAll(t, restored)
-	if beside, apart := countBodies(t, restored); beside != 0 || apart != 3 {
-		t.Errorf("got %d bodies with their records and %d apart, want 0 and 3", beside, apart)
+	if inline, separate := countBodies(t, restored); inline != 0 || separate != 3 {
+		t.Errorf("got %d inline and %d separate bodies, want 0 and 3", inline, separate)
 	}
 	if readImageParts(t, imageOf(t, source)) != readImageParts(t, imageOf(t, restored)) {
-		t.Error("the image depends on where the sender stores its bodies")
+		t.Error("the snapshot depends on where the sender stores its bodies")
 	}
 }

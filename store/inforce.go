@@ -9,10 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inForce counts the listings (blacklist entries) that are in force. Each command updates the
-// count, but listings also expire without a command. Finding expired listings requires a full scan,
-// which takes about a second per million listings. So a recount runs only on demand, and for no
-// more than about 1% of the time.
+// inForce counts the listings (blacklist entries) that are in force. Each applied command updates
+// the count, but listings also expire as time passes. Finding expired listings requires a full
+// scan, which takes about a second per million listings. So a recount runs only on demand, and for
+// no more than about 1% of the time.
 type inForce struct {
 	mu           sync.Mutex
 	lastCount    inForceCount  // lastCount.at is 0 until a count completes
@@ -43,7 +43,7 @@ func (c *inForceCount) update(change inForceChange) {
 	}
 }
 
-// publish makes m the newest state, and applies the changes of its transaction to the counts.
+// publish makes m the newest state, and applies changes to the counts.
 func (s *Store) publish(m *meta, changes []inForceChange) {
 	f := &s.inForce
 	f.mu.Lock()
@@ -64,8 +64,9 @@ func (f *inForce) reset() {
 	f.lastCount, f.runningCount = inForceCount{}, nil
 }
 
-// CountInForce returns the number of listings in force at the given time, in Unix milliseconds. If the
-// latest command is newer, its time is used instead. Listings that take effect later are included.
+// CountInForce returns the number of listings in force at the given time, in Unix milliseconds. If
+// the last applied command has a later time, that time is used instead. Listings that take effect
+// later are included.
 //
 // If a recount is due, CountInForce waits until the recount finishes or ctx is done, and then returns
 // the latest count. The result known is false until the first count completes.
@@ -103,10 +104,10 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	if age := max(at-f.lastCount.at, f.lastCount.at-at); f.lastCount.at != 0 && age <= recountMillis(m.listings) {
 		return closedChannel
 	}
-	newCount, completed := &inForceCount{at: at}, make(chan struct{})
-	f.runningCount, f.done = newCount, completed
+	newCount, done := &inForceCount{at: at}, make(chan struct{})
+	f.runningCount, f.done = newCount, done
 	s.leaving.Go(func() {
-		defer close(completed)
+		defer close(done)
 		scanned, err := s.countAt(m, at)
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -117,7 +118,7 @@ func (s *Store) recount(at int64) <-chan struct{} {
 			f.lastCount = inForceCount{at, newCount.n + scanned}
 		} // on error, the next caller retries
 	})
-	return completed
+	return done
 }
 
 // countAt scans all listings of a state and returns how many are in force at the given time.

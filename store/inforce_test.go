@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func inForceAt(t fataler, s *Store, at int64) uint64 {
+func mustCountInForce(t fataler, s *Store, at int64) uint64 {
 	t.Helper()
 	n, known := s.CountInForce(ctx, at)
 	if !known {
@@ -18,7 +18,7 @@ func inForceAt(t fataler, s *Store, at int64) uint64 {
 	return n
 }
 
-func TestListingsInForceAreCountedUntilTheyEnd(t *testing.T) {
+func TestCountInForceExcludesEndedListings(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)
@@ -26,25 +26,25 @@ func TestListingsInForceAreCountedUntilTheyEnd(t *testing.T) {
 		mustApply(t, s, log.entries)
 		log.entries = nil
 	}
-	first := log.publish(log.acquirer, "", 1, 2, 3)
+	report := log.publish(log.acquirer, "", 1, 2, 3)
 	applyEntries()
-	if n := inForceAt(t, s, log.now); n != 3 {
+	if n := mustCountInForce(t, s, log.now); n != 3 {
 		t.Errorf("got %d listings in force, want 3", n)
 	}
 	leaf := s.Head().Size - 1
 	log.lift(log.acquirer, risk.ListingID{Leaf: leaf})
 	log.suspendOrResume(log.hub, risk.ItemSuspend, risk.ListingID{Leaf: leaf, Item: 1})
 	applyEntries()
-	if n := inForceAt(t, s, log.now); n != 1 || s.Count() != 3 {
+	if n := mustCountInForce(t, s, log.now); n != 1 || s.Count() != 3 {
 		t.Errorf("after a lift and a suspension: got %d of %d in force, want 1 of 3", n, s.Count())
 	}
 	log.suspendOrResume(log.hub, risk.ItemResume, risk.ListingID{Leaf: leaf, Item: 1})
 	applyEntries()
-	if n := inForceAt(t, s, log.now); n != 2 {
+	if n := mustCountInForce(t, s, log.now); n != 2 {
 		t.Errorf("after resuming: got %d in force, want 2", n)
 	}
-	if n := inForceAt(t, s, log.now+day); n != 0 {
-		t.Errorf("after expiry: got %d in force from command %x, want 0", n, first.ID())
+	if n := mustCountInForce(t, s, log.now+day); n != 0 {
+		t.Errorf("after expiry: got %d in force from command %x, want 0", n, report.ID())
 	}
 }
 
@@ -63,7 +63,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 			log.grow(t, 12)
 			mustApply(t, s, log.entries)
 			log.entries = nil
-			got := inForceAt(t, s, log.now)
+			got := mustCountInForce(t, s, log.now)
 			m := s.now.Load()
 			want, err := s.countAt(m, max(m.lastAt, log.now))
 			if err != nil || got != uint64(want) {
@@ -73,7 +73,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 	})
 }
 
-func TestInForceReturnsBeforeTheFirstCountIsDone(t *testing.T) {
+func TestCountInForceIsUnknownDuringFirstScan(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2)
 	s := openStore(t, t.TempDir(), Options{})

@@ -8,15 +8,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// errNoBody reports a listing without a body. That indicates damage, except in a replay.
+// errNoBody reports that a listing's content (its body) is missing. That indicates damage, except
+// in a state that was rebuilt by replaying the ledger.
 var errNoBody = errors.New("has no body")
 
-// addSource loads the source of s and attaches it. s must be a link: a listing that extends another
-// listing, its source, to a merchant's new number; see [risk.LinkOrigin]. If the link ended long
-// ago, its source may have been removed, and nothing is attached. If a replay lacks the source's
-// body, the link's body is used in its place.
-func addSource(txn *badger.Txn, s *risk.ListingDetail) error {
-	id := s.Listing.Item.Origin.LinkSource()
+// addSource attaches the source listing to detail, which must be a derived listing. A derived
+// listing applies its source to a merchant's new number; see [risk.LinkOrigin]. If the source no
+// longer exists, addSource does nothing. If only the source's body is missing, detail's own body is
+// used in its place.
+func addSource(txn *badger.Txn, detail *risk.ListingDetail) error {
+	id := detail.Listing.Item.Origin.LinkSource()
 	raw, err := get(txn, risk.ListingRecordKey(id))
 	if err != nil || raw == nil {
 		return err
@@ -25,11 +26,11 @@ func addSource(txn *badger.Txn, s *risk.ListingDetail) error {
 	if errors.Is(err, errNoBody) {
 		var listing *risk.Listing
 		if listing, err = risk.LoadListing(&direct{reader{txn: txn}}, id); err == nil {
-			source = &risk.ListingDetail{Listing: *listing, Body: s.Body}
+			source = &risk.ListingDetail{Listing: *listing, Body: detail.Body}
 		}
 	}
 	if err == nil {
-		s.SetSource(source)
+		detail.SetSource(source)
 	}
 	return err
 }

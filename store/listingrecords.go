@@ -7,16 +7,16 @@ import (
 )
 
 // ListingRecords returns the listings with the given ids from the newest state, without their
-// bodies. list[i] is nil if ids[i] no longer exists.
-func (s *Store) ListingRecords(ids []risk.ListingID) (list []*risk.Listing, err error) {
+// contents (bodies). listings[i] is nil if ids[i] no longer exists.
+func (s *Store) ListingRecords(ids []risk.ListingID) (listings []*risk.Listing, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
-		list = make([]*risk.Listing, len(ids))
+		listings = make([]*risk.Listing, len(ids))
 		for i, id := range ids {
-			if list[i], err = risk.LoadListing(&reader{meta: m, txn: txn}, id); err != nil {
+			if listings[i], err = risk.LoadListing(&reader{meta: m, txn: txn}, id); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	return list, err
+	return listings, err
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LatestMeasure returns an institution's latest reported action in response to a listing, or zero
-// if there is none.
+// LatestMeasure returns the last action that the given institution says it took because of the
+// listing, or zero if there is none.
 func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...)
@@ -15,11 +15,11 @@ func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.
 		if err != nil || raw == nil {
 			return err
 		}
-		act, err := risk.ReadMeasureRecord(key, raw)
+		record, err := risk.ReadMeasureRecord(key, raw)
 		if err != nil {
 			return damage("a measure because of listing %s: %w", id, err)
 		}
-		action = act.Action
+		action = record.Action
 		return nil
 	})
 	return action, err

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkEveryNight measures the nightly import of a list in four cases: new, unchanged, renewed
-// with a newer source date, and lifted in the original order. It measures the CPU time of one
-// replica, including badger's background work.
+// BenchmarkEveryNight measures the nightly import of a list in four cases: the listings are new,
+// unchanged, renewed with a newer source date, or lifted (withdrawn). It measures the CPU time of
+// one replica, including badger's background work.
 func BenchmarkEveryNight(b *testing.B) {
 	const commands = 400
 	log := newTestLog()
@@ -24,7 +24,7 @@ func BenchmarkEveryNight(b *testing.B) {
 	recordEntries("unchanged", func(i int) { log.publishNew(i) })
 	recordEntries("renewed", func(i int) { log.publishMany(i, log.now) })
 	recordEntries("lifted", func(i int) { log.liftMany(3 + uint64(i)) })
-	cpu := map[string]int64{}
+	cpuNanos := map[string]int64{}
 	for b.Loop() {
 		recorder := &cutRecorder{}
 		s := openStore(b, b.TempDir(), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
@@ -35,16 +35,16 @@ func BenchmarkEveryNight(b *testing.B) {
 		}{{"new", risk.Created}, {"unchanged", risk.Unchanged}, {"renewed", risk.Extended}, {"lifted", risk.Lifted}} {
 			start := cpuTime()
 			for _, e := range entries[night.name] {
-				out := mustApply(b, s, []Entry{e})[0].Result.Outcomes
-				if len(out) != risk.MaxItems || out[7].Status != night.want {
-					b.Fatalf("%s: %v", night.name, out[7])
+				outcomes := mustApply(b, s, []Entry{e})[0].Result.Outcomes
+				if len(outcomes) != risk.MaxItems || outcomes[7].Status != night.want {
+					b.Fatalf("%s: %v", night.name, outcomes[7])
 				}
 			}
-			cpu[night.name] += cpuTime() - start
+			cpuNanos[night.name] += cpuTime() - start
 		}
 		mustClose(b, s)
 	}
-	for name, ns := range cpu {
+	for name, ns := range cpuNanos {
 		b.ReportMetric(float64(ns)/float64(b.N)/commands/risk.MaxItems, name+"-cpu-ns/listing")
 	}
 }

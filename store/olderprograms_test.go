@@ -12,7 +12,7 @@ import (
 // stored total, meta.smalls.
 const tablesOfProtocol2 = "cdehiklnoprstuvwy"
 
-func TestProgramsOfProtocol2RefuseANewerState(t *testing.T) {
+func TestProtocol2BinariesRejectNewerState(t *testing.T) {
 	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(2)
 	defer mustClose(t, s)
 	isRefused := func() bool {

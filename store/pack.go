@@ -12,8 +12,8 @@ import (
 )
 
 // The ledger is a Merkle tree whose leaves are commands. Leaves are never deleted, and most are
-// small and similar. For example, a signed one-line import takes 300 bytes, half of which are the
-// same in every import.
+// small and similar. For example, a signed command that imports one blacklist entry takes 300
+// bytes, half of which are the same in every such command.
 //
 // A tile is a group of 256 consecutive leaves. Once two complete tiles follow it, a tile is
 // compressed into a single record, called a pack. Tree hashes that can be recomputed from the pack
@@ -73,7 +73,7 @@ func (c *stateTxn) packLeaves() error {
 	if c.store.opts.StateOnly || gen.from.Load() > 0 || !gen.packing.isDue(current.head.Size) {
 		return nil
 	}
-	if net, err := risk.LoadNetwork(&reader{meta: current}); err != nil || net == nil || net.Protocol < firstPacked {
+	if network, err := risk.LoadNetwork(&reader{meta: current}); err != nil || network == nil || network.Protocol < firstPacked {
 		return err
 	}
 	txn := gen.db.NewTransactionAt(current.version(), false)
@@ -173,19 +173,19 @@ func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 	if err != nil || pack == nil {
 		return nil, err
 	}
-	tileData := &unpacked{tile: tile}
+	decoded := &unpacked{tile: tile}
 	bundle, err := zstdCodec().DecodeAll(pack, nil)
 	if err == nil {
-		tileData.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
+		decoded.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
 	}
 	if err != nil {
 		return nil, damage("the packed leaves from %d on: %w", tile*ledger.TileWidth, err)
 	}
 	var edge ledger.Edge // hash the tile as a separate tree
-	for _, leaf := range tileData.leaves {
-		tileData.hashes = edge.Append(tileData.hashes, ledger.LeafHash(leaf))
+	for _, leaf := range decoded.leaves {
+		decoded.hashes = edge.Append(decoded.hashes, ledger.LeafHash(leaf))
 	}
-	return tileData, nil
+	return decoded, nil
 }
 
 // unpack is like the function unpack, but caches the last tile, because callers often read
@@ -194,11 +194,11 @@ func (g *generation) unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 	if cached := g.unpacked.Load(); cached != nil && cached.tile == tile {
 		return cached, nil
 	}
-	tileData, err := unpack(txn, tile)
-	if tileData != nil {
-		g.unpacked.Store(tileData)
+	decoded, err := unpack(txn, tile)
+	if decoded != nil {
+		g.unpacked.Store(decoded)
 	}
-	return tileData, err
+	return decoded, err
 }
 
 // leaf reads a leaf, whether it is packed or not. It returns nil if this replica does not have the
@@ -208,11 +208,11 @@ func (g *generation) leaf(txn *badger.Txn, index uint64) ([]byte, error) {
 	if err != nil || leaf != nil {
 		return leaf, err
 	}
-	tileData, err := g.unpack(txn, index/ledger.TileWidth)
-	if err != nil || tileData == nil {
+	decoded, err := g.unpack(txn, index/ledger.TileWidth)
+	if err != nil || decoded == nil {
 		return nil, err
 	}
-	return tileData.leaves[index%ledger.TileWidth], nil
+	return decoded.leaves[index%ledger.TileWidth], nil
 }
 
 // hash reads a hash of the tree. It returns nil if this replica does not have the hash.
@@ -251,9 +251,9 @@ func (g *generation) packedHash(txn *badger.Txn, index uint64) ([]byte, error) {
 	if offset >= packedHashes {
 		return nil, nil
 	}
-	tileData, err := g.unpack(txn, tile)
-	if err != nil || tileData == nil {
+	decoded, err := g.unpack(txn, tile)
+	if err != nil || decoded == nil {
 		return nil, err
 	}
-	return tileData.hashes[offset][:], nil
+	return decoded.hashes[offset][:], nil
 }

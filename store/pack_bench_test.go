@@ -7,9 +7,9 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// BenchmarkSmallImports measures the disk space of a one-line import whose listing is still in the
-// state. It compacts badger's tables before measuring. Run it with many iterations, because badger
-// does not compact a small number of tables:
+// BenchmarkSmallImports measures the disk space used per import of a single listing, including the
+// listing itself. It compacts badger's tables before measuring. Run it with many iterations,
+// because badger does not compact a small number of tables:
 //
 //	go test ./store -run '^$' -bench SmallImports -benchtime 100000x
 func BenchmarkSmallImports(b *testing.B) {

@@ -78,28 +78,28 @@ func readAllLeaves(t *testing.T, s *Store) (leaves [][]byte) {
 }
 
 func TestPackedLeavesAreTheSameBytes(t *testing.T) {
-	plain, packed := openStore(t, t.TempDir(), Options{}), openStore(t, t.TempDir(), Options{})
-	defer mustClose(t, plain)
-	defer mustClose(t, packed)
-	disablePacking(plain)
+	unpackedStore, packedStore := openStore(t, t.TempDir(), Options{}), openStore(t, t.TempDir(), Options{})
+	defer mustClose(t, unpackedStore)
+	defer mustClose(t, packedStore)
+	disablePacking(unpackedStore)
 	log := newTestLog()
 	for i := range 1500 {
 		log.publish(log.acquirer, "", i)
 	}
 	for len(log.entries) > 0 {
-		part := log.entries[:min(50, len(log.entries))]
-		mustApply(t, plain, part)
-		mustApply(t, packed, part)
-		log.entries = log.entries[len(part):]
+		batch := log.entries[:min(50, len(log.entries))]
+		mustApply(t, unpackedStore, batch)
+		mustApply(t, packedStore, batch)
+		log.entries = log.entries[len(batch):]
 	}
-	if n, plainCount := countKeysUnder(t, packed, prefixLeaf), countKeysUnder(t, plain, prefixLeaf); n > 3*ledger.TileWidth || plainCount != 1503 {
+	if n, plainCount := countKeysUnder(t, packedStore, prefixLeaf), countKeysUnder(t, unpackedStore, prefixLeaf); n > 3*ledger.TileWidth || plainCount != 1503 {
 		t.Errorf("%d leaves of %d are not packed", n, plainCount)
 	}
-	verifyLedger(t, packed, readAllLeaves(t, plain))
-	requireSameState(t, "packed", packed, plain)
+	verifyLedger(t, packedStore, readAllLeaves(t, unpackedStore))
+	requireSameState(t, "packed", packedStore, unpackedStore)
 }
 
-func TestLeavesOfAnOlderProgramArePackedLater(t *testing.T) {
+func TestLeavesFromOlderReleaseArePackedLater(t *testing.T) {
 	dir, log := t.TempDir(), newTestLog()
 	s := openStore(t, dir, Options{})
 	disablePacking(s)
@@ -132,12 +132,12 @@ func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
 	applyMany(t, s, log, 1)
 	applyMany(t, s, log, 1)
 	if n := countKeysUnder(t, s, prefixPack); n == 0 {
-		t.Error("nothing is packed once the protocol is raised")
+		t.Error("got no packs after the protocol upgrade, want at least one")
 	}
 }
 
 // A backup contains the whole ledger, including packed leaves. The restored store packs them again.
-func TestBackupHasThePackedLedger(t *testing.T) {
+func TestBackupIncludesPackedLeaves(t *testing.T) {
 	s, log := openStore(t, t.TempDir(), Options{}), newTestLog()
 	defer mustClose(t, s)
 	applyMany(t, s, log, 1300)

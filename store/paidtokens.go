@@ -14,8 +14,8 @@ import (
 // record of a payment check. A token is the keyed hash of an identifier, such as a phone number.
 const maxNotesPerToken = 16
 
-// FindPaidTokens finds the tokens that took part in a payment which the node let through. It
-// returns their indexes in ascending order.
+// FindPaidTokens returns the indexes, in ascending order, of the tokens that appear in a payment
+// that the node allowed to proceed.
 func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes []uint32, err error) {
 	if c := j.counts.Load(); c.FirstNote == c.NextNote {
 		return nil, nil
@@ -49,9 +49,9 @@ func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes [
 	return indexes, err
 }
 
-// wasPaid reports whether any of a token's first maxNotesPerToken notes is a payment that was let
-// through. The token's keys start with prefix. The iterator must be positioned at or past the first
-// of them.
+// wasPaid reports whether any of a token's first maxNotesPerToken notes records an allowed payment.
+// The token's keys start with prefix, and the iterator must already be positioned at the first such
+// key, if there is one.
 func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) {
 	for range maxNotesPerToken {
 		if !it.ValidForPrefix(prefix) {
@@ -73,8 +73,8 @@ func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) 
 // OldestNoteTime returns the time of the oldest note in Unix milliseconds, or zero if the journal
 // is empty.
 func (j *Journal) OldestNoteTime() (oldest int64, err error) {
-	if at := j.Stats().Oldest; at != 0 {
-		return at, nil
+	if statsOldest := j.Stats().Oldest; statsOldest != 0 {
+		return statsOldest, nil
 	}
 	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats().Oldest is unset just after the journal is opened
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixNote}})

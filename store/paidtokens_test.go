@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestFindPaidReturnsTokensOfPaymentsLetThrough(t *testing.T) {
+func TestFindPaidTokensReturnsOnlyAllowedPayments(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{})
 	defer j.Close()
 	tokens := []risk.Token{keyOf(5, 0).Token, keyOf(1, 1).Token, keyOf(2, 0).Token, keyOf(3, 0).Token, keyOf(4, 0).Token, keyOf(1, 0).Token}
@@ -26,18 +26,18 @@ func TestFindPaidReturnsTokensOfPaymentsLetThrough(t *testing.T) {
 	denied.Advice, onboarding.Purpose, later.Transaction = risk.Deny, risk.PurposeOnboarding, "T-later"
 	j.mustWrite(t, startTime, noteOf(1, 2, startTime), denied, onboarding, noteOf(4, 1, startTime))
 	if got, want := findPaid(risk.KindPhone, tokens), []uint32{1, 4, 5}; !slices.Equal(got, want) {
-		t.Errorf("found %v, want %v, without the denied payment, the onboarding and the unknown token", got, want)
+		t.Errorf("got %v, want %v (not the denied payment, the onboarding check or the unknown token)", got, want)
 	}
 	if got := findPaid(risk.KindMerchant, tokens); len(got) != 0 {
 		t.Errorf("different kind: got %v, want none", got)
 	}
 	j.mustWrite(t, startTime, later)
 	if got, want := findPaid(risk.KindPhone, tokens), []uint32{1, 2, 4, 5}; !slices.Equal(got, want) {
-		t.Errorf("found %v, want %v, with the later payment", got, want)
+		t.Errorf("after the later payment: got %v, want %v", got, want)
 	}
 }
 
-func TestOldestNoteIsKnownAfterOpening(t *testing.T) {
+func TestOldestNoteTimeAfterReopen(t *testing.T) {
 	dir := t.TempDir()
 	j := openTestJournal(t, dir, JournalOptions{})
 	expectOldest := func(want int64) {

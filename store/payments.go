@@ -11,8 +11,8 @@ import (
 
 // An institution may check one payment several times: before authorization, during it, and again
 // after a timeout. Each check writes a note to the journal, which records the payment and the
-// answer. A new note absorbs and replaces the older note for the same payment. This way the
-// institution receives only one alert if a party to the payment is blacklisted later.
+// answer. The older note for the same payment is merged into the new one, so that the institution
+// receives only one alert if a party to the payment is blacklisted later.
 
 // Checks with the same key belong to the same payment if they occur within maxPaymentAge
 // milliseconds of the first check.
@@ -34,7 +34,7 @@ func (n *Note) paymentKey() []byte {
 }
 
 // payee returns the payee's identifier, or zero if there is no payee. If there are several, it
-// picks the lowest risk.Kind, as package check does for its payment counters.
+// picks the one with the lowest risk.Kind, like package check.
 func (n *Note) payee() Key {
 	var payee Key
 	start := 0
@@ -106,9 +106,8 @@ func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err e
 // join merges old into n. The result contains the subjects of both notes, and the listings already
 // reported to the institution for each subject. It returns false if the result would be too large.
 func (n *Note) join(old *Note) bool {
-	// Start from the note that saw more of the ledger (the larger Size), because it reflects the
-	// latest information sent to the institution. That can be the older note, if an alert updated
-	// it while the newer check was running.
+	// Start from the note with the larger ledger size, because it holds the latest answer sent to
+	// the institution. That can be old, if an alert updated it while the newer check was running.
 	latest, other := n, old
 	if old.Size > n.Size {
 		latest, other = old, n
@@ -116,25 +115,25 @@ func (n *Note) join(old *Note) bool {
 	subjects, lookups, listings := slices.Clone(latest.Subjects), slices.Clone(latest.Asked), slices.Clone(latest.Told)
 	start := 0
 	for i, s := range other.Subjects {
-		tokens := other.Asked[start : start+s.Asked]
+		subjectLookups := other.Asked[start : start+s.Asked]
 		start += s.Asked
-		if !slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return !slices.Contains(latest.Asked, a) }) {
+		if !slices.ContainsFunc(subjectLookups, func(lookup risk.TokenLookup) bool { return !slices.Contains(latest.Asked, lookup) }) {
 			continue
 		}
-		for _, t := range other.Told {
-			if int(t.Subject) == i && !slices.ContainsFunc(listings, func(o NotifiedListing) bool { return o.Listing == t.Listing }) {
-				t.Subject = uint8(len(subjects))
-				listings = append(listings, t)
+		for _, notified := range other.Told {
+			if int(notified.Subject) == i && !slices.ContainsFunc(listings, func(existing NotifiedListing) bool { return existing.Listing == notified.Listing }) {
+				notified.Subject = uint8(len(subjects))
+				listings = append(listings, notified)
 			}
 		}
-		subjects, lookups = append(subjects, s), append(lookups, tokens...)
+		subjects, lookups = append(subjects, s), append(lookups, subjectLookups...)
 	}
 	if len(subjects) > risk.MaxSubjects || len(lookups) > risk.MaxTokenLookups {
 		return false
 	}
 	n.Since = min(n.Size, old.Size)
 	if len(listings) > len(latest.Told) {
-		n.Since = 0 // two listings may belong to one case, so recheck all ledger changes
+		n.Since = 0 // the merged listings may be related, so recheck from the start
 	}
 	n.Subjects, n.Asked, n.Told, n.Size = subjects, lookups, listings, latest.Size
 	return true

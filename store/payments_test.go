@@ -34,7 +34,7 @@ func (j *Journal) countKeys(t fataler) (n int) {
 	return n
 }
 
-func TestChecksOfOnePaymentHaveOneNote(t *testing.T) {
+func TestRepeatedChecksShareOneNote(t *testing.T) {
 	for name, tc := range map[string]struct {
 		changeNote func(*Note)
 		wantNotes  int
@@ -50,14 +50,14 @@ func TestChecksOfOnePaymentHaveOneNote(t *testing.T) {
 		"another id":                         {func(n *Note) { n.Transaction = "T-002" }, 2},
 		"a check for another purpose":        {func(n *Note) { n.Purpose = risk.PurposeAML }, 2},
 		"a check without an id":              {func(n *Note) { n.Transaction = "" }, 2},
-		"an id that may have been shortened": {func(n *Note) { n.Transaction = fmt.Sprintf("%255d", 1) }, 2},
-		"more subjects than a note can have": {func(n *Note) { n.addSubjects(risk.MaxSubjects) }, 2},
+		"an id that may have been truncated": {func(n *Note) { n.Transaction = fmt.Sprintf("%255d", 1) }, 2},
+		"too many subjects for one note":     {func(n *Note) { n.addSubjects(risk.MaxSubjects) }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 3 * day})
 			defer j.Close()
 			first, second := noteOf(1, 2, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 2, startTime+minute)
-			if name == "an id that may have been shortened" {
+			if name == "an id that may have been truncated" {
 				tc.changeNote(first)
 			}
 			tc.changeNote(second)
@@ -82,15 +82,15 @@ func TestChecksOfOnePaymentHaveOneNote(t *testing.T) {
 	}
 }
 
-func (n *Note) addSubjects(subjects int) {
-	for i := len(n.Subjects); i < subjects; i++ {
+func (n *Note) addSubjects(total int) {
+	for i := len(n.Subjects); i < total; i++ {
 		n.withSubject(risk.KindPhone, risk.RoleOther, 100+i)
 	}
 }
 
 // A merged note must hold the latest answer sent to the institution. That answer comes either from
 // the newest check or from an alert sent during that check.
-func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
+func TestMergedNoteKeepsLatestAnswer(t *testing.T) {
 	listing := func(leaf uint64, subject uint8, advice risk.Advice) NotifiedListing {
 		return NotifiedListing{Listing: risk.ListingID{Leaf: leaf}, Subject: subject, Advice: advice}
 	}
@@ -106,11 +106,11 @@ func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
 		older.Told, newer.Told = []NotifiedListing{listing(1, 0, risk.StepUp), listing(3, 1, risk.Limit)}, []NotifiedListing{listing(2, 0, risk.Deny)}
 		older.Size, newer.Size = tc.sizes[0], tc.sizes[1]
 		if !newer.join(older) {
-			t.Fatalf("%s: the notes are not joined", name)
+			t.Fatalf("%s: join returned false, want true", name)
 		}
 		var got []string
-		for _, told := range newer.Told {
-			got = append(got, fmt.Sprintf("{%s %d %s}", told.Listing, told.Subject, told.Advice))
+		for _, notified := range newer.Told {
+			got = append(got, fmt.Sprintf("{%s %d %s}", notified.Listing, notified.Subject, notified.Advice))
 		}
 		if fmt.Sprint(got) != tc.want || newer.Size != max(tc.sizes[0], tc.sizes[1]) || newer.Since != tc.wantSince || len(newer.Subjects) != 2 {
 			t.Errorf("%s: got listings %v, Size %d, Since %d; want listings %s", name, got, newer.Size, newer.Since, tc.want)

@@ -9,10 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A permit allows an acquirer to use a product. Every institution can read permits, so a permit
-// identifies the acquirer only by its public code. It must not reveal any merchant, or the
-// pseudonym under which the acquirer reports.
-func TestPermitsHaveNeitherReporterNorMerchant(t *testing.T) {
+// A permit allows an acquirer (a merchant's bank) to use a payment product. Every institution can
+// read permits, so a permit identifies the acquirer only by its public code. It must not reveal any
+// merchant, or the pseudonym under which the acquirer reports.
+func TestPermitsDoNotRevealReporterOrMerchant(t *testing.T) {
 	log := newTestLog()
 	codes := risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{{Kinds: risk.KindsWithCodes, Names: []risk.InstitutionName{{Name: "0102"}}}}}
 	log.propose(log.hub, &risk.SetInstitutionCodes{Change: codes}, nil, nil)
@@ -41,11 +41,11 @@ func TestPermitsHaveNeitherReporterNorMerchant(t *testing.T) {
 			records++
 			for _, a := range []author{log.acquirer, log.bank} {
 				if bytes.Contains(append(key, value...), a.id[:]) {
-					t.Errorf("in the %s, %q has the reporting id %s", name, key, a.id)
+					t.Errorf("%s: record %q contains the reporter id %s", name, key, a.id)
 				}
 			}
 			if bytes.Contains(key, []byte("/")) {
-				t.Errorf("in the %s, %q names a merchant", name, key)
+				t.Errorf("%s: key %q contains a merchant id", name, key)
 			}
 			return nil
 		})

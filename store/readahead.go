@@ -11,8 +11,8 @@ import (
 // a fifth as much as a lookup in badger's tables.
 //
 // When a transaction reads two nearby listings, a sequential run begins, and the following listing
-// is prefetched. The prefetched listing is used only if package risk requests it. Any other listing
-// is looked up as usual, so prefetching never changes the result.
+// is prefetched. The prefetched listing is used only if it is the one requested next. Any other
+// listing is looked up as usual, so prefetching never changes the result.
 type readAheadState struct {
 	isInRun     bool           // a sequential run is in progress
 	lastListing risk.ListingID // the last listing of the run
@@ -23,9 +23,9 @@ type readAheadState struct {
 	changed     map[risk.ListingID]bool // listings changed by this transaction
 }
 
-// maxSkipped is the largest gap between listings that a run tolerates, and also the number of
-// unrelated reads that it tolerates. The tolerance is needed because a list may differ slightly
-// from the previous night's list.
+// maxSkipped limits both the gap between the listings of a run and the number of consecutive reads
+// outside the run. Some slack is needed because a list may differ slightly from the previous
+// night's.
 const maxSkipped = 8
 
 // recordSearch updates the run after a listing had to be looked up.
@@ -101,10 +101,10 @@ func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 	return l, ok
 }
 
-// linkTo returns the link for k if it provably points to the listing r. Two conditions prove this
+// linkTo returns the link for k if it must point to the cached listing r. Two conditions prove this
 // without reading the link. First, r has not ended, so no other listing can have replaced it.
-// Second, the checksum of all links of k's token (see linkSum) equals the checksum of this link
-// alone, so the token has no other link.
+// Second, k's token (the hashed subject) has no other link, because the checksum of all its links
+// equals the checksum of this link alone; see linkSum.
 func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 	if !r.isCurrentAt(c.meta.lastAt) || r.key != k {
 		return link{}, false
@@ -117,8 +117,8 @@ func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 	return link{to: r.id, version: r.version, exists: true}, true
 }
 
-// isCurrentAt reports whether the listing has not ended and is unchanged by this transaction. If
-// so, r.key is set.
+// isCurrentAt reports whether the listing has not ended and is unchanged by this transaction. If it
+// returns true, it has also set r.key.
 func (r *recent) isCurrentAt(now int64) bool {
 	if r.raw != nil && !r.isWritten && !r.isKeyRead {
 		r.isKeyRead = true

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportNightly reports a list, and then performs count random steps, such as reporting part of the
-// list again, lifting listings or advancing the time.
+// reportNightly blacklists 40 subjects, and then performs count random steps, such as reporting
+// some of them again, lifting (withdrawing) listings or advancing the time.
 func (log *testLog) reportNightly(t *rapid.T, count int) {
 	list := make([]int, 40)
 	for i := range list {
@@ -21,28 +21,28 @@ func (log *testLog) reportNightly(t *rapid.T, count int) {
 	log.publish(log.acquirer, "", list...)
 	for range count {
 		from := rapid.IntRange(0, len(list)-1).Draw(t, "from")
-		part := list[from:rapid.IntRange(from+1, len(list)).Draw(t, "to")]
+		subset := list[from:rapid.IntRange(from+1, len(list)).Draw(t, "to")]
 		switch rapid.IntRange(0, 9).Draw(t, "night") {
 		case 0:
-			log.publish(log.bank, "", part...)
+			log.publish(log.bank, "", subset...)
 		case 1:
-			log.publish(log.acquirer, rapid.SampledFrom([]string{"worse", listOne, listTwo}).Draw(t, "note"), part...)
+			log.publish(log.acquirer, rapid.SampledFrom([]string{"worse", listOne, listTwo}).Draw(t, "note"), subset...)
 		case 2:
 			log.now += rapid.SampledFrom([]int64{minute, day - minute, 2 * day, 200 * day}).Draw(t, "later")
 		case 3, 4:
 			leaf := rapid.Uint64Range(3, log.index).Draw(t, "leaf")
-			for _, n := range part[:min(6, len(part))] {
+			for _, n := range subset[:min(6, len(subset))] {
 				log.lift(log.acquirer, risk.ListingID{Leaf: leaf, Item: uint16(n)})
 			}
 		case 5:
-			log.report(log.acquirer, "", log.now, part[0], part[0]+1)
+			log.report(log.acquirer, "", log.now, subset[0], subset[0]+1)
 		case 6:
 			if rapid.IntRange(0, 3).Draw(t, "reset") == 0 {
 				log.now -= day
 				log.propose(log.hub, &risk.ResetTime{Time: log.now}, nil, nil)
 			}
 		default:
-			log.publishFrom(log.acquirer, "", rapid.SampledFrom([]int64{0, log.now}).Draw(t, "source"), part...)
+			log.publishFrom(log.acquirer, "", rapid.SampledFrom([]int64{0, log.now}).Draw(t, "source"), subset...)
 		}
 	}
 }
@@ -60,16 +60,16 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 		defer os.RemoveAll(dir)
 		log := newTestLog()
 		log.reportNightly(t, rapid.IntRange(2, 20).Draw(t, "nights"))
-		recorder, aheadCuts, plainCuts := &cutRecorder{}, []TransactionChanges(nil), []TransactionChanges(nil)
+		recorder, aheadChanges, plainChanges := &cutRecorder{}, []TransactionChanges(nil), []TransactionChanges(nil)
 		aheadStore := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c TransactionChanges) {
 			recorder.onCut(c)
-			aheadCuts = append(aheadCuts, c)
+			aheadChanges = append(aheadChanges, c)
 		}, Sum: func(version uint64, k Key) (uint16, bool) {
 			guessedLinks++
 			return recorder.sum(version, k)
 		}})
 		defer aheadStore.Close()
-		plainStore := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c TransactionChanges) { plainCuts = append(plainCuts, c) }})
+		plainStore := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c TransactionChanges) { plainChanges = append(plainChanges, c) }})
 		defer plainStore.Close()
 		for from := 0; from < len(log.entries); {
 			to := min(len(log.entries), from+rapid.IntRange(1, 5).Draw(t, "cut"))
@@ -81,9 +81,9 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 			}
 			from = to
 		}
-		for i := range plainCuts {
-			if !slices.Equal(aheadCuts[i].Linked, plainCuts[i].Linked) || !slices.Equal(aheadCuts[i].Unlinked, plainCuts[i].Unlinked) {
-				t.Fatalf("transaction %d has linked %v and unlinked %v; want %v and %v", i, aheadCuts[i].Linked, aheadCuts[i].Unlinked, plainCuts[i].Linked, plainCuts[i].Unlinked)
+		for i := range plainChanges {
+			if !slices.Equal(aheadChanges[i].Linked, plainChanges[i].Linked) || !slices.Equal(aheadChanges[i].Unlinked, plainChanges[i].Unlinked) {
+				t.Fatalf("transaction %d has linked %v and unlinked %v; want %v and %v", i, aheadChanges[i].Linked, aheadChanges[i].Unlinked, plainChanges[i].Linked, plainChanges[i].Unlinked)
 			}
 		}
 		requireSameState(t, "reading ahead", aheadStore, plainStore)
@@ -92,6 +92,6 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 		}
 	})
 	if guessedLinks == 0 {
-		t.Error("no link was guessed, so the optimization was not exercised")
+		t.Error("guessLink never asked for a checksum, so the optimization was not exercised")
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// recent caches one listing's stored value: that of the listing which a transaction last read or
-// wrote. Package risk reads a record, then reads the body stored with it, and then changes the
-// record. Without this cache, those steps would cost five lookups in badger.
+// recent caches the stored value of the listing that a transaction last read or wrote. Applying a
+// command typically reads a listing's record, reads the body (content) stored with it, and then
+// changes the record. Without this cache, those steps would cost five lookups in badger.
 type recent struct {
 	id        risk.ListingID
 	raw       []byte // nil if the cache is empty

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Fingerprint returns a fingerprint of the state that is cheap to compute, because it does not read the
+// Fingerprint returns a hash of the state. It is cheap to compute, because it does not read the
 // listings. It covers the log position, the state's digest, and the records that decide whether
 // commands are accepted: institutions, keys, nodes and rules.
 //
@@ -17,10 +17,10 @@ import (
 // If the fingerprints differ, [Store.Rescan] determines whether the state is still valid.
 func (s *Store) Fingerprint() (risk.Hash, error) {
 	m := s.now.Load()
-	sum := sha256.New()
+	hash := sha256.New()
 	writePart := func(b []byte) {
-		sum.Write(binary.BigEndian.AppendUint32(nil, uint32(len(b))))
-		sum.Write(b)
+		hash.Write(binary.BigEndian.AppendUint32(nil, uint32(len(b))))
+		hash.Write(b)
 	}
 	position, err := m.encode()
 	if err != nil {
@@ -34,5 +34,5 @@ func (s *Store) Fingerprint() (risk.Hash, error) {
 			writePart(records[key])
 		}
 	}
-	return risk.Hash(sum.Sum(nil)), nil
+	return risk.Hash(hash.Sum(nil)), nil
 }

@@ -43,7 +43,8 @@ func (j *Journal) FindPayments(keys []PaymentKey) (notes map[PaymentKey]uint64, 
 // Rules returns the value last passed to [Journal.SetRules], or "" if there is none.
 func (j *Journal) Rules() string { return j.counts.Load().Rules }
 
-// SetRules records which rules were active during the last recheck of stopped payments.
+// SetRules records an identifier of the rules that were active during the last recheck of stopped
+// payments.
 func (j *Journal) SetRules(rules string) error {
 	return j.update(func(t *journalTxn) error {
 		t.counts.Rules = rules

@@ -17,9 +17,9 @@ func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string
 	if err != nil {
 		t.Fatalf("subject %d: %v", subject, err)
 	}
-	for _, standing := range list {
-		if standing.ActiveAt(log.now) {
-			notes = append(notes, standing.Body.Note)
+	for _, detail := range list {
+		if detail.ActiveAt(log.now) {
+			notes = append(notes, detail.Body.Note)
 		}
 	}
 	return notes
@@ -30,9 +30,9 @@ func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string
 func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	log := newTestLog()
 	var linkedTokens []TokenChange
-	s := openStore(t, t.TempDir(), Options{OnCut: func(cut TransactionChanges) { linkedTokens = cut.Linked }})
+	s := openStore(t, t.TempDir(), Options{OnCut: func(changes TransactionChanges) { linkedTokens = changes.Linked }})
 	defer func() { mustClose(t, s) }()
-	log.publish(log.acquirer, "true", 1, 2, 3)
+	log.publish(log.acquirer, "original", 1, 2, 3)
 	mustApply(t, s, log.entries)
 	from, applied := s.Head().Size, len(log.entries)
 	firstID := risk.ListingID{Leaf: from - 1}
@@ -46,28 +46,28 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	}
 	verifyAll(t, s)
 
-	snapshotStore := openImageOf(t, filepath.Join(t.TempDir(), "imaged"), s)
+	snapshotStore := openImageOf(t, filepath.Join(t.TempDir(), "restored"), s)
 	defer func() { mustClose(t, snapshotStore) }()
 	verifyAll(t, snapshotStore)
 
 	applied = len(log.entries)
 	to := s.Head().Size
 	log.undo(log.acquirer, from, to, firstID, secondID, risk.ListingID{Leaf: from, Item: 1}, risk.ListingID{Leaf: to - 1})
-	for name, store := range map[string]*Store{"the store": s, "an image": snapshotStore} {
-		out := mustApply(t, store, log.entries[applied:])[0].Result.Outcomes
-		if out[0].Status != risk.StatusRestored || out[1].Status != risk.StatusRestored || out[2].Status != risk.StatusUndone || out[3].Status != risk.StatusUndone {
-			t.Errorf("%s: got outcomes %+v, want two restored and two undone", name, out)
+	for name, store := range map[string]*Store{"the store": s, "the restored snapshot": snapshotStore} {
+		outcomes := mustApply(t, store, log.entries[applied:])[0].Result.Outcomes
+		if outcomes[0].Status != risk.StatusRestored || outcomes[1].Status != risk.StatusRestored || outcomes[2].Status != risk.StatusUndone || outcomes[3].Status != risk.StatusUndone {
+			t.Errorf("%s: got outcomes %+v, want two restored and two undone", name, outcomes)
 		}
 		for subject, want := range map[int]int{1: 1, 2: 1, 3: 1, 4: 0} {
-			if got := activeNotes(t, store, log, subject); len(got) != want || want == 1 && got[0] != "true" {
+			if got := activeNotes(t, store, log, subject); len(got) != want || want == 1 && got[0] != "original" {
 				t.Errorf("%s: subject %d has unexpected notes %q", name, subject, got)
 			}
 		}
 		verifyAll(t, store)
 	}
-	requireSameState(t, "an image", snapshotStore, s)
+	requireSameState(t, "the restored snapshot", snapshotStore, s)
 	for _, subject := range []int{1, 2} { // filters and caches must refresh these subjects
-		if !slices.ContainsFunc(linkedTokens, func(touched TokenChange) bool { return touched.Key == Key{risk.KindIP, tokenOf(subject)} }) {
+		if !slices.ContainsFunc(linkedTokens, func(change TokenChange) bool { return change.Key == Key{risk.KindIP, tokenOf(subject)} }) {
 			t.Errorf("the transaction does not report that subject %d has changed", subject)
 		}
 	}
@@ -80,9 +80,9 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	verifyAll(t, s)
 }
 
-// A subject is listed, withdrawn and listed again. Lifting the second listing as an error must not
-// remove the first listing's record before its retention period ends.
-func TestClearedListingKeepsTheRecordOfAnEarlierOne(t *testing.T) {
+// A subject is blacklisted, removed and blacklisted again. Lifting the second listing as a false
+// report must not remove the first listing's record before its retention period ends.
+func TestLiftOfFalseReportKeepsEarlierRecord(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)
@@ -131,9 +131,9 @@ func TestLargestUndoOrLiftFitsInSmallestMemTable(t *testing.T) {
 		}
 		s := openStore(t, t.TempDir(), Options{MemTableBytes: MinMemTableBytes})
 		results := mustApply(t, s, log.entries)
-		for i, out := range results[len(results)-1].Result.Outcomes {
-			if out.Status != want {
-				t.Fatalf("listing %d: %s, want %s", i, describe(out), want)
+		for i, outcome := range results[len(results)-1].Result.Outcomes {
+			if outcome.Status != want {
+				t.Fatalf("listing %d: %s, want %s", i, describe(outcome), want)
 			}
 		}
 		verifyAll(t, s)

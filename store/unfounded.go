@@ -9,11 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The first command of a network is its founding command, which specifies the protocol version. The
-// first release of risknet rejects the founding command if the version is 3 or later, and then
-// rejects every later command too. Its state stays empty although it has read the log. Such a state
-// is called unfounded. The log still contains the rejected commands, so a newer release can apply
-// them again.
+// A network's first command, the founding command, specifies the protocol version. The first
+// release of risknet rejects that command if the version is 3 or later, and then rejects every
+// later command too. The result is an "unfounded" state: it is empty although the log has been
+// read. The log still contains the commands, so a newer release can apply them.
 //
 // The current release never creates an unfounded state. If it does not support the protocol
 // version, it stops at the founding command instead; see checkFounding.
@@ -24,9 +23,9 @@ func (s *Store) IgnoredAllCommands() bool {
 	return m.head.Size == 0 && m.lastAt > 0
 }
 
-// CloseAndDiscardEmpty closes an unfounded state and discards it. The next Open starts with an empty
-// state, which reads the log from the beginning. If the state is not unfounded, CloseAndDiscardEmpty only
-// closes it and returns an error.
+// CloseAndDiscardEmpty closes an unfounded state and discards it. After the next Open, the log is
+// applied from the beginning. If the state is not unfounded, CloseAndDiscardEmpty only closes it
+// and returns an error.
 func (s *Store) CloseAndDiscardEmpty() error {
 	if !s.IgnoredAllCommands() {
 		return errors.Join(fmt.Errorf("%s has a ledger, so it is kept", s.dir), s.Close())

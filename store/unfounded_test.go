@@ -8,17 +8,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newFoundingOfNewerProtocol returns a command that founds a network with an unsupported protocol
+// foundNetworkWithNewerProtocol returns a command that founds a network with an unsupported protocol
 // version.
-func newFoundingOfNewerProtocol() (*testLog, *risk.Signed) {
+func foundNetworkWithNewerProtocol() (*testLog, *risk.Signed) {
 	log := &testLog{hub: newAuthor('h', 2), now: startTime}
 	return log, log.propose(log.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 }
 
 // A node that skipped the founding command would silently stay empty forever.
-func TestProgramStopsAtTheFoundingOfANewerProtocol(t *testing.T) {
-	log, founding := newFoundingOfNewerProtocol()
+func TestApplyStopsAtUnsupportedFoundingProtocol(t *testing.T) {
+	log, founding := foundNetworkWithNewerProtocol()
 	s, err := Open(t.TempDir(), Options{Network: founding.ID()})
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestProgramStopsAtTheFoundingOfANewerProtocol(t *testing.T) {
 }
 
 // A snapshot or data directory may come from a newer release that already uses a newer protocol.
-func TestStateOfANewerProtocolIsRefused(t *testing.T) {
+func TestStateWithNewerProtocolIsRefused(t *testing.T) {
 	log := newTestLog()
 	s, err := Open(t.TempDir(), Options{Network: log.network})
 	if err != nil {
@@ -46,16 +46,16 @@ func TestStateOfANewerProtocolIsRefused(t *testing.T) {
 	for _, records := range m.small {
 		for key, record := range records {
 			for i := range record {
-				raised := slices.Clone(record)
-				raised[i]++
-				records[key] = raised
-				net, err := risk.LoadNetwork(&reader{meta: m})
-				if err != nil || net.Protocol != risk.ProtocolVersion+1 {
+				incremented := slices.Clone(record)
+				incremented[i]++
+				records[key] = incremented
+				network, err := risk.LoadNetwork(&reader{meta: m})
+				if err != nil || network.Protocol != risk.ProtocolVersion+1 {
 					records[key] = record
 					continue
 				}
 				if _, isTooOld := errors.AsType[*risk.TooOldError](s.checkNetwork(m)); !isTooOld {
-					t.Errorf("a state of protocol %d is accepted", net.Protocol)
+					t.Errorf("a state of protocol %d is accepted", network.Protocol)
 				}
 				return
 			}
@@ -64,22 +64,22 @@ func TestStateOfANewerProtocolIsRefused(t *testing.T) {
 	t.Fatal("found no record that stores the protocol version")
 }
 
-func TestCloseUnfoundedStartsAnEmptyState(t *testing.T) {
+func TestCloseAndDiscardEmpty(t *testing.T) {
 	dir := t.TempDir()
-	log, _ := newFoundingOfNewerProtocol()
+	log, _ := foundNetworkWithNewerProtocol()
 	s, err := Open(dir, Options{}) // without a network id, checkFounding is skipped
 	if err != nil {
 		t.Fatal(err)
 	}
 	if applied := s.Apply(log.entries); applied[0].Err != nil || !s.IgnoredAllCommands() {
-		t.Fatalf("the state is at %d: %v", s.Position().Index, applied[0].Err)
+		t.Fatalf("got index %d, error %v; want all commands ignored without an error", s.Position().Index, applied[0].Err)
 	}
 	if err := s.CloseAndDiscardEmpty(); err != nil {
 		t.Fatal(err)
 	}
 	log = newTestLog()
 	if s, err = Open(dir, Options{}); err != nil || s.Position().Index != 0 || s.IgnoredAllCommands() {
-		t.Fatalf("the new state is at index %d: %v", s.Position().Index, err)
+		t.Fatalf("after discarding: got index %d, error %v; want a new empty state", s.Position().Index, err)
 	}
 	s.Apply(log.entries)
 	size := s.Head().Size

@@ -11,8 +11,8 @@ import (
 )
 
 // VisitListingsWithoutBody calls visit for each listing that is in force at the given time but is
-// missing a body that payment checks need. The missing body is either the listing's own, or the
-// body that overrides it; see [risk.Listing.ContentItem].
+// missing a body (the listing's content) that payment checks need. The missing body is either the
+// listing's own, or the body that overrides it; see [risk.Listing.ContentItem].
 //
 // This happens only after a replay of the ledger. A replay rebuilds an earlier state, but some
 // bodies may have been destroyed since then.
@@ -20,14 +20,14 @@ import (
 // The argument ownBody lets visit identify the listing's subject. It is the listing's own body if
 // that still exists, or else the body of an earlier version. If neither exists, ownBody.Erased() is
 // true.
-func (s *Store) VisitListingsWithoutBody(ctx context.Context, at int64, visit func(l *risk.Listing, ownBody risk.Body) error) error {
+func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit func(l *risk.Listing, ownBody risk.Body) error) error {
 	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
 			return eachRecord(item, func(key, record []byte) error {
-				if risk.InForceUntil(record) <= at {
+				if risk.InForceUntil(record) <= now {
 					return nil
 				}
 				l, err := risk.ReadListing(risk.ParseListingRecordKey(key), record)
@@ -39,8 +39,8 @@ func (s *Store) VisitListingsWithoutBody(ctx context.Context, at int64, visit fu
 					return err
 				}
 				body := ownBody
-				if speaker := l.ContentItem(); speaker != (risk.ItemID{}) {
-					if body, err = readBody(txn, speaker); err != nil {
+				if overrideID := l.ContentItem(); overrideID != (risk.ItemID{}) {
+					if body, err = readBody(txn, overrideID); err != nil {
 						return err
 					}
 				}
@@ -77,9 +77,10 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 }
 
 // ProtectionsWithoutBody returns the protections that are in force at the given time but whose
-// bodies were destroyed. A protection shields a subject from being blocked by reports alone, and
-// only its body identifies the subject. Such bodies are missing only after a replay of the ledger.
-func (s *Store) ProtectionsWithoutBody(at int64) (list []*risk.Protection, err error) {
+// bodies were destroyed. A protection prevents reports alone from blocking a subject. Only the
+// protection's body identifies that subject. Such bodies are missing only after a replay of the
+// ledger.
+func (s *Store) ProtectionsWithoutBody(now int64) (list []*risk.Protection, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list = nil
 		records := m.small[risk.TableProtections]
@@ -88,7 +89,7 @@ func (s *Store) ProtectionsWithoutBody(at int64) (list []*risk.Protection, err e
 			if err != nil {
 				return damage("protection %x: %w", key, err)
 			}
-			if !p.ActiveAt(at) {
+			if !p.ActiveAt(now) {
 				continue
 			}
 			body, err := readBody(txn, p.ID)

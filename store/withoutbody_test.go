@@ -7,32 +7,32 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A replay of an earlier part of the ledger lacks the bodies that have been destroyed since. The
-// store must report the affected listings and protections.
+// A replay of an earlier part of the ledger lacks the bodies (contents) that have since been
+// deleted. The store must report the affected listings and protections.
 func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	log, original := newTestLog(), openStore(t, t.TempDir(), Options{})
 	defer original.Close()
 	lifted := log.publish(log.acquirer, "", 1)
 	current := log.publish(log.acquirer, "", 2)
-	caseOfTwo := log.report(log.bank, "", 0, 4, 5)
+	twoSubjects := log.report(log.bank, "", 0, 4, 5)
 	log.report(log.bank, "again", 0, 4) // also overrides the body of subject 5
 	log.protect(7, 30*day)
 	mustApply(t, original, log.entries)
-	size, earlier, from := original.Head().Size, log.now, len(log.entries)
-	ids := []risk.ListingID{idOf(t, log, lifted), idOf(t, log, current), idOf(t, log, caseOfTwo)}
+	size, replayTime, from := original.Head().Size, log.now, len(log.entries)
+	ids := []risk.ListingID{idOf(t, log, lifted), idOf(t, log, current), idOf(t, log, twoSubjects)}
 
 	log.lift(log.acquirer, ids[0])
 	log.report(log.bank, "once more", 0, 4)
 	mustApply(t, original, log.entries[from:])
-	if incomplete, _ := replayWithoutBodies(t, original, size, earlier); len(incomplete) != 0 {
-		t.Errorf("right after a revision, %v lack a body", incomplete)
+	if incomplete, _ := replayWithoutBodies(t, original, size, replayTime); len(incomplete) != 0 {
+		t.Errorf("right after a revision: got %v without a body, want none", incomplete)
 	}
 	from = len(log.entries)
 	log.now += 8 * day // old bodies are kept for a week, for undo
 	log.publish(log.bank, "a week later", 10)
 	mustApply(t, original, log.entries[from:])
-	if incomplete, withSubject := replayWithoutBodies(t, original, size, earlier); len(incomplete) != 2 || slices.Contains(incomplete, ids[0]) || len(withSubject) != 1 {
-		t.Errorf("after a revision of a case with two listings, %v lack a body, and %v of them still have their own", incomplete, withSubject)
+	if incomplete, withSubject := replayWithoutBodies(t, original, size, replayTime); len(incomplete) != 2 || slices.Contains(incomplete, ids[0]) || len(withSubject) != 1 {
+		t.Errorf("after a week: got %v without a body and %v with a known subject, want 2 and 1 listings", incomplete, withSubject)
 	}
 
 	from = len(log.entries)
@@ -40,15 +40,15 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	log.publish(log.bank, "much later", 8)
 	log.publish(log.bank, "once more", 9)
 	mustApply(t, original, log.entries[from:])
-	if incomplete, _ := replayWithoutBodies(t, original, size, earlier); len(incomplete) != 4 || !slices.Contains(incomplete, ids[0]) || !slices.Contains(incomplete, ids[1]) {
-		t.Errorf("after a year, %v lack a body", incomplete)
+	if incomplete, _ := replayWithoutBodies(t, original, size, replayTime); len(incomplete) != 4 || !slices.Contains(incomplete, ids[0]) || !slices.Contains(incomplete, ids[1]) {
+		t.Errorf("after a year: got %v without a body, want 4 listings", incomplete)
 	}
 }
 
 // replayWithoutBodies replays the first size ledger entries, using only the bodies that still
 // exist. It returns the listings that lack a body, and the subset of them whose subject is still
 // known.
-func replayWithoutBodies(t *testing.T, original *Store, size uint64, at int64) (incomplete, withSubject []risk.ListingID) {
+func replayWithoutBodies(t *testing.T, original *Store, size uint64, now int64) (incomplete, withSubject []risk.ListingID) {
 	t.Helper()
 	replayed := openStore(t, t.TempDir(), Options{})
 	defer replayed.Close()
@@ -65,7 +65,7 @@ func replayWithoutBodies(t *testing.T, original *Store, size uint64, at int64) (
 			t.Fatal(err)
 		}
 	}
-	err := replayed.VisitListingsWithoutBody(ctx, at, func(l *risk.Listing, ownBody risk.Body) error {
+	err := replayed.VisitListingsWithoutBody(ctx, now, func(l *risk.Listing, ownBody risk.Body) error {
 		if incomplete = append(incomplete, l.ID); !ownBody.Erased() {
 			withSubject = append(withSubject, l.ID)
 		}
@@ -74,7 +74,7 @@ func replayWithoutBodies(t *testing.T, original *Store, size uint64, at int64) (
 	if err != nil {
 		t.Fatal(err)
 	}
-	protections, err := replayed.ProtectionsWithoutBody(at)
+	protections, err := replayed.ProtectionsWithoutBody(now)
 	if err != nil || len(protections) != len(incomplete)/4 {
 		t.Errorf("%d listings and %d protections lack a body (%v)", len(incomplete), len(protections), err)
 	}

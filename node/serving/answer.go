@@ -71,9 +71,9 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		}
 		// Listings are looked up by tokens, which are keyed hashes of identifiers. An IP address or
 		// a domain needs one token for each scope in use (a prefix length or a parent domain
-		// level). A new listing may have introduced a key or a scope while the check ran. s.keys
-		// learns of those before s.checker sees the listing. So if no key is missing and the scopes
-		// are unchanged, the query had all the tokens it needed. If the scopes changed, retry.
+		// level). A listing that arrived during the check may have introduced a key or a scope.
+		// s.keys is updated before s.checker, so test it again: fail if a key is missing, and retry
+		// if the scopes changed.
 		if err := s.keys.Err(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
@@ -112,7 +112,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	if q.Foreign = nil; !scratch.isServed {
 		q.Foreign = &scratch.foreign
 	}
-	var unread unreadSubjects
+	var unread unreadableSubjects
 	for i := range decoded.subjects {
 		subject := &decoded.subjects[i]
 		tokens, err := s.subjectTokens(scratch, subject, keys)
@@ -120,7 +120,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 			if _, hasStatus := status.FromError(err); hasStatus {
 				return err
 			}
-			s.noteUnread(q, &unread, i, subject.kind, err)
+			s.noteUnreadable(q, &unread, i, subject.kind, err)
 		}
 		if keys.codes != nil || subject.kind == risk.KindWallet {
 			s.noteUnknownCode(q, i, subject, keys.codes)
@@ -138,9 +138,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; give the identifier or its tokens")
 
 // subjectTokens returns a subject's tokens, either from the request or computed from its
-// identifier. An error without a gRPC status means that only the identifier is invalid. Tokens may
-// be returned along with such an error: earlier releases accepted some identifiers that are invalid
-// today, and their listings must still be found.
+// identifier. An error without a gRPC status means that the identifier is invalid, but the rest of
+// the request can be answered. Tokens may be returned along with such an error, so that listings
+// made under the laxer rules of earlier releases are still found.
 func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.TokenLookup, error) {
 	decoded := &scratch.decoded
 	switch {

@@ -18,16 +18,16 @@ func (f *fixture) addInstitutionCode(version uint32, kinds risk.KindSet, names .
 	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: version, List: []risk.InstitutionCode{institution}}}, nil, nil)
 }
 
-// A merchant must be found under every name of its acquirer, over both gRPC and Redis. It does not
-// matter whether the listing predates the names.
-func TestAMerchantIsFoundUnderEachCodeOfItsAcquirer(t *testing.T) {
+// A merchant must be found under every name of its acquirer (its bank), over both gRPC and Redis.
+// It does not matter whether it was blacklisted before or after the names were added.
+func TestMerchantIsFoundUnderEachAcquirerName(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 2, risk.KindMerchant, "嘉联/1")
 	before := f.keys.Current().ScopesVersion
 	f.addInstitutionCode(1, 1<<risk.KindMerchant, "48021000", "嘉联", "JIALIAN")
 	f.addListing(f.Members[0], 2, risk.KindMerchant, "jialian/2")
 	if after := f.keys.Current().ScopesVersion; after <= before {
-		t.Errorf("the version of keyrings is still %d after a new name, want more than %d", before, after)
+		t.Errorf("after adding a name: old keyring version %d, new version %d; want an increase", before, after)
 	}
 	for value, listed := range map[string]bool{"嘉联/1": true, "jialian/1": true, "48021000/1": true, "嘉联/2": true, "48021000/2": true, "jialian/3": false, "other/1": false} {
 		answer := f.checkSubject(otherCaller, &apiv1.Subject{Kind: "merchant", Role: "payee", Value: value})
@@ -44,6 +44,6 @@ func TestAMerchantIsFoundUnderEachCodeOfItsAcquirer(t *testing.T) {
 	}
 	keyring, err := f.keys.Keyring(f.Store, true)
 	if err != nil || len(keyring.InstitutionCodes.GetInstitutions()) != 1 || keyring.InstitutionCodes.Version != 1 {
-		t.Errorf("the keyring has %v, %v", keyring.GetInstitutionCodes(), err)
+		t.Errorf("got institution codes %v, %v; want one institution at version 1", keyring.GetInstitutionCodes(), err)
 	}
 }

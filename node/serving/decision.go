@@ -35,13 +35,13 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	if s.config.Decisions == nil || !scratch.isServed || !s.config.Decisions.IsEnabled() {
 		return
 	}
-	s.config.Decisions.AssignID(&scratch.turn, message, &response.id)
-	s.config.Decisions.Record(&scratch.turn, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isIdentified(&scratch.verdict))
+	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)
+	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(&scratch.verdict))
 }
 
-// isIdentified reports whether a step_up advice was waived because the payer's identity had been
-// verified. Even if the resulting advice is allow, such an answer is stored like one that stopped
-// the payment.
-func isIdentified(v *risk.Verdict) bool {
+// isStepUpWaived reports whether the advice step_up was waived because the payer's identity had
+// been verified. Such an answer is never left unstored to save capacity, as other answers with the
+// advice allow may be.
+func isStepUpWaived(v *risk.Verdict) bool {
 	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity
 }

@@ -13,7 +13,7 @@ func TestUnenforcedAnswersHaveTheResponseCodeForAllow(t *testing.T) {
 	for advice := risk.Allow; advice <= risk.Deny; advice++ {
 		code, unenforcedCode := codes.codeFor(advice, false), codes.codeFor(advice, true)
 		if isStopped := advice > risk.Observe; (code != "00") != isStopped || unenforcedCode != "00" {
-			t.Errorf("%s: %q if enforced, %q if not", advice, code, unenforcedCode)
+			t.Errorf("%s: got code %q when enforced and %q when not", advice, code, unenforcedCode)
 		}
 	}
 }

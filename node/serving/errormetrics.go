@@ -16,9 +16,9 @@ func (m *Metrics) countError(err error) error {
 	return err
 }
 
-// fieldInError returns the request field with which an error message starts, such as
-// payment.currency or subjects.kind. It returns "" if the message starts with anything else, so
-// that callers cannot create an unbounded number of label values.
+// fieldInError returns the request field at the start of an error message, such as payment.currency
+// or subjects.kind. It returns "" if the message starts with anything else, so that callers cannot
+// create an unbounded number of label values.
 func fieldInError(message string) string {
 	name, _, _ := strings.Cut(message, ": ")
 	if parts := strings.Split(name, "["); len(parts) > 1 { // such as subjects[12].kind

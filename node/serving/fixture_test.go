@@ -28,7 +28,7 @@ type fixture struct {
 	t testing.TB
 }
 
-// newFixture returns a fixture of a founded network with two members.
+// newFixture returns a fixture for a new network with two members.
 func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, Ledger: ledgertest.New(t)}
@@ -83,7 +83,7 @@ func (f *fixture) applyChanges(changes store.TransactionChanges) {
 	f.checker.Absorb(BatchOf(changes))
 }
 
-// addListing has author list an identifier.
+// addListing blacklists an identifier on behalf of author.
 func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind risk.Kind, value string) {
 	f.t.Helper()
 	listingToken, err := f.keys.Current().Ring.List(kind, value)

@@ -22,8 +22,8 @@ func (s *Service) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.InTapHandle(s.AdmitCall), grpc.ForceServerCodecV2(wire.NewCodec())}
 }
 
-// AdmitCall is called when the headers of a gRPC call have arrived. It refuses a check that would have to
-// wait too long.
+// AdmitCall is called when the headers of a gRPC call have arrived. It rejects a check if the node
+// is overloaded.
 func (s *Service) AdmitCall(ctx context.Context, call *tap.Info) (context.Context, error) {
 	return s.shedder.arrive(ctx, call)
 }
@@ -42,8 +42,9 @@ var checksDesc = func() *grpc.ServiceDesc {
 	return &desc
 }()
 
-// rawMethod is like a generated method handler, but passes the encoded request to answer.
-func rawMethod(name, fullName string, answer func(*Service, context.Context, []byte) (any, error)) grpc.MethodDesc {
+// rawMethod is like a generated method handler, but passes the request to handler without decoding
+// it.
+func rawMethod(name, fullName string, handler func(*Service, context.Context, []byte) (any, error)) grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: name, Handler: func(srv any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 		if err := srv.(*Service).shedder.start(ctx); err != nil {
 			return nil, err
@@ -54,7 +55,7 @@ func rawMethod(name, fullName string, answer func(*Service, context.Context, []b
 			return nil, err
 		}
 		handle := func(ctx context.Context, _ any) (any, error) {
-			return answer(srv.(*Service), ctx, request.Data)
+			return handler(srv.(*Service), ctx, request.Data)
 		}
 		if interceptor == nil {
 			return handle(ctx, request)
@@ -90,8 +91,8 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 
 // Batch answers the checks of a CheckBatchRequest and returns their number. An invalid or forbidden
 // check gets an error as its answer, without affecting the others. The whole batch fails if ctx is
-// done or if the node cannot answer, for example because it has not reached the ledger size that a
-// check demands in min_size.
+// done or if the node cannot answer, for example because its ledger is shorter than a check's
+// min_size.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
 	return s.answerBatch(ctx, request, caller, false, response)
 }

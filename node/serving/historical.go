@@ -18,9 +18,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Historical answers checks as a node would have at an earlier time, using the data of that time.
-// It also accepts requests that nodes used to accept but now refuse, such as those with missing
-// fields, implausible times or unknown codes.
+// Historical answers payment checks as a node would have at an earlier time, using the data of that
+// time. It also accepts requests that nodes used to accept but now refuse, such as those with
+// missing fields, implausible times or unknown codes.
 type Historical struct {
 	store       *store.Store
 	checks      *Service
@@ -88,13 +88,13 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	if len(ruleIDs) == 0 || program == nil {
 		return nil
 	}
-	isRule, ids, formerVersion := map[string]bool{}, []string(nil), ""
+	ruleExists, ids, formerVersion := map[string]bool{}, []string(nil), ""
 	for _, r := range program.Rules() {
-		isRule[r.ID] = true
+		ruleExists[r.ID] = true
 	}
 	for _, entry := range ruleIDs {
 		id, version, _ := strings.Cut(entry, "@")
-		if !isRule[id] {
+		if !ruleExists[id] {
 			return bilingual.Errorf("规则集 %s 中没有规则 %q；请按应答的 braked_rules 填写", "braked: rule set %s has no rule %q; copy the names from braked_rules of the answer", fmt.Sprint(program.Version), id)
 		}
 		if len(ids) > 0 && version != formerVersion {
@@ -137,9 +137,9 @@ func (h *Historical) setPreviousRules(versionText string) error {
 
 // Keyring returns the data that clients need to compute tokens for h.
 func (h *Historical) Keyring() (*apiv1.KeyringResponse, error) {
-	m, err := h.checks.keys.Keyring(h.store, true)
+	keyring, err := h.checks.keys.Keyring(h.store, true)
 	if err != nil {
 		return nil, fmt.Errorf("keyring: %w", err)
 	}
-	return m, nil
+	return keyring, nil
 }

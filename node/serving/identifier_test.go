@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-func TestIdentifiersOfPersonsInTextsAreRecognised(t *testing.T) {
+func TestContainsPersonalIdentifier(t *testing.T) {
 	for text, want := range map[string]bool{
 		"":                                    false,
 		"called 13800138000":                  true,
@@ -27,7 +27,7 @@ func TestIdentifiersOfPersonsInTextsAreRecognised(t *testing.T) {
 }
 
 // Old stored answers contain tokens computed with older keys.
-func TestIdentifierHasATokenForEachKey(t *testing.T) {
+func TestExactTokensReturnsOnePerKey(t *testing.T) {
 	secrets := []TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}, {Epoch: 3, Secret: [32]byte{3}}}
 	keys := NewKeys(secrets, nil)
 	got, err := keys.ExactTokens(risk.KindPhone, "138 0013 8000")
@@ -41,7 +41,7 @@ func TestIdentifierHasATokenForEachKey(t *testing.T) {
 		}
 		tokens, err := ring.Ask(nil, risk.KindPhone, "13800138000", token.ScopesInUse{})
 		if err != nil || len(got) != len(secrets) || got[i] != tokens[0] {
-			t.Errorf("epoch %d: %v, %v (%v)", secret.Epoch, got, tokens, err)
+			t.Errorf("epoch %d: got %v, want it to include %v (error %v)", secret.Epoch, got, tokens, err)
 		}
 	}
 	if _, err := keys.ExactTokens(risk.KindIP, "300.1.1.1"); err == nil {

@@ -28,8 +28,8 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range scopes.Counts {
-		keyring.Scopes = append(keyring.Scopes, wire.Scope(c.Scope))
+	for _, count := range scopes.Counts {
+		keyring.Scopes = append(keyring.Scopes, wire.Scope(count.Scope))
 	}
 	if state.codes != nil {
 		keyring.InstitutionCodes = wire.InstitutionCodes(state.directory)
@@ -38,16 +38,16 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	return keyring, nil
 }
 
-// completeKeyring adapts a keyring to its client. For a client of this node's institution, it adds
-// the scopes that only the institution's local overrides (exceptions) use. Other clients do not get
-// those scopes, so it clears the bits of the version that count them; see ownScopesShift.
+// completeKeyring adapts a keyring to its client. A client of this node's institution also gets the
+// scopes that only the institution's local overrides use. For other clients, the number of those
+// scopes is removed from the version; see ownScopesShift.
 func (s *KeyState) completeKeyring(isOwn bool, keyring *apiv1.KeyringResponse) {
 	if !isOwn {
 		keyring.ScopesVersion &= 1<<ownScopesShift - 1
 		return
 	}
 	for _, scope := range s.ownScopes {
-		if !slices.ContainsFunc(keyring.Scopes, func(o *apiv1.Scope) bool { return wire.ScopeOf(o) == scope }) {
+		if !slices.ContainsFunc(keyring.Scopes, func(existing *apiv1.Scope) bool { return wire.ScopeOf(existing) == scope }) {
 			keyring.Scopes = append(keyring.Scopes, wire.Scope(scope))
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// TokenKey is a secret key for turning identifiers into tokens (keyed hashes). Epoch numbers the
-// period in which the key is used. The hub distributes the keys to its members.
+// TokenKey is a secret key for turning identifiers into tokens (keyed hashes). Epoch is the key's
+// sequence number. The hub (the network's operator) distributes the keys to the members.
 type TokenKey struct {
 	Epoch  risk.Epoch
 	Secret [32]byte
@@ -19,7 +19,7 @@ type TokenKey struct {
 
 // Keys holds everything needed to turn identifiers into tokens: the token keys, the institution
 // codes and the scopes. A scope is an address prefix length or a parent domain level that some
-// listing uses.
+// listing (blacklist entry) uses.
 type Keys struct {
 	Permits Permits // the products that acquirers may use
 
@@ -44,8 +44,8 @@ type KeyState struct {
 	unspecificTokens *unspecificTokens
 }
 
-// A keyring's version combines two numbers. The lower ownScopesShift bits hold the ledger size at
-// the last change of the network's scopes, keys or institution codes. The upper bits count the
+// KeyState.ScopesVersion combines two numbers. The lower ownScopesShift bits hold the ledger size
+// at the last change of the network's scopes, keys or institution codes. The upper bits count the
 // scopes that the institution's local overrides (exceptions) have ever used. The version stays
 // below 2^53, so that clients in any language can represent it.
 const ownScopesShift = 44
@@ -99,11 +99,11 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 	if state.keys, err = k.keysInUse(epochs.Live); err != nil {
 		return nil, err
 	}
-	var ring []token.Key
+	var ringKeys []token.Key
 	for _, key := range state.keys {
-		ring = append(ring, token.NewKey(key.Epoch, key.Secret))
+		ringKeys = append(ringKeys, token.NewKey(key.Epoch, key.Secret))
 	}
-	if state.Ring, err = token.NewKeyring(ring...); err != nil {
+	if state.Ring, err = token.NewKeyring(ringKeys...); err != nil {
 		return nil, err
 	}
 	if err = state.loadCodes(st, previous); err != nil {
@@ -115,8 +115,8 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 		return nil, err
 	}
 	state.ScopesVersion = max(1, scopes.Since)
-	for _, c := range scopes.Counts {
-		state.Scopes.Set(c.Scope)
+	for _, count := range scopes.Counts {
+		state.Scopes.Set(count.Scope)
 	}
 	state.addOwnScopes(k.ownScopes())
 	return state, nil
@@ -145,8 +145,8 @@ func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	return keys, nil
 }
 
-// loadCodes loads the directory of institution codes. It reuses previous if the directory is
-// unchanged, because Refresh runs often during large imports.
+// loadCodes loads the directory of institution codes. It reuses the directory of previous if that
+// is still current, because Refresh runs often during large imports.
 func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	version, err := st.InstitutionCodesVersion()
 	if err != nil {
@@ -176,9 +176,9 @@ func (s *KeyState) addOwnScopes(ownScopes []risk.Scope) {
 	s.ScopesVersion |= uint64(len(ownScopes)) << ownScopesShift
 }
 
-// covers reports whether tokens computed with the given keyring version cover all scopes in use.
-// isOwn is true if the caller belongs to the institution that runs this node. The tokens of other
-// callers need not cover the scopes of that institution's local overrides.
+// covers reports whether tokens computed at the given ScopesVersion cover all scopes in use. isOwn
+// is true if the caller belongs to the institution that runs this node. The tokens of other callers
+// need not cover the scopes of that institution's local overrides.
 func (s *KeyState) covers(version uint64, isOwn bool) bool {
 	const networkBits = 1<<ownScopesShift - 1
 	return version&networkBits >= s.ScopesVersion&networkBits && (!isOwn || version>>ownScopesShift >= s.ScopesVersion>>ownScopesShift)

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// StrictestListingAdvice returns the strictest advice that the listings of the request's subjects justify, ignoring
-// rules. It also returns the ledger size on which the result is based. It neither records the
-// answer nor counts a payment.
+// StrictestListingAdvice returns the strictest advice that follows from the blacklist entries for
+// the request's subjects, ignoring rules. It also returns the ledger size on which the result is
+// based. It neither records the answer nor counts a payment.
 func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	request, err := req.MarshalVT()
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// loadShedder refuses checks that would wait longer than limits.check_wait. The remaining checks
-// are then answered in time, and a refused caller can try another node at once. There are three
-// points at which a check can be refused:
+// loadShedder refuses checks that would wait longer than the setting limits.check_wait. The
+// remaining checks are then answered in time, and a refused caller can try another node at once.
+// There are three points at which a check can be refused:
 //
 //	on arrival of its headers, if the queue will probably take too long
 //	when it is dequeued, if it waited too long or its caller gave up
@@ -48,14 +48,13 @@ type loadShedder struct {
 }
 
 const (
-	// minWaiting is the queue length below which no call is refused.
-	minWaiting = 64
-	// A refused caller is told to retry after retryWaits times maxWait.
-	retryWaits = 5
-	// maxRefusedDeadline is the longest deadline with which a call is refused on arrival. gRPC
-	// keeps a 300-byte timer for a call refused that early, until the call's deadline passes. So a
-	// call with a longer deadline is refused only when it is dequeued, which is slower but frees
-	// the timer at once.
+	// minQueueToShed is the queue length below which no call is refused.
+	minQueueToShed = 64
+	// A refused caller is told to retry after retryDelayFactor * maxWait.
+	retryDelayFactor = 5
+	// A call whose deadline is more than maxRefusedDeadline away is refused when it is dequeued
+	// rather than on arrival. That is slower, but for a call refused on arrival, gRPC keeps a
+	// 300-byte timer until the deadline passes.
 	maxRefusedDeadline = 5 * time.Second
 	// callerCheckInterval is the number of checks after which a batch tests whether its caller has
 	// given up.
@@ -63,14 +62,14 @@ const (
 )
 
 func newLoadShedder(maxWait time.Duration, clock func() int64, counters *prometheus.CounterVec) *loadShedder {
-	retry := retryWaits * maxWait
-	text := fmt.Sprintf("checks: this node is overloaded: a check would wait longer than limits.check_wait, %s. Ask again after %s, or ask another node. If this happens often, give this node more cores", maxWait, retry)
-	refusal, err := status.New(codes.ResourceExhausted, text).WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(retry)})
+	retryDelay := retryDelayFactor * maxWait
+	text := fmt.Sprintf("checks: this node is overloaded: a check would wait longer than limits.check_wait, %s. Ask again after %s, or ask another node. If this happens often, give this node more cores", maxWait, retryDelay)
+	refusal, err := status.New(codes.ResourceExhausted, text).WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(retryDelay)})
 	if err != nil {
 		refusal = status.New(codes.ResourceExhausted, text)
 	}
 	var answer wire.RawResponse
-	answer.Add(&apiv1.CheckResponse{Error: text, ErrorCode: uint32(codes.ResourceExhausted), RetryAfterMs: retry.Milliseconds()})
+	answer.Add(&apiv1.CheckResponse{Error: text, ErrorCode: uint32(codes.ResourceExhausted), RetryAfterMs: retryDelay.Milliseconds()})
 	return &loadShedder{maxWait: maxWait, clock: clock, errOverloaded: refusal.Err(), refusedAnswer: answer.Data,
 		refusedOnArrival: counters.WithLabelValues("door"), refusedLate: counters.WithLabelValues("late"), expired: counters.WithLabelValues("expired")}
 }
@@ -88,7 +87,7 @@ type arrival struct {
 	serial    int64 // number of the call in the order of arrival
 	ahead     int64 // number of calls that were waiting when it arrived
 
-	refused bool // start must return the overload error
+	refused bool // makes loadShedder.start refuse the call
 }
 
 type arrivalKey struct{}
@@ -126,7 +125,7 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 // process may have stalled. New calls are then accepted, and the next call to start corrects the
 // estimate.
 func (l *loadShedder) isOverloaded(now, ahead int64) bool {
-	return l.maxWait > 0 && ahead >= minWaiting && ahead*l.callCost.Load() > int64(l.maxWait)/2 && now-l.lastStart.Load() < int64(l.maxWait)
+	return l.maxWait > 0 && ahead >= minQueueToShed && ahead*l.callCost.Load() > int64(l.maxWait)/2 && now-l.lastStart.Load() < int64(l.maxWait)
 }
 
 // start is called when a call is dequeued. It returns an error if the call must be dropped.
@@ -144,7 +143,7 @@ func (l *loadShedder) start(ctx context.Context) error {
 	if call.serial > l.started.Load() {
 		l.started.Store(call.serial)
 	}
-	if call.ahead >= minWaiting/8 { // a short queue says little about the cost per call
+	if call.ahead >= minQueueToShed/8 { // a short queue says little about the cost per call
 		cost := l.callCost.Load()
 		l.callCost.Store(cost + (waited/call.ahead-cost)/8)
 	}
@@ -152,7 +151,7 @@ func (l *loadShedder) start(ctx context.Context) error {
 	case ctx.Err() != nil:
 		l.expired.Inc()
 		return status.FromContextError(ctx.Err()).Err()
-	case l.maxWait > 0 && waited > int64(l.maxWait) && l.arrived.Load()-call.serial >= minWaiting:
+	case l.maxWait > 0 && waited > int64(l.maxWait) && l.arrived.Load()-call.serial >= minQueueToShed:
 		l.refusedLate.Inc()
 		return l.errOverloaded
 	}

@@ -62,23 +62,23 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, test := range []struct {
-		name       string
-		caller     context.Context
-		laterCount int // number of calls that arrive after this one
-		wait       time.Duration
-		want       codes.Code
+		name         string
+		caller       context.Context
+		queuedBehind int // number of calls that arrive after this one
+		wait         time.Duration
+		want         codes.Code
 	}{
 		{"a call that starts at once", context.Background(), 0, 0, codes.OK},
-		{"the longest accepted wait while many calls wait", context.Background(), minWaiting, checkWait, codes.OK},
-		{"a longer wait while few calls wait", context.Background(), minWaiting - 1, time.Second, codes.OK},
-		{"a longer wait while many calls wait", context.Background(), minWaiting, checkWait + 1, codes.ResourceExhausted},
+		{"the maximum wait with a long queue", context.Background(), minQueueToShed, checkWait, codes.OK},
+		{"an excessive wait with a short queue", context.Background(), minQueueToShed - 1, time.Second, codes.OK},
+		{"an excessive wait with a long queue", context.Background(), minQueueToShed, checkWait + 1, codes.ResourceExhausted},
 		{"a call after its deadline", expired, 0, 0, codes.DeadlineExceeded},
 		{"a call whose caller has gone", canceled, 0, 0, codes.Canceled},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			shedder := newTestShedder(t)
 			call := shedder.arriveAll(test.caller, 1)[0]
-			shedder.arriveAll(context.Background(), test.laterCount)
+			shedder.arriveAll(context.Background(), test.queuedBehind)
 			shedder.now += test.wait
 			if got := status.Code(shedder.start(call)); got != test.want {
 				t.Errorf("got %s, want %s", got, test.want)
@@ -110,14 +110,14 @@ func TestCallsAreRefusedOnArrivalOnlyUnderOverload(t *testing.T) {
 		}
 		waiting = append(waiting, call)
 	}
-	if wait := time.Duration(len(waiting)) * callDuration; refused == 0 || wait > 2*checkWait || len(waiting) < minWaiting {
-		t.Fatalf("%d calls wait for %v, and %d calls are refused", len(waiting), wait, refused)
+	if wait := time.Duration(len(waiting)) * callDuration; refused == 0 || wait > 2*checkWait || len(waiting) < minQueueToShed {
+		t.Fatalf("got %d queued calls (a wait of %v) and %d refused; want some refusals and a bounded queue", len(waiting), wait, refused)
 	}
 	shedder.startAll(waiting, callDuration)
 	if n := testutil.ToFloat64(shedder.refusedLate); n > float64(len(waiting))/2 {
-		t.Errorf("%v of %d accepted calls are refused when they start", n, len(waiting))
+		t.Errorf("%v of %d accepted calls were refused when dequeued, want at most half", n, len(waiting))
 	}
-	shedder.arriveAll(context.Background(), minWaiting)
+	shedder.arriveAll(context.Background(), minQueueToShed)
 	if n := testutil.ToFloat64(shedder.refusedOnArrival); int(n) != refused {
 		t.Errorf("%v refused calls are counted, want %d", n, refused)
 	}
@@ -134,11 +134,11 @@ func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 	}
 	shedder.now += checkWait
 	shedder.startAll(shedder.arriveAll(context.Background(), 1), 0)
-	shedder.arriveAll(context.Background(), minWaiting)
+	shedder.arriveAll(context.Background(), minQueueToShed)
 }
 
 // See maxRefusedDeadline for the reason.
-func TestCallsWithALongDeadlineAreRefusedWhenTheyStart(t *testing.T) {
+func TestLongDeadlineCallsAreRefusedWhenDequeued(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
 	shedder.arrived.Add(10_000)
@@ -173,8 +173,7 @@ func TestOnlyChecksAreRefusedUnderLoad(t *testing.T) {
 	}
 }
 
-// The overload error tells the caller when to retry.
-func TestRefusedCallersLearnWhenToRetry(t *testing.T) {
+func TestOverloadErrorHasRetryDelay(t *testing.T) {
 	checks := newFixture(t, func(c *Config, _ *check.Config) { c.CheckWait = checkWait }).Service
 	shedder := checks.shedder
 	shedder.clock = func() int64 { return int64(time.Hour) }
@@ -204,13 +203,13 @@ func TestRefusedCallersLearnWhenToRetry(t *testing.T) {
 	_, err = apiv1.NewChecksClient(conn).Check(t.Context(), &apiv1.CheckRequest{})
 	got := status.Convert(err)
 	if got.Code() != codes.ResourceExhausted || !strings.Contains(got.Message(), "limits.check_wait") || len(got.Details()) != 1 {
-		t.Fatalf("got the error %v", err)
+		t.Fatalf("got error %v, want ResourceExhausted with retry details", err)
 	}
-	if hint, ok := got.Details()[0].(*errdetails.RetryInfo); !ok || hint.RetryDelay.AsDuration() != retryWaits*checkWait {
+	if hint, ok := got.Details()[0].(*errdetails.RetryInfo); !ok || hint.RetryDelay.AsDuration() != retryDelayFactor*checkWait {
 		t.Errorf("the error has the details %v", got.Details())
 	}
 	if _, err := healthpb.NewHealthClient(conn).Check(t.Context(), &healthpb.HealthCheckRequest{}); err != nil {
-		t.Errorf("another call: %v", err)
+		t.Errorf("health check: got %v, want success", err)
 	}
 }
 
@@ -275,9 +274,9 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 		if len(answer.Checks) != checksPerMessage {
 			t.Fatalf("answer %d has %d checks", i, len(answer.Checks))
 		}
-		isRefused := answer.Checks[0].ErrorCode == uint32(codes.ResourceExhausted) && answer.Checks[0].RetryAfterMs == (retryWaits*checkWait).Milliseconds()
-		if laterCount := messageCount - 1 - i; isRefused != (i > 0 && laterCount*checksPerMessage >= minWaiting) {
-			t.Fatalf("answer %d, with %d messages after it: %v", i, laterCount, answer.Checks[0])
+		isRefused := answer.Checks[0].ErrorCode == uint32(codes.ResourceExhausted) && answer.Checks[0].RetryAfterMs == (retryDelayFactor*checkWait).Milliseconds()
+		if queuedBehind := messageCount - 1 - i; isRefused != (i > 0 && queuedBehind*checksPerMessage >= minQueueToShed) {
+			t.Fatalf("answer %d, with %d messages after it: %v", i, queuedBehind, answer.Checks[0])
 		}
 		if isRefused {
 			refused++
@@ -321,7 +320,7 @@ func TestForbiddenCheckDoesNotFailItsBatch(t *testing.T) {
 	}
 }
 
-func TestBatchStopsWhenItsCallerStopsWaiting(t *testing.T) {
+func TestBatchStopsWhenCanceled(t *testing.T) {
 	s := newFixture(t)
 	var request []byte
 	singleCheck, err := (&apiv1.CheckBatchRequest{Checks: []*apiv1.CheckRequest{{Subjects: []*apiv1.Subject{{Kind: "phone", Value: "13800138000"}}}}}).MarshalVT()
@@ -338,7 +337,7 @@ func TestBatchStopsWhenItsCallerStopsWaiting(t *testing.T) {
 		t.Errorf("%d checks were answered (%v)", count, err)
 	}
 	if _, err := s.Batch(t.Context(), request, nodeCaller, &wire.RawResponse{}); err != nil {
-		t.Errorf("the same batch for a caller that still waits: %v", err)
+		t.Errorf("the same batch with a live context: got %v, want success", err)
 	}
 }
 

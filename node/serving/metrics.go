@@ -67,17 +67,17 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 var latencyBuckets = []float64{1e-6, 2e-6, 5e-6, 1e-5, 2e-5, 5e-5, 1e-4, 2e-4, 5e-4, 1e-3, 5e-3, 2e-2, 1e-1, 1}
 
 func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...string) *prometheus.CounterVec) {
-	answered := newCounter("risknet_checks_total", "Checks answered, by final advice.", "advice")
-	answers := newCounter("risknet_answers_total", "Checks answered, by phase of the payment and final advice.", "phase", "advice")
+	byAdvice := newCounter("risknet_checks_total", "Checks answered, by final advice.", "advice")
+	byPhase := newCounter("risknet_answers_total", "Checks answered, by phase of the payment and final advice.", "phase", "advice")
 	for advice := risk.Allow; advice <= risk.Deny; advice++ {
-		m.answersByAdvice[advice] = answered.WithLabelValues(advice.String())
+		m.answersByAdvice[advice] = byAdvice.WithLabelValues(advice.String())
 		for phase := risk.PhasePre; phase < risk.Phases; phase++ {
-			m.answersByPhase[phase][advice] = answers.WithLabelValues(phase.String(), advice.String())
+			m.answersByPhase[phase][advice] = byPhase.WithLabelValues(phase.String(), advice.String())
 		}
 	}
-	reasons := newCounter("risknet_answers_decided_total", "Answers above allow, by cause: listing, rule, or another cause such as stale or input. If several reasons have the same advice, the first one counts.", "reason")
+	byCause := newCounter("risknet_answers_decided_total", "Answers above allow, by cause: listing, rule, or another cause such as stale or input. If several reasons have the same advice, the first one counts.", "reason")
 	for i, name := range causeNames {
-		m.answersByCause[i] = reasons.WithLabelValues(name)
+		m.answersByCause[i] = byCause.WithLabelValues(name)
 	}
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }

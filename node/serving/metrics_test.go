@@ -62,11 +62,11 @@ rules:
 
 func (f *fixture) checkPhone(phase string, amount int64, phone string) {
 	f.t.Helper()
-	q := &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount, Currency: "CNY", Phase: phase}}
+	req := &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount, Currency: "CNY", Phase: phase}}
 	if phone != "" {
-		q.Subjects = []*apiv1.Subject{{Kind: "phone", Value: phone}}
+		req.Subjects = []*apiv1.Subject{{Kind: "phone", Value: phone}}
 	}
-	if _, err := f.Answer(f.t.Context(), q, nodeCaller); err != nil {
+	if _, err := f.Answer(f.t.Context(), req, nodeCaller); err != nil {
 		f.t.Fatal(err)
 	}
 }
@@ -92,11 +92,11 @@ func TestAnswersAreCountedByCause(t *testing.T) {
 	expectCounts(t, "reasons", counters("risknet_answers_decided_total"), map[string]float64{"rule": 2, "listing": 1, "input": 1})
 	expectCounts(t, "rules", counters("risknet_rule_answers_total"), map[string]float64{"on large": 2, "shadow trial": 2})
 	if n := testutil.CollectAndCount(rules); n != 3 {
-		t.Errorf("%d rules are exported, want 3: also the rule that never matches", n)
+		t.Errorf("got %d exported rules, want 3, including the rule that never decides", n)
 	}
 
 	if causeIndex("listing") != causeRule {
-		t.Error("a rule with the id listing counts as a listing")
+		t.Error("a rule whose id is \"listing\" is counted as a listing, want it counted as a rule")
 	}
 
 	f.At = f.At.Add(time.Hour) // makes the data stale
@@ -114,7 +114,7 @@ func TestOnlyActiveRulesAreCounted(t *testing.T) {
 	expectCounts(t, "at first", counterValues(t, newGatherer(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 1, "shadow trial": 1})
 	f.activateRules(strings.Replace(strings.Replace(metricsRules, "id: odd", "id: even", 1), "mode: shadow, ", "", 1))
 	f.checkPhone("in", 900, cleanPhone)
-	expectCounts(t, "after a new set, with one unchanged rule and one rule that left shadow", counterValues(t, newGatherer(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 2})
+	expectCounts(t, "after a new set, with one unchanged rule and one rule no longer in shadow mode", counterValues(t, newGatherer(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 2})
 	for i := range 5 {
 		f.activateRules(strings.ReplaceAll(metricsRules, "id: ", fmt.Sprintf("id: r%d-", i)))
 		f.checkPhone("in", 900, cleanPhone)
@@ -126,13 +126,13 @@ func TestOnlyActiveRulesAreCounted(t *testing.T) {
 
 func TestErrorsAreCountedByCodeAndField(t *testing.T) {
 	f := newFixture(t)
-	expectError := func(q *apiv1.CheckRequest) {
-		data, err := q.MarshalVT()
+	expectError := func(req *apiv1.CheckRequest) {
+		data, err := req.MarshalVT()
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := f.check(t.Context(), data); err == nil {
-			t.Errorf("%v was answered", q)
+			t.Errorf("request %v succeeded, want an error", req)
 		}
 	}
 	phone := []*apiv1.Subject{{Kind: "phone", Value: cleanPhone}}
@@ -157,7 +157,7 @@ func TestOnlyRequestFieldsBecomeLabels(t *testing.T) {
 		"no colon": "", "": "", "[]: ": "", "payment": "payment",
 	} {
 		if got := fieldInError(message); got != want {
-			t.Errorf("%q: %q, want %q", message, got, want)
+			t.Errorf("fieldInError(%q) = %q, want %q", message, got, want)
 		}
 	}
 }

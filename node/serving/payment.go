@@ -29,13 +29,13 @@ func newFieldError(field, chinese, english string, args ...any) error {
 
 // decodeRequest decodes a request and validates its payment. It counts invalid fields in the
 // metrics.
-func (s *Service) decodeRequest(q *decodedRequest, request []byte) error {
-	err := q.decode(request)
+func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
+	err := req.decode(request)
 	if err == nil && !s.historical {
-		err = s.validatePayment(q)
+		err = s.validatePayment(req)
 	}
-	if err == nil && q.amountText != "" {
-		err = q.readAmount()
+	if err == nil && req.amountText != "" {
+		err = req.readAmount()
 	}
 	if err == nil {
 		return nil
@@ -47,15 +47,15 @@ func (s *Service) decodeRequest(q *decodedRequest, request []byte) error {
 }
 
 // validatePayment refuses implausible values, such as an unknown currency or a time in seconds.
-// Otherwise rules about those fields would not match, and the payment would pass.
-func (s *Service) validatePayment(q *decodedRequest) error {
-	p, customWords := &q.payment, &s.config.Words
+// Rules would silently fail to match such values, and let the payment pass.
+func (s *Service) validatePayment(req *decodedRequest) error {
+	p, customWords := &req.payment, &s.config.Words
 	if p.Time != 0 {
 		if err := s.validateTime(p.Time); err != nil {
 			return err
 		}
 	}
-	if q.hasKnownCodes {
+	if req.hasKnownCodes {
 		return nil
 	}
 	switch {
@@ -69,7 +69,7 @@ func (s *Service) validatePayment(q *decodedRequest) error {
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
 			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.PayerCountry)
 	}
-	q.knownCodes.Set(p)
+	req.knownCodes.Set(p)
 	return nil
 }
 
@@ -106,27 +106,27 @@ func (s *Service) validateTime(millis int64) error {
 }
 
 // readAmount parses an amount that was sent as text, such as 12.50. The currency must be valid.
-func (q *decodedRequest) readAmount() error {
-	p := &q.payment
+func (req *decodedRequest) readAmount() error {
+	p := &req.payment
 	if p.Currency == "" {
 		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "is empty; an amount needs its ISO 4217 currency")
 	}
-	amount, err := risk.ParseAmount(q.amountText, p.Currency)
+	amount, err := risk.ParseAmount(req.amountText, p.Currency)
 	switch {
 	case err != nil:
 		return newFieldError("payment.amount_decimal", "%v", "%w", err)
 	case p.Amount != 0 && p.Amount != amount:
 		return newFieldError("payment.amount_decimal", "两处金额不一致：%q 折合 %d 分，而 amount 为 %d，请只填写一项",
-			"%q is %d in minor units, but amount says %d; give one of them", q.amountText, amount, p.Amount)
+			"%q is %d in minor units, but amount says %d; give one of them", req.amountText, amount, p.Amount)
 	}
 	p.Amount = amount
 	return nil
 }
 
-// validateCodes validates the amount and the format of the payment's codes. It converts lower case
-// to upper case instead of refusing it, because a refused check protects nobody. hasKnownCodes is
-// true if the currency and the countries are known to be valid, because the previous valid payment
-// had the same ones.
+// validateCodes validates the amount and the format of the currency, country and merchant category
+// codes. It converts lower case to upper case instead of refusing it, because a refused check
+// protects nobody. If hasKnownCodes is true, the currency and the countries were already validated
+// for an earlier payment.
 func validateCodes(p *risk.Payment, hasKnownCodes bool) error {
 	switch {
 	case p.Amount < 0:

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const wordRules = `
+const fieldValueRules = `
 name: words
 on_error: {pre: step_up, in: hold_funds, post: observe}
 rules:
@@ -27,21 +27,21 @@ rules:
   - {id: night, phase: in, when: payment.hour == 3, advice: step_up, reason: {en: a, zh: 一}}
 `
 
-// newWordFixture returns a fixture whose clock reads noon in Beijing, with rules about fields such
+// newFieldValueFixture returns a fixture whose clock reads noon in Beijing, with rules about fields such
 // as scene and currency. Its institution has declared the custom scene "counter" and the custom
 // currency PTS.
-func newWordFixture(t *testing.T) *fixture {
+func newFieldValueFixture(t *testing.T) *fixture {
 	f := newFixture(t, func(nodeConfig *Config, checks *check.Config) {
 		nodeConfig.Words = config.Words{Scene: []string{"counter"}, Currency: []string{"PTS"}}
 		checks.Known = nodeConfig.Words.Contains
 	})
 	f.At = time.Date(2026, 3, 1, 12, 0, 0, 0, time.FixedZone("", 8*3600))
 	f.checker.SetFresh(f.At)
-	f.activateRules(wordRules)
+	f.activateRules(fieldValueRules)
 	return f
 }
 
-var wordCases = []struct {
+var fieldValueCases = []struct {
 	name         string
 	payment      apiv1.Payment
 	want         string // the advice, or the beginning of the error
@@ -87,10 +87,10 @@ func englishText(t *testing.T, name string, err error) string {
 	return english
 }
 
-func TestPaymentCodesAreAcceptedNotedOrRefused(t *testing.T) {
-	f := newWordFixture(t)
-	for i := range wordCases {
-		test, before := &wordCases[i], 0.0
+func TestPaymentFieldValidation(t *testing.T) {
+	f := newFieldValueFixture(t)
+	for i := range fieldValueCases {
+		test, before := &fieldValueCases[i], 0.0
 		if test.payment.Phase == "" {
 			test.payment.Phase = "in"
 		}
@@ -104,20 +104,20 @@ func TestPaymentCodesAreAcceptedNotedOrRefused(t *testing.T) {
 			got = englishText(t, test.name, err)
 		}
 		if !strings.HasPrefix(got, test.want) {
-			t.Errorf("%s: %q, want %q; %v", test.name, got, test.want, resp.GetReasons())
+			t.Errorf("%s: got %q, want %q; %v", test.name, got, test.want, resp.GetReasons())
 		}
 		if test.countedField == "" && testutil.CollectAndCount(f.metrics.notedFields) != countedFields {
-			t.Errorf("%s: a field is counted", test.name)
+			t.Errorf("%s: a field was counted in the metrics, want none", test.name)
 		}
 		if test.countedField != "" && testutil.ToFloat64(f.metrics.notedFields.WithLabelValues(test.countedField)) != before+1 {
-			t.Errorf("%s: the field is not counted", test.name)
+			t.Errorf("%s: the field was not counted in the metrics", test.name)
 		}
 	}
 }
 
 // The rule "yuan" limits payments of one yuan and more.
 func TestDecimalAmountsAreAcceptedOrRefused(t *testing.T) {
-	f := newWordFixture(t)
+	f := newFieldValueFixture(t)
 	for name, c := range map[string]struct {
 		payment *apiv1.Payment
 		want    string // the advice, or the beginning of the error
@@ -140,7 +140,7 @@ func TestDecimalAmountsAreAcceptedOrRefused(t *testing.T) {
 			got = englishText(t, name, err)
 		}
 		if !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
@@ -150,20 +150,20 @@ func TestDecimalAmountNeedsNoAllocation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, q := newWordFixture(t), &decodedRequest{}
+	f, q := newFieldValueFixture(t), &decodedRequest{}
 	read := func() {
 		if err := f.decodeRequest(q, data); err != nil || q.payment.Amount != 1250 {
-			t.Fatalf("%d, %v", q.payment.Amount, err)
+			t.Fatalf("got amount %d, %v; want 1250", q.payment.Amount, err)
 		}
 	}
 	read()
 	if n := testing.AllocsPerRun(100, read); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }
 
-func TestRulesUseTheNodesTimeForAPaymentWithoutATime(t *testing.T) {
-	f := newWordFixture(t)
+func TestPaymentTimeDefaultsToNodeClock(t *testing.T) {
+	f := newFieldValueFixture(t)
 	f.At = f.At.Add(15 * time.Hour)
 	f.checker.SetFresh(f.At)
 	resp, err := f.Answer(t.Context(), newPayeeCheck(&apiv1.Payment{Phase: "in"}), nodeCaller)
@@ -174,7 +174,7 @@ func TestRulesUseTheNodesTimeForAPaymentWithoutATime(t *testing.T) {
 
 // Nodes used to accept these payments, so Historical must too.
 func TestHistoricalAcceptsOldTimesAndCodes(t *testing.T) {
-	f := newWordFixture(t)
+	f := newFieldValueFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)
 	if err != nil {
 		t.Fatal(err)

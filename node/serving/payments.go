@@ -5,13 +5,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PaymentCounter counts payments, so that the node notices when it stops more of them than usual;
-// see [github.com/risknet/risknet/node/usual]. Its methods run during checks, so they must not take
-// locks.
+// PaymentCounter counts payments, so that the node can notice an unusually high share of stopped
+// payments; see [github.com/risknet/risknet/node/usual]. Its methods run during checks, so they
+// must not take locks.
 type PaymentCounter interface {
-	// Count records how many answers with each advice one request received. An answer is uncertain
-	// if it was caused by stale or damaged data, or by an unreadable field. Uncertain answers are
-	// counted separately, because they say nothing about listings and rules.
+	// Count records the answers to one request. Each array holds the number of answers, indexed by
+	// advice. An answer is uncertain if it was caused by stale or damaged data, or by an unreadable
+	// field. Uncertain answers are counted separately, because they say nothing about listings and
+	// rules.
 	Count(institution string, certain, uncertain *[risk.Deny + 1]uint32)
 	// RecordStoppedPayment records a payment whose advice was stricter than observe. It must not
 	// retain q or v, because the next check overwrites them.

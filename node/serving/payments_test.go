@@ -50,6 +50,6 @@ func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	count(risk.PurposeScreening, &risk.Verdict{Advice: risk.Allow})
 	s.flushPayments(scratch)
 	if want := (recordedPayments{answers: [risk.Deny + 1]uint32{risk.Allow: 1, risk.Observe: 1, risk.Deny: 3}, uncertain: [risk.Deny + 1]uint32{risk.Deny: 4}, calls: 1, stoppedPayments: 3}); *recorded != want {
-		t.Errorf("counted %+v, want %+v", *recorded, want)
+		t.Errorf("got counts %+v, want %+v", *recorded, want)
 	}
 }

@@ -12,11 +12,12 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Permits records which products, such as in-app payment, each acquirer may offer to its merchants.
-// Lookups run during checks, so they neither lock, allocate nor read from disk.
+// Permits records which products, such as in-app payment, each acquirer (a merchant's bank) may
+// offer to its merchants. Lookups run during checks, so they neither lock, allocate nor read from
+// disk.
 type Permits struct {
 	acquirers atomic.Pointer[map[string]*acquirer] // keyed by every name and code
-	lastEnd   atomic.Int64                         // latest expiry of any permission, in Unix ms
+	lastEnd   atomic.Int64                         // latest expiry of any permit, in Unix ms
 }
 
 // acquirer holds one acquirer's permitted products over time.
@@ -32,7 +33,7 @@ type permitPeriod struct {
 	products string // ids, separated by spaces
 }
 
-// Load loads the permissions from the store.
+// Load loads the permits from the store.
 func (p *Permits) Load(st *store.Store) error {
 	permits, err := st.Permits()
 	if err != nil {
@@ -63,10 +64,10 @@ func (p *Permits) Load(st *store.Store) error {
 	return nil
 }
 
-// hasPermissionAt reports whether any acquirer has a permission at the time now.
-func (p *Permits) hasPermissionAt(now int64) bool { return now < p.lastEnd.Load() }
+// hasPermitAt reports whether any acquirer has a permit at the time now.
+func (p *Permits) hasPermitAt(now int64) bool { return now < p.lastEnd.Load() }
 
-// computePeriods converts an acquirer's permissions to periods, in chronological order.
+// computePeriods converts an acquirer's permits to periods, in chronological order.
 func computePeriods(granted []*risk.Permit) (periods []permitPeriod) {
 	slices.SortStableFunc(granted, func(a, b *risk.Permit) int { return cmp.Compare(a.Until, b.Until) })
 	for i, permit := range granted {
@@ -115,11 +116,11 @@ func (p *Permits) ProductsOf(name string, now int64) string {
 }
 
 // Products returns the products that the payee's acquirer may use. The acquirer's code is the
-// prefix of the merchant's identifier. If a client sends the identifier only as hashes, it sends
-// the code in a separate field.
+// prefix of the merchant's identifier. A client that sends only hashes of the identifier sends the
+// code in a separate field.
 func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	scratch, ok := q.Origin.(*checkScratch)
-	if !ok || !k.Permits.hasPermissionAt(now) {
+	if !ok || !k.Permits.hasPermitAt(now) {
 		return check.Products{}
 	}
 	products, index := check.Products{InUse: true}, -1

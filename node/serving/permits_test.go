@@ -66,7 +66,7 @@ func TestRulesReadTheProductsOfThePayeesAcquirer(t *testing.T) {
 	expect("after all permissions have ended", map[*apiv1.Subject]string{newMerchant("0103/1"): "allow"})
 }
 
-func TestEachPermissionEndsAtItsDate(t *testing.T) {
+func TestPermitsExpireIndividually(t *testing.T) {
 	f := newFixture(t)
 	f.addInstitutionCode(1, 1<<risk.KindMerchant, "0102")
 	for product, days := range map[string]int{"app": 20, "palm": 10, "pay_score": 20} {
@@ -74,7 +74,7 @@ func TestEachPermissionEndsAtItsDate(t *testing.T) {
 	}
 	for days, want := range map[int]string{0: "app palm pay_score", 9: "app palm pay_score", 10: "app pay_score", 19: "app pay_score", 20: ""} {
 		if got := f.keys.Permits.ProductsOf("0102", f.At.AddDate(0, 0, days).UnixMilli()); got != want {
-			t.Errorf("after %d days: %q, want %q", days, got, want)
+			t.Errorf("after %d days: got %q, want %q", days, got, want)
 		}
 	}
 	now := f.At.UnixMilli()
@@ -88,12 +88,12 @@ func TestEachPermissionEndsAtItsDate(t *testing.T) {
 	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 2, List: []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant,
 		Names: []risk.InstitutionName{{Name: "0102", RetiredAt: now}}}}}}, nil, nil)
 	if got := f.keys.Permits.ProductsOf("0102", now); got != "" {
-		t.Errorf("a retired acquirer may use %q", got)
+		t.Errorf("retired acquirer: got products %q, want none", got)
 	}
 }
 
 // StrictestListingAdvice must return the listings' advice, even though a rule denies all payments.
-func TestBearsIgnoresRules(t *testing.T) {
+func TestStrictestListingAdviceIgnoresRules(t *testing.T) {
 	f := newFixture(t)
 	f.activateRules(strings.Replace(appRule, "merchant.present && payment.products_in_use", "payment.amount >= 0", 1))
 	f.addListing(f.Members[0], 1, risk.KindMerchant, "0102/1")
@@ -102,7 +102,7 @@ func TestBearsIgnoresRules(t *testing.T) {
 	for value, want := range map[string]risk.Advice{"0102/1": risk.StepUp, "0102/2": risk.Allow} {
 		advice, size, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: value}}}, nodeCaller)
 		if err != nil || advice != want || size == 0 {
-			t.Errorf("%s: %s from size %d, %v; want %s", value, advice, size, err, want)
+			t.Errorf("%s: got %s at ledger size %d, %v; want %s", value, advice, size, err, want)
 		}
 	}
 	f.At = f.At.Add(time.Hour)

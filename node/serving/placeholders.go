@@ -9,18 +9,18 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// NonIdentifyingNote returns a note and true if a listed value is unspecific, meaning that it
-// identifies no single person or company. Examples are placeholders such as "null" and the domains
-// of mail providers; see [token.NonIdentifyingReason]. subject is the value's index in q.Subjects,
-// and asked is the token (keyed hash) that was looked up. If the request does not contain the value
-// itself, asked is compared with the tokens of all known unspecific values.
-func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, asked *risk.TokenLookup) (check.Note, bool) {
-	queried := &q.Subjects[subject]
+// NonIdentifyingNote reports whether a blacklisted value is unspecific, and if so returns a note
+// for the answer. An unspecific value identifies no single person or company, like the placeholder
+// "null" or a mail provider's domain; see [token.NonIdentifyingReason]. subject is the value's
+// index in q.Subjects, and lookup is its token (keyed hash). If the request contains only the
+// token, it is compared with the tokens of all known unspecific values.
+func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.TokenLookup) (check.Note, bool) {
+	querySubject := &q.Subjects[subject]
 	value := ""
 	if scratch, ok := q.Origin.(*checkScratch); ok && subject < len(scratch.decoded.subjects) {
 		value = scratch.decoded.subjects[subject].value
 	}
-	reason := k.Current().unspecificReason(queried.Kind, value, asked)
+	reason := k.Current().unspecificReason(querySubject.Kind, value, lookup)
 	if reason == token.Identifying {
 		return check.Note{}, false
 	}
@@ -34,18 +34,18 @@ func unspecificNote(subject int, reason token.NonIdentifyingReason) check.Note {
 }
 
 // unspecificReason returns why a value is unspecific, or token.Identifying if it is specific.
-func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.TokenLookup) token.NonIdentifyingReason {
+func (k *KeyState) unspecificReason(kind risk.Kind, value string, lookup *risk.TokenLookup) token.NonIdentifyingReason {
 	if value != "" {
-		if reason, isKnown := k.quickUnspecificReason(kind, value, asked); isKnown {
+		if reason, isKnown := k.quickUnspecificReason(kind, value, lookup); isKnown {
 			return reason
 		}
 		normalised, err := token.Normalise(kind, value)
 		if err != nil {
 			return token.Identifying
 		}
-		return token.WhyLookupIgnored(normalised, *asked)
+		return token.WhyLookupIgnored(normalised, *lookup)
 	}
-	reason := k.unspecificTokens.reasons[*asked]
+	reason := k.unspecificTokens.reasons[*lookup]
 	if reason == token.MailProvider && kind != risk.KindEmail {
 		return token.Identifying
 	}
@@ -54,16 +54,16 @@ func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.To
 
 // quickUnspecificReason is a fast path for unspecificReason that avoids normalising the identifier.
 // isKnown is false if it cannot decide.
-func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
+func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, lookup *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
 	switch kind {
 	case risk.KindDomain, risk.KindEmail, risk.KindURL: // 163.com contains digits, but is a mail provider
 		return token.Identifying, false
 	}
 	switch {
-	case asked.Kind != kind:
+	case lookup.Kind != kind:
 		return token.Identifying, false
-	case k.unspecificTokens.isValueMissing(asked):
-		return k.unspecificTokens.reasons[*asked], true
+	case k.unspecificTokens.isValueMissing(lookup):
+		return k.unspecificTokens.reasons[*lookup], true
 	case kind == risk.KindIP:
 		return token.Identifying, !token.UnroutedIP(value)
 	}
@@ -97,7 +97,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 // holds the subject's tokens.
 func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLookup) bool {
 	for i := range tokens {
-		if a := &tokens[i]; a.Kind == subject.kind && k.unspecificTokens.isValueMissing(a) {
+		if lookup := &tokens[i]; lookup.Kind == subject.kind && k.unspecificTokens.isValueMissing(lookup) {
 			return true
 		}
 	}
@@ -113,8 +113,8 @@ func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLo
 	return err == nil && countsAsMissing(token.WhyNonIdentifying(normalised))
 }
 
-// countsAsMissing reports whether a value that is unspecific for this reason counts as missing. A
-// mail provider's domain does not, because the provider itself can be a payee.
+// countsAsMissing reports whether a value with this reason is treated as absent. A mail provider's
+// domain is not, because the provider itself can be a payee.
 func countsAsMissing(reason token.NonIdentifyingReason) bool {
 	return reason == token.Placeholder || reason == token.Unrouted
 }
@@ -135,21 +135,21 @@ func missingBit(t *risk.Token) uint32 {
 	return uint32(t[0])<<8 | uint32(t[1])
 }
 
-func (set *unspecificTokens) isValueMissing(a *risk.TokenLookup) bool {
-	bit := missingBit(&a.Token)
-	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*a])
+func (set *unspecificTokens) isValueMissing(lookup *risk.TokenLookup) bool {
+	bit := missingBit(&lookup.Token)
+	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*lookup])
 }
 
-// loadUnspecificTokens computes the tokens of all known unspecific values. It reuses previous if
-// the keys are unchanged, because it runs often during large imports.
+// loadUnspecificTokens computes the tokens of all known unspecific values. It reuses the tokens of
+// previous if the keys are unchanged, because it runs often during large imports.
 func loadUnspecificTokens(ring *token.Keyring, previous *KeyState) *unspecificTokens {
 	if previous != nil && slices.Equal(previous.Ring.Epochs(), ring.Epochs()) {
 		return previous.unspecificTokens
 	}
 	set := &unspecificTokens{reasons: ring.NonIdentifyingTokens()}
-	for asked, reason := range set.reasons {
+	for lookup, reason := range set.reasons {
 		if countsAsMissing(reason) {
-			bit := missingBit(&asked.Token)
+			bit := missingBit(&lookup.Token)
 			set.missing[bit/64] |= 1 << (bit % 64)
 		}
 	}

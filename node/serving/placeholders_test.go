@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Two members list placeholders and mail providers. These listings must not stop a payment, whether
-// the client sends values, sends tokens or uses Redis.
-func TestListedPlaceholdersStopNoPayment(t *testing.T) {
+// Two members blacklist placeholders (such as "NULL") and the domains of mail providers. These
+// listings must not stop a payment, whether the client sends values, sends tokens or uses Redis.
+func TestListedPlaceholdersDoNotStopPayments(t *testing.T) {
 	f := newFixture(t)
 	for _, author := range f.Members {
 		f.addListing(author, 2, risk.KindDevice, "NULL")
@@ -31,7 +31,7 @@ func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 	} {
 		answer := f.checkSubject(otherCaller, &apiv1.Subject{Kind: test.kind, Role: "payer", Value: test.value})
 		if answer.Listed != test.listed || (answer.Advice == "allow") == test.listed {
-			t.Errorf("%s %s: listed %v, %s", test.kind, test.value, answer.Listed, answer.Advice)
+			t.Errorf("%s %s: got listed = %v, advice %s", test.kind, test.value, answer.Listed, answer.Advice)
 		}
 		if !test.listed && (len(answer.Reasons) == 0 || answer.Reasons[0].Rule != risk.ReasonInput) {
 			t.Errorf("%s %s: the answer has no note about the value: %v", test.kind, test.value, answer.Reasons)
@@ -49,8 +49,8 @@ func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 			t.Fatal(err)
 		}
 		subject := &apiv1.Subject{Kind: test.kind, Role: "payee"}
-		for _, a := range tokens {
-			subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Kind: a.Kind.String(), Scope: wire.Scope(a.Scope), Epoch: uint32(a.Epoch), Token: a.Token[:]})
+		for _, lookup := range tokens {
+			subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Kind: lookup.Kind.String(), Scope: wire.Scope(lookup.Scope), Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 		}
 		if got := f.checkSubject(otherCaller, subject); got.Listed != test.listed {
 			t.Errorf("%s %s as tokens: listed %v", test.kind, test.value, got.Listed)
@@ -58,13 +58,13 @@ func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 	}
 	f.addListing(f.Hub, 2, risk.KindDevice, "NULL")
 	if got := f.checkSubject(otherCaller, &apiv1.Subject{Kind: "device", Role: "payee", Value: "NULL"}); !got.Listed {
-		t.Error("a listing of the hub does not count")
+		t.Error("a placeholder blacklisted by the hub: got unlisted, want listed")
 	}
 }
 
 // If all of a payee's identifiers are placeholders, the advice must be stricter than allow and come
 // with a reason. A placeholder for the payer is harmless.
-func TestPayeeWithOnlyPlaceholdersIsMissing(t *testing.T) {
+func TestPayeeWithOnlyPlaceholdersCountsAsMissing(t *testing.T) {
 	f := newStrictFixture(t)
 	newSubject := func(role, kind, value string) *apiv1.Subject {
 		return &apiv1.Subject{Role: role, Kind: kind, Value: value}
@@ -87,17 +87,17 @@ func TestPayeeWithOnlyPlaceholdersIsMissing(t *testing.T) {
 	} {
 		payment := &apiv1.Payment{Amount: 100, Currency: "CNY"}
 		for method, check := range f.grpcMethods() {
-			a, err := check(&apiv1.CheckRequest{Payment: payment, Subjects: c.subjects})
-			if err != nil || a.Advice != c.wantAdvice || !slices.ContainsFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Advice == c.wantAdvice }) && c.wantAdvice != "allow" {
-				t.Errorf("%s: %s: %v, %v; want %s", method, name, a, err, c.wantAdvice)
+			answer, err := check(&apiv1.CheckRequest{Payment: payment, Subjects: c.subjects})
+			if err != nil || answer.Advice != c.wantAdvice || !slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.Advice == c.wantAdvice }) && c.wantAdvice != "allow" {
+				t.Errorf("%s: %s: %v, %v; want %s", method, name, answer, err, c.wantAdvice)
 			}
 		}
 		asTokens := &apiv1.CheckRequest{Payment: payment, ScopesVersion: f.keys.Current().ScopesVersion}
 		for _, s := range c.subjects {
 			asTokens.Subjects = append(asTokens.Subjects, f.toTokens(s))
 		}
-		if a, err := f.grpcMethods()["Check"](asTokens); name != "an empty mailbox at a company" && (err != nil || a.Advice != c.wantAdvice) {
-			t.Errorf("as tokens: %s: %v, %v; want %s", name, a, err, c.wantAdvice)
+		if answer, err := f.grpcMethods()["Check"](asTokens); name != "an empty mailbox at a company" && (err != nil || answer.Advice != c.wantAdvice) {
+			t.Errorf("as tokens: %s: %v, %v; want %s", name, answer, err, c.wantAdvice)
 		}
 	}
 }
@@ -110,20 +110,20 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	out, keys := &apiv1.Subject{Kind: s.Kind, Role: s.Role}, f.keys.Current()
+	result, keys := &apiv1.Subject{Kind: s.Kind, Role: s.Role}, f.keys.Current()
 	normalised = token.SubstituteNonIdentifying(normalised)
 	tokens := keys.Ring.AskSubject(nil, normalised, keys.Scopes)
 	if len(tokens) == 0 {
 		tokens = append(tokens, keys.Ring.ListSubject(normalised))
 	}
-	for _, a := range tokens {
-		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Kind: a.Kind.String(), Scope: wire.Scope(a.Scope), Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	for _, lookup := range tokens {
+		result.Tokens = append(result.Tokens, &apiv1.AskedToken{Kind: lookup.Kind.String(), Scope: wire.Scope(lookup.Scope), Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
-	return out
+	return result
 }
 
 // The fast path quickUnspecificReason must agree with token.WhyLookupIgnored.
-func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
+func TestQuickUnspecificReasonMatchesSlowPath(t *testing.T) {
 	f := newFixture(t)
 	keys := f.keys.Current()
 	fastPathCount := 0
@@ -142,7 +142,7 @@ func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 			for i := range tokens {
 				reason, isKnown := keys.quickUnspecificReason(kind, value, &tokens[i])
 				if want := token.WhyLookupIgnored(s, tokens[i]); isKnown && reason != want {
-					t.Errorf("%s %q: %q, want %q", kind, value, reason, want)
+					t.Errorf("%s %q: got %q, want %q", kind, value, reason, want)
 				} else if isKnown {
 					fastPathCount++
 				}
@@ -150,6 +150,6 @@ func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 		}
 	}
 	if fastPathCount < 50 {
-		t.Errorf("only %d values were decided without the normal form", fastPathCount)
+		t.Errorf("the fast path decided %d values, want at least 50", fastPathCount)
 	}
 }

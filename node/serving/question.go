@@ -17,8 +17,8 @@ import (
 // any string that must live longer.
 type decodedRequest struct {
 	requestContent
-	knownCodes    risk.PaymentWords // codes of the last valid payment
-	hasKnownCodes bool              // the current payment's codes equal knownCodes
+	knownCodes    risk.PaymentWords // currency and countries of the last valid payment
+	hasKnownCodes bool              // the current payment matches knownCodes
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -34,7 +34,7 @@ type requestContent struct {
 	scopesVersion uint64
 	explain       bool
 	hasPayment    bool // the payment is not empty
-	noSubjects    bool // the caller confirms that there are no subjects
+	noSubjects    bool // the caller omitted the subjects on purpose
 }
 
 // requestSubject is a subject of a request, such as the payee. value is normally its identifier. If
@@ -215,7 +215,8 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	return nil
 }
 
-// validate returns an error unless the subject has at most one of identifier, tokens and unread.
+// validate returns an error if the subject has more than one of the fields value, tokens and
+// unread. It stores a non-empty unread in s.value.
 func (s *requestSubject) validate(unread string) error {
 	hasTokens := s.to > s.from
 	switch {
@@ -235,12 +236,12 @@ func (s *requestSubject) validate(unread string) error {
 }
 
 func (q *decodedRequest) readToken(data []byte) error {
-	var asked risk.TokenLookup
+	var lookup risk.TokenLookup
 	var token []byte
 	var kind string
 	var scope [2]uint64 // family and length
-	if token, ok := readShortToken(data, &asked); ok {
-		return q.addToken(asked, token)
+	if token, ok := readShortToken(data, &lookup); ok {
+		return q.addToken(lookup, token)
 	}
 	fields := fieldReader{messageName: "AskedToken", rest: data}
 	for fields.next() {
@@ -250,7 +251,7 @@ func (q *decodedRequest) readToken(data []byte) error {
 		case 2:
 			fields.setError(readScope(fields.bytes(), &scope))
 		case 3:
-			asked.Epoch = risk.Epoch(fields.varint())
+			lookup.Epoch = risk.Epoch(fields.varint())
 		case 4:
 			token = fields.bytes()
 		default:
@@ -260,19 +261,19 @@ func (q *decodedRequest) readToken(data []byte) error {
 	switch {
 	case fields.err != nil:
 		return fields.err
-	case len(token) != len(asked.Token):
-		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: has %d bytes; a token has %d", len(token), len(asked.Token))
+	case len(token) != len(lookup.Token):
+		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: has %d bytes; a token has %d", len(token), len(lookup.Token))
 	case scope[0] > 255 || scope[1] > 255:
 		return fmt.Errorf("scope: family %d and length %d are not known", scope[0], scope[1])
 	}
 	if kind != "" {
 		var err error
-		if asked.Kind, err = risk.ParseKind(kind); err != nil {
+		if lookup.Kind, err = risk.ParseKind(kind); err != nil {
 			return err
 		}
 	}
-	asked.Scope = risk.Scope{Family: risk.Family(scope[0]), Length: uint8(scope[1])}
-	return q.addToken(asked, token)
+	lookup.Scope = risk.Scope{Family: risk.Family(scope[0]), Length: uint8(scope[1])}
+	return q.addToken(lookup, token)
 }
 
 // readShortTokens reads leading tokens for as long as readShortToken accepts them. It returns the
@@ -295,7 +296,7 @@ func (q *decodedRequest) readShortTokens(data []byte) []byte {
 // readShortToken is a fast path for the encoding that most clients produce: optional kind, optional
 // scope, epoch and token, in that order and with one-byte tags and lengths. It returns false for
 // any other input, and the caller must then use the slow path.
-func readShortToken(data []byte, asked *risk.TokenLookup) (token []byte, ok bool) {
+func readShortToken(data []byte, lookup *risk.TokenLookup) (token []byte, ok bool) {
 	const (
 		kindTag, scopeTag, tokenTag = 1<<3 | byte(protowire.BytesType), 2<<3 | byte(protowire.BytesType), 4<<3 | byte(protowire.BytesType)
 		familyTag, lengthTag        = 1 << 3, 2 << 3
@@ -316,19 +317,19 @@ func readShortToken(data []byte, asked *risk.TokenLookup) (token []byte, ok bool
 	} else if len(data) > 2 && data[0] == scopeTag && data[1] == 0 {
 		data = data[2:]
 	}
-	if len(data) != 4+len(asked.Token) || data[0] != 3<<3 || data[1] >= 0x80 || data[2] != tokenTag || int(data[3]) != len(asked.Token) {
+	if len(data) != 4+len(lookup.Token) || data[0] != 3<<3 || data[1] >= 0x80 || data[2] != tokenTag || int(data[3]) != len(lookup.Token) {
 		return nil, false
 	}
-	asked.Kind, asked.Scope, asked.Epoch = kind, scope, risk.Epoch(data[1])
+	lookup.Kind, lookup.Scope, lookup.Epoch = kind, scope, risk.Epoch(data[1])
 	return data[4:], true
 }
 
-func (q *decodedRequest) addToken(asked risk.TokenLookup, token []byte) error {
+func (q *decodedRequest) addToken(lookup risk.TokenLookup, token []byte) error {
 	if len(q.tokens) >= risk.MaxTokenLookups {
 		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: more than %d are given in one check; name fewer subjects", risk.MaxTokenLookups)
 	}
-	copy(asked.Token[:], token)
-	q.tokens = append(q.tokens, asked)
+	copy(lookup.Token[:], token)
+	q.tokens = append(q.tokens, lookup)
 	return nil
 }
 

@@ -5,9 +5,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A case is the group of listings from one report, such as a merchant and its phone. If a check
-// matches several listings of a case, the answer contains a single reason that names all matched
-// subjects.
+// A case is the group of listings (blacklist entries) created by one report, such as those for a
+// merchant and for its phone number. If a check matches several listings of a case, the answer
+// contains a single reason that mentions all matched subjects.
 
 // reasonMessages converts a verdict's reasons to API messages. If isSeparate is true, the listings
 // of a case are not merged. A caller from another institution needs one reason per listing, because

@@ -17,13 +17,13 @@ func TestListingsOfACaseShareOneReason(t *testing.T) {
 	}
 	got := reasonMessages(reasons, false)
 	if len(got) != 3 || got[0].CaseId != "9.1" || got[0].Advice != "step_up" || len(got[0].Matched) != 2 {
-		t.Fatalf("got %v", got)
+		t.Fatalf("got %v, want 3 reasons, the first with 2 matches for case 9.1", got)
 	}
 	if m := got[0].Matched[1]; m.Kind != "phone" || m.Role != "payee" || m.Subject != 1 || m.Listing != "9.1" {
-		t.Errorf("got %v", m)
+		t.Errorf("got second match %v, want the payee's phone", m)
 	}
 	if got[1].CaseId != "" || got[1].Matched != nil {
-		t.Errorf("a listing without a case: %v", got[1])
+		t.Errorf("a listing without a case: got %v, want no case id and no matches", got[1])
 	}
 	if separate := reasonMessages(reasons, true); len(separate) != 4 || len(separate[3].Matched) != 1 || separate[3].CaseId != "9.1" {
 		t.Errorf("separate reasons: got %v, want 4", separate)

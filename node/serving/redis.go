@@ -20,8 +20,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Redis is a server for programs that look up a blacklist in a Redis set. Such programs only need
-// to be pointed at a new address. The server speaks RESP 2 and 3. It supports SISMEMBER and
+// Redis is a server for programs that look up a blacklist in a Redis set. It is a drop-in
+// replacement for their Redis server. The server speaks RESP 2 and 3. It supports SISMEMBER and
 // SMISMEMBER on the keys risk:<kind>, as well as RISK.CHECK, PING and INFO.
 type Redis struct {
 	config RedisConfig
@@ -72,12 +72,12 @@ func NewRedis(checks *Service, config RedisConfig) *Redis {
 	return r
 }
 
-// redisNames maps the usual spellings of frequent commands to upper case, to avoid an allocation.
-var redisNames = map[string]string{"SISMEMBER": "SISMEMBER", "sismember": "SISMEMBER", "SMISMEMBER": "SMISMEMBER", "smismember": "SMISMEMBER",
+// upperCommandNames maps the usual spellings of frequent commands to upper case, to avoid an allocation.
+var upperCommandNames = map[string]string{"SISMEMBER": "SISMEMBER", "sismember": "SISMEMBER", "SMISMEMBER": "SMISMEMBER", "smismember": "SMISMEMBER",
 	"RISK.CHECK": "RISK.CHECK", "risk.check": "RISK.CHECK"}
 
-func redisName(command []byte) string {
-	if name, ok := redisNames[string(command)]; ok { // the compiler makes no copy here
+func upperCommandName(command []byte) string {
+	if name, ok := upperCommandNames[string(command)]; ok { // the compiler makes no copy here
 		return name
 	}
 	return strings.ToUpper(string(command))
@@ -85,7 +85,7 @@ func redisName(command []byte) string {
 
 // answer runs one command.
 func (r *Redis) answer(c *respConn, args [][]byte) {
-	name, args := redisName(args[0]), args[1:]
+	name, args := upperCommandName(args[0]), args[1:]
 	if r.answerTransaction(c, name, args) {
 		return
 	}
@@ -132,9 +132,9 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 			c.lookups = append(c.lookups, memberLookup{kind: kind, value: value})
 		}
 		if name == "SISMEMBER" {
-			r.answerMembers(c)
+			r.answerPendingLookups(c)
 		} else {
-			r.answerArray(c)
+			r.answerSMISMEMBER(c)
 		}
 	case name == "RISK.CHECK" && len(args) > 0:
 		r.check(c, args)
@@ -157,8 +157,8 @@ type memberLookup struct {
 // together.
 const maxMemberLookups = 128
 
-// answerMembers answers the collected SISMEMBER commands. Each command gets a separate answer.
-func (r *Redis) answerMembers(c *respConn) {
+// answerPendingLookups answers the collected SISMEMBER commands. Each command gets a separate answer.
+func (r *Redis) answerPendingLookups(c *respConn) {
 	if len(c.lookups) == 0 {
 		return
 	}
@@ -179,9 +179,9 @@ func (r *Redis) answerMembers(c *respConn) {
 	c.lookups = c.lookups[:0]
 }
 
-// answerArray answers SMISMEMBER. An error for one value fails the whole command, because clients
+// answerSMISMEMBER answers SMISMEMBER. An error for one value fails the whole command, because clients
 // expect a result for every value.
-func (r *Redis) answerArray(c *respConn) {
+func (r *Redis) answerSMISMEMBER(c *respConn) {
 	r.lookupMembers(c.lookups)
 	lookups := c.lookups
 	c.lookups = c.lookups[:0]
@@ -226,8 +226,8 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 		state := check.Unlisted
 		for j, tokenState := range scratch.tokenStates[firstToken:lookup.end] {
 			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
-				// The value is a placeholder or similar, for which only the hub's listings count.
-				// Leave it to isListed.
+				// The value is a placeholder or similar. Only some of its listings count, so leave
+				// the decision to isListed.
 				tokenState = check.Unread
 			}
 			state = max(state, tokenState)
@@ -245,7 +245,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	}
 }
 
-// isListed reports whether a value has a listing in force. It returns an error if the value is
+// isListed reports whether a value is currently blacklisted. It returns an error if the value is
 // invalid. It also returns an error if it finds no listing and the data is stale, because a Redis
 // reply cannot say "not listed" with a warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {

@@ -10,8 +10,8 @@ import (
 // This file handles the connection setup commands of Redis clients, and transactions (MULTI and
 // EXEC). Passwords are accepted and ignored, because access is controlled by certificates.
 
-// redisVersion is the version of Redis that this server claims to have. Clients read it to find out which
-// commands they can use.
+// redisVersion is the version of Redis that this server claims to be. Clients read it to find out
+// which commands they can use.
 const redisVersion = "7.2.0"
 
 // answerHello answers HELLO [2|3 [AUTH USER PASSWORD] [SETNAME NAME]], which selects RESP 2 or 3.
@@ -123,56 +123,56 @@ type transaction struct {
 // answerTransaction handles MULTI, EXEC and related commands, and queues the commands inside a
 // transaction. It returns false if the caller must answer the command.
 func (r *Redis) answerTransaction(c *respConn, name string, args [][]byte) bool {
-	t := c.transaction
+	txn := c.transaction
 	switch {
 	case name == "WATCH" || name == "UNWATCH":
 		c.appendString("OK") // clients cannot write, so there is nothing to watch
-	case name == "MULTI" && t == nil:
+	case name == "MULTI" && txn == nil:
 		c.transaction = &transaction{}
 		c.appendString("OK")
 	case name == "MULTI":
 		c.appendError("ERR MULTI calls can not be nested")
-	case (name == "EXEC" || name == "DISCARD") && t == nil:
+	case (name == "EXEC" || name == "DISCARD") && txn == nil:
 		c.appendError("ERR " + name + " without MULTI")
 	case name == "DISCARD":
 		c.transaction = nil
 		c.appendString("OK")
 	case name == "EXEC":
 		c.transaction = nil
-		if t.failed {
+		if txn.failed {
 			c.appendError("EXECABORT Transaction discarded because of previous errors.")
 			return true
 		}
-		c.appendArray(len(t.queued))
-		for _, queuedCommand := range t.queued {
+		c.appendArray(len(txn.queued))
+		for _, queuedCommand := range txn.queued {
 			r.answer(c, queuedCommand)
 		}
-	case t != nil && name != "QUIT":
-		c.queue(t, name, args)
+	case txn != nil && name != "QUIT":
+		c.queue(txn, name, args)
 	default:
 		return false
 	}
 	return true
 }
 
-// queue adds a command to a transaction. It copies the command, because the next commands overwrite the
-// buffer of the connection.
-func (c *respConn) queue(t *transaction, name string, args [][]byte) {
+// queue adds a command to a transaction. It copies the arguments, because the connection's input
+// buffer is reused.
+func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	if !redisCommands[name] {
-		t.failed = true
+		txn.failed = true
 		c.appendError(unknownCommand(name))
 		return
 	}
 	copied := [][]byte{[]byte(name)}
 	for _, arg := range args {
-		copied, t.bytes = append(copied, append([]byte(nil), arg...)), t.bytes+len(arg)
+		copied, txn.bytes = append(copied, append([]byte(nil), arg...)), txn.bytes+len(arg)
 	}
-	if t.bytes > maxRedisCommandBytes || len(t.queued) >= maxRedisMembers {
-		t.failed = true
+	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisMembers {
+		txn.failed = true
 		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisMembers, maxRedisCommandBytes))
 		return
 	}
-	t.queued = append(t.queued, copied)
+	txn.queued = append(txn.queued, copied)
 	c.appendString("QUEUED")
 }
 

@@ -15,7 +15,8 @@ type reply struct {
 	id              decisions.IDText
 }
 
-// fill copies a verdict into the answer. See reasonMessages for isSeparate.
+// fill copies a verdict into the answer. If isSeparate is true, each blacklist entry gets its own
+// reason; see reasonMessages.
 func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 	m := &r.message
 	m.Reset()

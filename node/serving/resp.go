@@ -136,16 +136,16 @@ func (c *respConn) answer(r *Redis) error {
 	}
 	c.minSize = 0
 	for !c.closing {
-		kind, value, size := r.readShortMember(c.data[c.answered:])
+		kind, value, size := r.readFastSISMEMBER(c.data[c.answered:])
 		if size > 0 && c.transaction == nil {
 			c.answered += size
 			if c.lookups = append(c.lookups, memberLookup{kind: kind, value: value}); len(c.lookups) == maxMemberLookups {
-				r.answerMembers(c)
+				r.answerPendingLookups(c)
 			}
 			continue
 		}
 		args, size, err := readCommand(c.data[c.answered:], c.args[:0])
-		r.answerMembers(c)
+		r.answerPendingLookups(c)
 		if err != nil {
 			return err
 		}
@@ -297,10 +297,10 @@ const (
 	sismemberLower = "*3\r\n$9\r\nsismember\r\n"
 )
 
-// readShortMember is a fast path for SISMEMBER, the only command that is common in long pipelines.
+// readFastSISMEMBER is a fast path for SISMEMBER, the only command that is common in long pipelines.
 // If data does not start with that command in its usual form, size is zero, and the caller must use
 // readCommand.
-func (r *Redis) readShortMember(data []byte) (kind risk.Kind, value []byte, size int) {
+func (r *Redis) readFastSISMEMBER(data []byte) (kind risk.Kind, value []byte, size int) {
 	const prefixLength = len(sismemberUpper)
 	if len(data) < prefixLength || string(data[:prefixLength]) != sismemberUpper && string(data[:prefixLength]) != sismemberLower {
 		return 0, nil, 0

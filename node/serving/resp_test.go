@@ -43,8 +43,8 @@ func (r *Redis) sendInPieces(t *testing.T, input string, size int) string {
 func encodeCommand(args ...string) string {
 	var b []byte
 	b = redcon.AppendArray(b, len(args))
-	for _, w := range args {
-		b = redcon.AppendBulkString(b, w)
+	for _, arg := range args {
+		b = redcon.AppendBulkString(b, arg)
 	}
 	return string(b)
 }
@@ -127,7 +127,7 @@ func TestReadCommandReturnsTheMinimumSize(t *testing.T) {
 		minSize = newMinSize
 	}
 	if parseCount > 100 {
-		t.Errorf("a command of %d words is parsed %d times", argCount, parseCount)
+		t.Errorf("a command with %d arguments was parsed %d times, want at most 100", argCount, parseCount)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestStaleNodeNeverAnswersNotListedOverRedis(t *testing.T) {
 	}
 }
 
-// The three parsers must agree: readShortMember with readCommand, and readCommand with the redcon
+// The three parsers must agree: readFastSISMEMBER with readCommand, and readCommand with the redcon
 // library.
 func FuzzCommand(f *testing.F) {
 	f.Add([]byte(encodeCommand("SISMEMBER", "risk:phone", "13800138000")))
@@ -157,10 +157,10 @@ func FuzzCommand(f *testing.F) {
 		if size > len(data) && args != nil || size == 0 && err == nil {
 			t.Fatalf("%d bytes of %d, %q, %v", size, len(data), args, err)
 		}
-		if kind, value, shortSize := server.readShortMember(data); shortSize > 0 {
+		if kind, value, shortSize := server.readFastSISMEMBER(data); shortSize > 0 {
 			if err != nil || shortSize != size || len(args) != 3 || !strings.EqualFold(string(args[0]), "SISMEMBER") ||
 				string(args[1]) != redisKeyPrefix+kind.String() || !bytes.Equal(args[2], value) {
-				t.Fatalf("readShortMember reads %d bytes as %s %q; readCommand reads %d bytes as %q, %v", shortSize, kind, value, size, args, err)
+				t.Fatalf("readFastSISMEMBER reads %d bytes as %s %q; readCommand reads %d bytes as %q, %v", shortSize, kind, value, size, args, err)
 			}
 		}
 		if len(args) == 0 || data[0] != '*' {
@@ -168,7 +168,7 @@ func FuzzCommand(f *testing.F) {
 		}
 		redconCommand, err := redcon.NewReader(bufio.NewReader(bytes.NewReader(data[:size]))).ReadCommand()
 		if err != nil || !slices.EqualFunc(args, redconCommand.Args, bytes.Equal) {
-			t.Fatalf("%q, and %q by redcon (%v)", args, redconCommand.Args, err)
+			t.Fatalf("got %q, but redcon parsed %q (%v)", args, redconCommand.Args, err)
 		}
 	})
 }
@@ -207,7 +207,7 @@ func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	client.Close()
 	<-done
 	if n := cap(c.args); n > 2*maxRedisMembers {
-		t.Errorf("the connection keeps memory for %d words", n)
+		t.Errorf("the connection still holds memory for %d arguments", n)
 	}
 }
 
@@ -231,15 +231,15 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindPhone, "13800138000")
 	server := f.redis()
-	const map2, map3 = "*14\r\n", "%7\r\n"
+	const resp2MapHeader, resp3MapHeader = "*14\r\n", "%7\r\n"
 	helloAnswer := func(header, protocol string) string {
 		return header + "$6\r\nserver\r\n$7\r\nrisknet\r\n$7\r\nversion\r\n$5\r\n7.2.0\r\n$5\r\nproto\r\n:" + protocol +
 			"\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"
 	}
 	listed, unlisted := encodeCommand("SISMEMBER", "risk:phone", "13800138000"), encodeCommand("SISMEMBER", "risk:phone", "13900139000")
 	for name, c := range map[string]struct{ input, want string }{
-		"version 3 of the protocol":             {"HELLO 3\r\n" + listed, helloAnswer(map3, "3") + ":1\r\n"},
-		"version 2 of the protocol":             {encodeCommand("HELLO", "2", "AUTH", "default", "secret", "SETNAME", "pos"), helloAnswer(map2, "2")},
+		"version 3 of the protocol":             {"HELLO 3\r\n" + listed, helloAnswer(resp3MapHeader, "3") + ":1\r\n"},
+		"version 2 of the protocol":             {encodeCommand("HELLO", "2", "AUTH", "default", "secret", "SETNAME", "pos"), helloAnswer(resp2MapHeader, "2")},
 		"an unknown version of the protocol":    {"HELLO 4\r\n", "-NOPROTO unsupported protocol version; this server supports 2 and 3\r\n"},
 		"a password and the name of the client": {encodeCommand("AUTH", "secret") + encodeCommand("CLIENT", "SETINFO", "LIB-NAME", "x") + encodeCommand("client", "id"), "+OK\r\n+OK\r\n:1\r\n"},
 		"a client that wants to cache answers": {encodeCommand("CLIENT", "TRACKING", "ON"),
@@ -248,7 +248,7 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 		"a transaction":              {encodeCommand("MULTI") + listed + unlisted + encodeCommand("EXEC") + unlisted, "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n:0\r\n:0\r\n"},
 		"an echo":                    {encodeCommand("ECHO", "ready?") + encodeCommand("echo"), "$6\r\nready?\r\n-ERR wrong number of arguments for ECHO\r\n"},
 		"the role":                   {encodeCommand("ROLE"), "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n"},
-		"a request for a setting":    {encodeCommand("CONFIG", "GET", "save") + "HELLO 3\r\n" + encodeCommand("CONFIG", "GET", "save"), "*0\r\n" + helloAnswer(map3, "3") + "%0\r\n"},
+		"a request for a setting":    {encodeCommand("CONFIG", "GET", "save") + "HELLO 3\r\n" + encodeCommand("CONFIG", "GET", "save"), "*0\r\n" + helloAnswer(resp3MapHeader, "3") + "%0\r\n"},
 		"a change of a setting":      {encodeCommand("CONFIG", "SET", "save", ""), "-ERR only CONFIG GET is supported; the node's settings are in node.yaml\r\n"},
 		"the list of commands":       {encodeCommand("COMMAND") + encodeCommand("COMMAND", "DOCS"), "*0\r\n*0\r\n"},
 		"an empty transaction":       {encodeCommand("MULTI") + encodeCommand("EXEC"), "+OK\r\n*0\r\n"},
@@ -258,7 +258,7 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 	} {
 		for _, size := range []int{1, 1 << 20} {
 			if got := server.sendInPieces(t, c.input+encodeCommand("QUIT"), size); got != c.want+"+OK\r\n" {
-				t.Errorf("%s, in pieces of %d: %q, want %q", name, size, got, c.want)
+				t.Errorf("%s, in pieces of %d: got %q, want %q", name, size, got, c.want)
 			}
 		}
 	}
@@ -283,7 +283,7 @@ func TestListedValueInQuotationMarksIsFound(t *testing.T) {
 		for _, query := range []string{encodeCommand("SISMEMBER", "risk:merchant", value), encodeCommand("SMISMEMBER", "risk:merchant", value)} {
 			got := strings.TrimPrefix(server.sendInPieces(t, query+encodeCommand("QUIT"), 1<<20), "*1\r\n")
 			if !strings.HasPrefix(strings.Replace(got, "value 1: ", "", 1), want) {
-				t.Errorf("%s: %q, want %s", value, got, want)
+				t.Errorf("%s: got %q, want %s", value, got, want)
 			}
 		}
 	}

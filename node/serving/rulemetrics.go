@@ -17,7 +17,7 @@ type ruleCounts struct {
 }
 
 type ruleCount struct {
-	mode    string // on or shadow
+	mode    string // "on", or "shadow" if the rule does not affect answers
 	answers atomic.Uint64
 }
 
@@ -46,7 +46,7 @@ func (m *Metrics) currentRuleCounts(view *check.View) *ruleCounts {
 	}
 }
 
-// RuleAnswers exports the number of answers per active rule.
+// RuleAnswers is a Prometheus collector for the number of answers per active rule.
 type RuleAnswers struct {
 	Metrics *Metrics
 	View    func() *check.View // returns the current view

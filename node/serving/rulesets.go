@@ -55,7 +55,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimit = sets, staged.ActiveStopLimit
-	if activation.Since != 0 && activation.TookBack == 0 { // the brake never reverts a set that a rollback restored
+	if activation.Since != 0 && activation.TookBack == 0 { // a set restored by a rollback is never reverted
 		setPreviousSet(b, activation.Since)
 	}
 	if staged.Version != 0 {
@@ -68,7 +68,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 }
 
 // fillStaged adds the rule set that is being rolled out. That set is active at the institutions
-// that the hub selected, and runs in shadow at all others.
+// that the network's operator selected, and runs in shadow at all others.
 func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, institution string) error {
 	source, _, err := st.RuleSource(staged.Version)
 	if err != nil {
@@ -89,7 +89,7 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 }
 
 // setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's.
-// Versions can share a text, because the hub can publish the same rules again.
+// Versions can share a text, because the same rules can be published twice.
 func setPreviousSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {
@@ -103,8 +103,8 @@ func setPreviousSet(b *check.Batch, since int64) {
 // rulesOff returns the rules of a set that are turned off at the time now.
 func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
-	for _, o := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
-		off = append(off, check.RuleOff{Rule: o.Rule, Until: o.Until})
+	for _, rule := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
+		off = append(off, check.RuleOff{Rule: rule.Rule, Until: rule.Until})
 	}
 	return off
 }
@@ -113,8 +113,8 @@ func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []
 func RulesOff(st *store.Store) ([]check.RuleOff, error) {
 	list, err := st.RulesOff()
 	off := make([]check.RuleOff, len(list))
-	for i, o := range list {
-		off[i] = check.RuleOff{Rule: o.Rule, Until: o.Until}
+	for i, rule := range list {
+		off[i] = check.RuleOff{Rule: rule.Rule, Until: rule.Until}
 	}
 	return off, err
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // describeRuleSets summarises the result of FillRules for an institution. "2b" means version 2 with
-// the text "b". "before" introduces the previous set, and "may stop" is the stop limit in parts per
-// million.
+// the text "b". "previous" introduces the set to revert to. "limit" is the additional share of
+// payments that the active set may stop, in parts per million.
 func describeRuleSets(t *testing.T, st *store.Store, institution string) string {
 	t.Helper()
 	var b check.Batch
@@ -27,7 +27,7 @@ func describeRuleSets(t *testing.T, st *store.Store, institution string) string 
 		text += fmt.Sprintf(" %d%s", set.Version, set.Text)
 	}
 	if b.FormerSet.Version != 0 {
-		text += fmt.Sprintf(", before %d%s since %d, may stop %d", b.FormerSet.Version, b.FormerSet.Text, b.ActiveSince-1_750_000_000_000, b.StopLimit)
+		text += fmt.Sprintf(", previous %d%s since %d, limit %d", b.FormerSet.Version, b.FormerSet.Text, b.ActiveSince-1_750_000_000_000, b.StopLimit)
 	}
 	if b.StagedSet.Version != 0 {
 		text += fmt.Sprintf(", shadow %d%s", b.StagedSet.Version, b.StagedSet.Text)
@@ -36,12 +36,12 @@ func describeRuleSets(t *testing.T, st *store.Store, institution string) string 
 		text += ", off " + off.Rule
 	}
 	for _, off := range b.FormerRulesOff {
-		text += ", off before " + off.Rule
+		text += ", off in previous " + off.Rule
 	}
 	return text
 }
 
-func TestEachInstitutionRunsTheRuleSetOfItsStage(t *testing.T) {
+func TestFillRulesDuringRollout(t *testing.T) {
 	l := ledgertest.New(t)
 	var err error
 	if l.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(store.TransactionChanges) {}}); err != nil {
@@ -58,23 +58,23 @@ func TestEachInstitutionRunsTheRuleSetOfItsStage(t *testing.T) {
 		wantAtBank, wantElsewhere string
 	}{
 		{&risk.ActivateRules{Version: 1}, "runs 1a", "runs 1a"}, // there is no previous set
-		{&risk.StageRules{Version: 2, Stage: risk.RulesEverywhere, StopLimit: 20_000}, "runs 2b 1a, before 1a since 2, may stop 20000", "runs 2b 1a, before 1a since 2, may stop 20000"},
-		{&risk.StageRules{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c"},
-		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r"},
-		{&risk.StageRules{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimit: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, before 2b since 5, may stop 30000, off before r", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r"},
-		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, before 2b since 6, may stop 10000, off before r", "runs 3c 2b 1a, before 2b since 6, may stop 10000, off before r"},
+		{&risk.StageRules{Version: 2, Stage: risk.RulesEverywhere, StopLimit: 20_000}, "runs 2b 1a, previous 1a since 2, limit 20000", "runs 2b 1a, previous 1a since 2, limit 20000"},
+		{&risk.StageRules{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c"},
+		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
+		{&risk.StageRules{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimit: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, previous 2b since 5, limit 30000, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
+		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r", "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r"},
 		// After a rollback, there is no previous set to revert to.
 		{&risk.RollbackRules{From: 3}, "runs 2b 1a, off r", "runs 2b 1a, off r"},
 		// Version 4 has the text of version 2.
-		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, before 1a since 8, may stop 10000, off r", "runs 4b 2b 1a, before 1a since 8, may stop 10000, off r"},
+		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r", "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r"},
 	} {
 		l.At = l.At.Add(time.Millisecond)
 		l.Apply(l.Hub, c.command, nil, nil)
 		if got := describeRuleSets(t, l.Store, "bank"); got != c.wantAtBank {
-			t.Errorf("after %s %+v, the bank %s\n want %s", c.command.Kind(), c.command, got, c.wantAtBank)
+			t.Errorf("after %s %+v, at the bank: got %s\n want %s", c.command.Kind(), c.command, got, c.wantAtBank)
 		}
 		if got := describeRuleSets(t, l.Store, "other"); got != c.wantElsewhere {
-			t.Errorf("after %s %+v, another institution %s\n want %s", c.command.Kind(), c.command, got, c.wantElsewhere)
+			t.Errorf("after %s %+v, elsewhere: got %s\n want %s", c.command.Kind(), c.command, got, c.wantElsewhere)
 		}
 	}
 }

@@ -28,13 +28,13 @@ type Config struct {
 
 	// CallerOf returns the identity in the caller's certificate.
 	CallerOf func(context.Context) identity.Identity
-	// IsServed reports whether this node serves the caller, that is, treats it like a client of the
-	// node's own institution.
+	// IsServed reports whether the caller is treated as a client of the node's own institution.
 	IsServed func(identity.Identity) bool
 	// MaySendRaw returns an error if a caller must send tokens (keyed hashes) instead of identifiers.
 	MaySendRaw func(identity.Identity) error
-	// Record adds an answer to the journal, so that the payment can be found if its payee is listed
-	// later. Record reports whether the answer was dropped. It must not retain its arguments.
+	// Record adds an answer to the journal, so that the payment can be found if its payee is
+	// blacklisted later. It returns true if the answer could not be recorded. It must not retain
+	// its arguments.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
 	// Prefetch is called before a check. It can start to load memory that Record will need. It may be nil.
 	Prefetch func(*check.Query)
@@ -64,21 +64,21 @@ type Service struct {
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
 	caller    identity.Identity
-	isServed  bool // the node serves this caller; see Config.IsServed
+	isServed  bool // result of Config.IsServed
 	mayUseRaw bool // Config.MaySendRaw already succeeded
 
-	decoded     decodedRequest
-	query       check.Query
-	verdict     risk.Verdict
-	foreign     check.ForeignDetails // data for the answer to another institution
-	tokens      []risk.TokenLookup
-	tokenStates []check.TokenStatus // which tokens are listed, for Redis clients
-	reply       reply
-	turn        decisions.RequestState // per-request state of Config.Decisions
-	tally       tally                  // answers that are not in the metrics yet
-	unrecorded  uint64                 // answers that Config.Record has dropped
-	payments    [risk.Deny + 1]uint32  // certain answers, by advice; see PaymentCounter
-	uncertain   [risk.Deny + 1]uint32  // uncertain answers, by advice
+	decoded       decodedRequest
+	query         check.Query
+	verdict       risk.Verdict
+	foreign       check.ForeignDetails // data for the answer to another institution
+	tokens        []risk.TokenLookup
+	tokenStates   []check.TokenStatus // which tokens are listed, for Redis clients
+	reply         reply
+	recorderState decisions.RequestState // per-request state of Config.Decisions
+	tally         tally                  // answers that are not in the metrics yet
+	unrecorded    uint64                 // answers that Config.Record has dropped
+	payments      [risk.Deny + 1]uint32  // answers by advice; see PaymentCounter.Count
+	uncertain     [risk.Deny + 1]uint32  // the same, for answers based on bad data
 }
 
 // New returns a service.
@@ -94,7 +94,7 @@ func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
 	scratch.caller, scratch.isServed, scratch.mayUseRaw = caller, s.historical || s.config.IsServed(caller), false
 	if s.config.Decisions != nil {
-		scratch.turn.Begin(s.config.Now())
+		scratch.recorderState.Begin(s.config.Now())
 	}
 	return scratch
 }
@@ -108,7 +108,7 @@ func (s *Service) releaseScratch(scratch *checkScratch) {
 		scratch.unrecorded = 0
 	}
 	if s.config.Decisions != nil {
-		s.config.Decisions.End(&scratch.turn)
+		s.config.Decisions.End(&scratch.recorderState)
 	}
 	s.scratch.Put(scratch)
 }

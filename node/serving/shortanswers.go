@@ -14,8 +14,9 @@ func wantsShortAnswers(ctx context.Context) bool {
 	return len(metadata.ValueFromIncomingContext(ctx, apiv1.ShortAnswersHeader)) > 0
 }
 
-// answerShortener removes repeated hashes from the answers of one message. The ledger's root hash
-// and the hash of the rules make up half of an ordinary answer.
+// answerShortener omits the hashes from an answer if they equal those of the previous answer in the
+// same message. The ledger's root hash and the hash of the rules make up half of an ordinary
+// answer.
 type answerShortener struct {
 	root, rulesHash risk.Hash // of the last answer that was sent with its hashes
 }

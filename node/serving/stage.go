@@ -7,16 +7,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Stage tracks how the institution that runs this node may use answers. An institution that is
-// still being admitted (生产验证), is suspended or has left gets normal answers, but must not enforce
-// them. The zero value permits enforcement and all purposes.
+// Stage tracks how the institution that runs this node may use answers. An institution may be on
+// trial (生产验证), be suspended, or have left the network. It then gets normal answers, but must not
+// act on them. The zero value permits enforcement and all purposes.
 type Stage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all
 }
 
 // Set updates s from the institution's ledger record, which is nil if there is none. A quarantined
-// institution still enforces answers, because quarantine blocks only its reports.
+// institution still enforces answers, because quarantine only stops it from adding to the
+// blacklist.
 func (s *Stage) Set(institution *risk.Institution) {
 	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
 	s.unenforced.Store(!isLive)

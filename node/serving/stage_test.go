@@ -19,7 +19,7 @@ func TestRedisLookupsRequireTheScreeningPurpose(t *testing.T) {
 		for _, lookup := range lookups {
 			isRefused := lookup.err != nil && strings.HasSuffix(lookup.err.Error(), "risknet institution purposes --add transaction_screening")
 			if isRefused != (purposes == risk.PurposeAML) || !isRefused && lookup.err != nil {
-				t.Errorf("with the purposes %s: %v", purposes, lookup.err)
+				t.Errorf("permitted purposes %s: got error %v, want a refusal only without screening", purposes, lookup.err)
 			}
 		}
 	}

@@ -38,10 +38,10 @@ func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.
 // to the rules and the policy.
 func BatchOf(changes store.TransactionChanges) check.Batch {
 	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time, Protocol: changes.Protocol,
-		Linked: touchedKeys(changes.Linked), Unlinked: touchedKeys(changes.Unlinked)}
+		Linked: toKeySums(changes.Linked), Unlinked: toKeySums(changes.Unlinked)}
 }
 
-func touchedKeys(list []store.TokenChange) []check.KeySum {
+func toKeySums(list []store.TokenChange) []check.KeySum {
 	if len(list) == 0 {
 		return nil
 	}
@@ -53,8 +53,8 @@ func touchedKeys(list []store.TokenChange) []check.KeySum {
 }
 
 // WholeState returns a batch that initialises a checker from the store. If a rule set is being
-// rolled out and is active at only some institutions, the batch runs it in shadow, where it does
-// not affect answers.
+// rolled out and is active at only some institutions, the batch includes it in shadow mode, where
+// it does not affect answers.
 func WholeState(st *store.Store) (check.Batch, error) { return StateAt(st, "") }
 
 // StateAt is like WholeState, but returns the rule sets for the nodes of an institution.
@@ -82,9 +82,9 @@ func StateAt(st *store.Store, institution string) (check.Batch, error) {
 	return batch, err
 }
 
-// Protections returns the subjects that reports alone must not stop. The slice is never nil,
-// because in a check.Batch nil means "unchanged", and only an empty slice removes the last
-// protection.
+// Protections returns the subjects that are protected from being blocked by members' reports. The
+// slice is never nil, because in a check.Batch nil means "unchanged", and only an empty slice
+// removes the last protection.
 func Protections(st *store.Store) ([]*risk.ProtectionDetail, error) {
 	list, _, err := st.Protections()
 	if err != nil {

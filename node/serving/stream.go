@@ -96,8 +96,8 @@ func (q *streamQueue) read(stream receiver) {
 	}
 }
 
-// reserveBytes accounts for a message's size, and returns false if that would exceed a limit. A
-// stream's only message is always accepted.
+// reserveBytes accounts for a message's size, and returns false if that would exceed a limit. It
+// always succeeds if no other message of the stream is queued.
 func (q *streamQueue) reserveBytes(m *queuedMessage) bool {
 	size := int64(cap(m.Data))
 	streamBytes, allBytes := q.streamBytes.Add(size), q.queuedBytes.Add(size)
@@ -131,11 +131,11 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 
 // isTooLate reports whether m has waited too long and must be refused. checksPerMessage is the
 // estimated number of checks in each queued message. A short queue never causes a refusal, because
-// the machine may only have stalled briefly. Neither does a single queued message, because a client
-// may always send its next message before it has the previous answer.
+// the machine may only have stalled briefly. A single message behind m is also normal, because
+// clients send one message ahead.
 func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
-	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minWaiting && q.clock()-m.arrivedAt > int64(q.maxWait)
+	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)
 }
 
 // serve answers the messages of a stream in order.

@@ -33,7 +33,7 @@ func TestMemoryOfWaitingMessagesIsLimited(t *testing.T) {
 		}
 		synctest.Wait()
 		if queuedBytes := shedder.queuedBytes.Load(); queuedBytes < maxTotalQueueBytes/2 || queuedBytes > maxTotalQueueBytes+streamCount*2*messageBytes {
-			t.Errorf("%d bytes of messages wait", queuedBytes)
+			t.Errorf("got %d queued bytes, want about maxTotalQueueBytes", queuedBytes)
 		}
 		for i, q := range queues {
 			if m, err := q.next(); err != nil || len(m.Data) != messageBytes {
@@ -46,7 +46,7 @@ func TestMemoryOfWaitingMessagesIsLimited(t *testing.T) {
 		}
 		synctest.Wait()
 		if queuedBytes := shedder.queuedBytes.Load(); queuedBytes != 0 {
-			t.Errorf("%d bytes of messages wait after all streams have ended", queuedBytes)
+			t.Errorf("got %d queued bytes after all streams ended, want 0", queuedBytes)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Payer returns the subjects that identify the payer or the payer's device, with their tokens
-// (keyed hashes). If no subject is a device, it returns any terminals and stores instead. A
+// (keyed hashes). If the payer has no device, any terminals and stores take the device's place. A
 // placeholder such as "null" gets no tokens, and an unreadable identifier is an error.
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()

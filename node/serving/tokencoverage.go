@@ -9,9 +9,9 @@ import (
 )
 
 // CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all
-// listings of its subjects. ledgerSize is the size of the ledger when the tokens were computed. It
-// returns false if a newer listing might need a token that the query lacks: one for another key,
-// institution name, address prefix length or parent domain level.
+// listings (blacklist entries) for its subjects. ledgerSize is the size of the ledger when the
+// tokens were computed. It returns false if a newer listing might need a token that the query
+// lacks: one for another key, institution name, address prefix length or parent domain level.
 func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
 	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
@@ -26,7 +26,7 @@ func (s *KeyState) mayNeedMoreTokens(subject check.Subject) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.keys, func(key TokenKey) bool {
-		return !slices.ContainsFunc(subject.Asked, func(a risk.TokenLookup) bool { return a.Epoch == key.Epoch })
+		return !slices.ContainsFunc(subject.Asked, func(lookup risk.TokenLookup) bool { return lookup.Epoch == key.Epoch })
 	})
 }
 

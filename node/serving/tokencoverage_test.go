@@ -10,7 +10,7 @@ import (
 
 // The scopes last changed at ledger size 100. ledgerSize is the size at which the query's tokens
 // were computed.
-func TestOldTokensMayMissNewListings(t *testing.T) {
+func TestCoversAllListings(t *testing.T) {
 	newSubject := func(kind risk.Kind, epochs ...risk.Epoch) check.Subject {
 		s := check.Subject{Kind: kind}
 		for _, e := range epochs {
@@ -27,14 +27,14 @@ func TestOldTokensMayMissNewListings(t *testing.T) {
 		codes      []risk.InstitutionCode
 		want       bool
 	}{
-		"an address, if no scope was added since the query": {newSubject(risk.KindIP, 1, 2), 100, allScopes, severalNames, true},
-		"a phone with tokens of both keys":                  {newSubject(risk.KindPhone, 1, 2), 99, allScopes, severalNames, true},
-		"a phone with a token of the older key only":        {newSubject(risk.KindPhone, 1), 99, noScopes, nil, false},
-		"an address, if prefixes are listed":                {newSubject(risk.KindIP, 1, 2), 99, allScopes, nil, false},
-		"an address, if no prefix is listed":                {newSubject(risk.KindIP, 1, 2), 99, noScopes, nil, true},
-		"an e-mail, if domains are listed":                  {newSubject(risk.KindEmail, 1, 2), 99, allScopes, nil, false},
-		"a merchant whose acquirer has one code":            {newSubject(risk.KindMerchant, 1, 2), 99, allScopes, severalNames[:0], true},
-		"a merchant whose acquirer has several names":       {newSubject(risk.KindMerchant, 1, 2), 99, noScopes, severalNames, false},
+		"an IP address, if no scope was added since the query": {newSubject(risk.KindIP, 1, 2), 100, allScopes, severalNames, true},
+		"a phone with tokens of both keys":                     {newSubject(risk.KindPhone, 1, 2), 99, allScopes, severalNames, true},
+		"a phone with a token of the older key only":           {newSubject(risk.KindPhone, 1), 99, noScopes, nil, false},
+		"an IP address, if prefixes are listed":                {newSubject(risk.KindIP, 1, 2), 99, allScopes, nil, false},
+		"an IP address, if no prefix is listed":                {newSubject(risk.KindIP, 1, 2), 99, noScopes, nil, true},
+		"an e-mail, if domains are listed":                     {newSubject(risk.KindEmail, 1, 2), 99, allScopes, nil, false},
+		"a merchant whose acquirer has one code":               {newSubject(risk.KindMerchant, 1, 2), 99, allScopes, severalNames[:0], true},
+		"a merchant whose acquirer has several names":          {newSubject(risk.KindMerchant, 1, 2), 99, noScopes, severalNames, false},
 	} {
 		k := NewKeys(nil, nil)
 		k.current.Store(&KeyState{ScopesVersion: 3<<ownScopesShift | 100, Scopes: c.scopes, keys: []TokenKey{{Epoch: 1}, {Epoch: 2}},

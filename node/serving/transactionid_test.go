@@ -16,7 +16,7 @@ func TestPlaceholdersAndRoundedNumbersAreUnusableIDs(t *testing.T) {
 	for _, text := range []string{"", " ", "null", "NULL", "(null)", "undefined", "None", "0", "000000000000", "0000-0000", "00000000-0000-0000-0000-000000000000", "-", "N/A", "无", "-1", "0.0",
 		"4.20000E+27", "4.2000028172026125e+27", "4200002817202610000000000000"} {
 		if got := UsableTransactionID(text); got != "" {
-			t.Errorf("%q is accepted as a transaction id", text)
+			t.Errorf("UsableTransactionID(%q) is not empty, want it empty", text)
 		}
 	}
 	for _, text := range []string{"1", "T-1", "635710005001", "000000000001", "1000000000000000000", "4200002817202612231234567890", "null-7", "ABCD", "A1E+5", "无锡-1", "2026-12-23T10:00:00+08:00"} {
@@ -26,7 +26,7 @@ func TestPlaceholdersAndRoundedNumbersAreUnusableIDs(t *testing.T) {
 	}
 	id := "T-20261222-00000001"
 	if n := testing.AllocsPerRun(100, func() { id = UsableTransactionID(id) }); n != 0 {
-		t.Errorf("%v allocations for a transaction id", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }
 
@@ -66,7 +66,7 @@ rules:
 			for i, want := range []string{"allow", "allow", "allow", "limit"} {
 				for range 3 { // a repeated check of the same payment does not count again
 					if got := sendCheck(i, transactionID, fmt.Sprintf("0102/%d", merchantNumber)); got != want {
-						t.Errorf("%s, payment %d with the transaction id %q: %s, want %s", method, i+1, transactionID, got, want)
+						t.Errorf("%s, payment %d with the transaction id %q: got %s, want %s", method, i+1, transactionID, got, want)
 					}
 				}
 			}

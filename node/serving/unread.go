@@ -19,19 +19,20 @@ import (
 // is bad, the node checks the readable part and adds a note. A note is a reason in the answer that
 // identifies the bad field.
 
-// errEmptyRequest is the error for a request with neither a payment nor subjects. Its text mentions
-// field names, because some libraries silently drop a field whose name is misspelt.
+// errEmptyRequest is the error for a request with neither a payment nor subjects. Its text points
+// to the field names in check.proto, because some libraries silently drop a field whose name is
+// misspelt.
 var errEmptyRequest = wire.Refuse(codes.InvalidArgument, bilingual.Errorf("查询中既没有交易信息也没有主体，请至少填写一项",
 	"request: has neither a payment nor subjects; fill in payment and subjects, with the field names of check.proto"))
 
-// unreadSubjects counts the subjects of a query whose identifier cannot be read.
-type unreadSubjects struct {
+// unreadableSubjects counts the subjects of a query whose identifier cannot be read.
+type unreadableSubjects struct {
 	count    int
 	firstErr error // the error about the first of these subjects
 }
 
-// noteUnread adds a note about a subject whose identifier cannot be read.
-func (s *Service) noteUnread(q *check.Query, unread *unreadSubjects, subjectIndex int, kind risk.Kind, err error) {
+// noteUnreadable adds a note about a subject whose identifier cannot be read.
+func (s *Service) noteUnreadable(q *check.Query, unread *unreadableSubjects, subjectIndex int, kind risk.Kind, err error) {
 	if unread.count++; unread.firstErr == nil {
 		unread.firstErr = unreadableError(subjectIndex, kind, err)
 	}
@@ -66,7 +67,7 @@ func describeProblemInChinese(err error) string {
 // handleNoSubjects refuses a query if none of its subjects is readable. If the query has no
 // subjects at all, it adds a note, because the caller probably forgot them. The note is omitted if
 // isConfirmed is true, meaning that the caller has confirmed that there are no subjects.
-func (s *Service) handleNoSubjects(q *check.Query, unread *unreadSubjects, isConfirmed bool) error {
+func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, isConfirmed bool) error {
 	switch {
 	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && isConfirmed:
 		return nil
@@ -89,15 +90,15 @@ func (s *Service) addNote(q *check.Query, field string, n check.Note) {
 	q.Notes = append(q.Notes, n)
 }
 
-// noteUnknownCode adds a note if an identifier's institution code is not in the directory. Listings
-// under the institution's other codes cannot be found in that case.
+// noteUnknownCode adds a note if an identifier's institution code is not in the directory. The node
+// then cannot find blacklist entries made under other codes of the same institution.
 func (s *Service) noteUnknownCode(q *check.Query, subjectIndex int, subject *requestSubject, codes *token.Codes) {
 	if subject.value == "" || subject.unreadable || !risk.KindsWithCodes.Has(subject.kind) && (subject.kind != risk.KindWallet || token.IsKnownWallet(subject.value)) {
 		return
 	}
 	value, err := token.Normalise(subject.kind, subject.value)
 	if err != nil {
-		return // noteUnread already added a note
+		return // noteUnreadable already added a note
 	}
 	if state, code := codes.StateOf(subject.kind, value.Value); state == token.CodeUnknown {
 		s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex,

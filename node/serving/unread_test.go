@@ -29,7 +29,7 @@ func newStrictFixture(t *testing.T) *fixture {
 	return f
 }
 
-// grpcMethods returns a caller for each gRPC check method, keyed by method name.
+// grpcMethods maps the name of each gRPC check method to a function that calls it.
 func (f *fixture) grpcMethods() map[string]func(*apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	ctx := f.t.Context()
 	answerAsBatch := func(answer func(data []byte) (*apiv1.CheckBatchResponse, error)) func(*apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
@@ -91,18 +91,18 @@ func TestEmptyRequestIsRefused(t *testing.T) {
 			"only no_subjects":                       {NoSubjects: true},
 			"a phone that cannot be read":            {Subjects: newPhonePayees(damagedPhone)},
 			"a phone without its value":              {Subjects: newPhonePayees("")},
-			"a phone that lost its token":            {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
+			"a phone with neither value nor token":   {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
 			"a phone that the caller could not read": {ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone", Unread: "has no country code"}}},
 		} {
 			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || strings.Contains(err.Error(), damagedPhone) {
-				t.Errorf("%s: %s: %v, %v", method, name, resp, err)
+				t.Errorf("%s: %s: got %v, %v; want InvalidArgument", method, name, resp, err)
 			}
 		}
 	}
 }
 
 // An incomplete check must get the rule set's on_error advice and a reason, never a silent allow.
-func TestIncompleteCheckGetsTheAdviceForErrors(t *testing.T) {
+func TestIncompleteCheckGetsOnErrorAdvice(t *testing.T) {
 	f := newStrictFixture(t)
 	payment := &apiv1.Payment{Amount: 1000, Currency: "CNY"}
 	for method, check := range f.grpcMethods() {
@@ -123,8 +123,8 @@ func TestIncompleteCheckGetsTheAdviceForErrors(t *testing.T) {
 			"an empty phone": {&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone, "")}, "limit", true, "subjects[1].value: this phone was not looked up: it is empty"},
 			"a card that the caller could not read": {&apiv1.CheckRequest{Subjects: append(newPhonePayees(listedPhone), &apiv1.Subject{Kind: "card", Unread: "has a wrong check digit"})}, "limit", true,
 				"subjects[1].value: this card was not looked up: it has a wrong check digit"},
-			"an address, if no address is listed": {&apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "ip"}}}, "allow", false, ""},
-			"a complete check":                    {&apiv1.CheckRequest{Subjects: newPhonePayees(cleanPhone)}, "allow", false, ""},
+			"an IP address without tokens, if none is listed": {&apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "ip"}}}, "allow", false, ""},
+			"a complete check": {&apiv1.CheckRequest{Subjects: newPhonePayees(cleanPhone)}, "allow", false, ""},
 		} {
 			resp, err := check(c.request)
 			if err != nil {
@@ -159,7 +159,7 @@ func TestInvalidSubjectsAreRefused(t *testing.T) {
 		} {
 			req := &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: append(newPhonePayees(listedPhone), invalidSubject)}
 			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "subjects[1].") {
-				t.Errorf("%s: %s: %v, %v", method, name, resp, err)
+				t.Errorf("%s: %s: got %v, %v; want InvalidArgument", method, name, resp, err)
 			}
 		}
 	}
@@ -180,7 +180,7 @@ func TestUnreadableSubjectIsExplainedInChinese(t *testing.T) {
 	}
 }
 
-func TestAListedPayeeIsExplainedInChineseToo(t *testing.T) {
+func TestListedPayeeIsExplainedInChinese(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
 		resp, err := check(&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone)})
@@ -190,7 +190,7 @@ func TestAListedPayeeIsExplainedInChineseToo(t *testing.T) {
 	}
 }
 
-func TestRequestWithoutAReadableSubjectNamesTheField(t *testing.T) {
+func TestUnreadableSubjectErrorMentionsField(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
 		for value, want := range map[string]string{"4711": "subjects[0].value: this merchant cannot be read: it is not of two parts; write acquirer/number", "": "subjects[0].value: this merchant cannot be read: it is empty; "} {
@@ -206,7 +206,7 @@ func TestRequestWithoutAReadableSubjectNamesTheField(t *testing.T) {
 func TestEmptyBatchHasNoAnswers(t *testing.T) {
 	s, response := newStrictFixture(t), &wire.RawResponse{}
 	if count, err := s.Batch(t.Context(), nil, nodeCaller, response); err != nil || count != 0 || len(response.Data) != 0 {
-		t.Errorf("%d checks, %x, %v", count, response.Data, err)
+		t.Errorf("got %d checks, data %x, error %v; want none", count, response.Data, err)
 	}
 	stream := &messageStream{ctx: t.Context(), messages: [][]byte{{}}, allRead: make(chan struct{}), onFirstAnswer: func() {}}
 	if err := s.serve(stream); err != nil || len(stream.answers) != 1 || len(stream.answers[0].Checks) != 0 {

@@ -45,10 +45,9 @@ type Hasher struct {
 	bytes  [Size]byte
 }
 
-// NewHasher returns a new hasher. It needs lukechampine.com/blake3 1.5.3 or later. The AVX-512 code
-// of that package computes sixteen output blocks at a time, and since version 1.5.3 it clears the
-// vector registers afterwards (VZEROUPPER). With older versions, the SHA-256 that follows takes a
-// hundred times as long on processors with AVX-512. TestDigestIsNotSlowedByElements detects that.
+// NewHasher returns a new hasher. It needs lukechampine.com/blake3 1.5.3 or later. Older versions
+// do not clear the vector registers (VZEROUPPER) after their AVX-512 code, which makes the next
+// SHA-256 computation a hundred times slower. TestDigestIsNotSlowedByElements detects that.
 func NewHasher() *Hasher { return &Hasher{hash: blake3.New(Size, nil)} }
 
 // expand computes the element of a record into h.bytes. It concatenates the parts first, because

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Checker verifies the checksums of table files. It reads the files instead of mapping them,
+// Checker verifies the checksums of table files. It reads the files instead of memory-mapping them,
 // because a disk error in a mapped file would kill the process. It is not safe for concurrent use.
 //
 // The layout of a table is:
@@ -33,7 +33,7 @@ type Checker struct {
 // the checksum and usually the index.
 const tableTail = 64 << 10
 
-// open opens a table and resizes the buffer to match.
+// open opens a table and resizes the buffer to the size of the file.
 func (c *Checker) open(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -104,10 +104,10 @@ func (c *Checker) CheckEnds(path string, compression options.CompressionType) (f
 	if err := checkFooter(c.data); err != nil {
 		return nil, nil, err
 	}
-	root := fb.GetRootAsTableIndex(c.data[index:index+length], 0)
-	for _, i := range []int{0, root.OffsetsLength() - 1} {
+	tableIndex := fb.GetRootAsTableIndex(c.data[index:index+length], 0)
+	for _, i := range []int{0, tableIndex.OffsetsLength() - 1} {
 		var block fb.BlockOffset
-		if !root.Offsets(&block, i) {
+		if !tableIndex.Offsets(&block, i) {
 			return nil, nil, errors.New("it has no blocks")
 		}
 		if err := c.read(int(block.Offset()), int(block.Offset())+int(block.Len())); err != nil {
@@ -138,9 +138,9 @@ func recoverBadger(err *error) {
 }
 
 // findIndex returns the offset and length of a table's index. It reads only data[tail:].
-func findIndex(data []byte, tail int) (from, length int, err error) {
+func findIndex(data []byte, tail int) (start, length int, err error) {
 	offset := len(data)
-	for _, part := range []*int{new(int), &length} { // skip the checksum, then find the index
+	for _, sectionSize := range []*int{new(int), &length} { // skip the checksum, then find the index
 		if offset -= 4; offset < tail {
 			return 0, 0, errors.New("it is cut short")
 		}
@@ -148,8 +148,8 @@ func findIndex(data []byte, tail int) (from, length int, err error) {
 		if uint64(size) > uint64(offset) {
 			return 0, 0, errors.New("it is cut short")
 		}
-		*part = int(size)
-		offset -= *part
+		*sectionSize = int(size)
+		offset -= *sectionSize
 	}
 	return offset, length, nil
 }

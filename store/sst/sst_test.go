@@ -37,7 +37,7 @@ func TestBadgerOpensAWrittenTable(t *testing.T) {
 	defer db.Close()
 	item, err := db.NewTransactionAt(7, false).Get(binary.BigEndian.AppendUint64(nil, 999))
 	if err != nil || item.Version() != 7 {
-		t.Fatalf("the last key: %v", err)
+		t.Fatalf("reading the last key: got error %v, want an item of version 7", err)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestAddRefusesKeysOutOfOrder(t *testing.T) {
 	}
 	for _, key := range []string{"b", "a"} {
 		if err := w.Add([]byte(key), nil); err == nil || !strings.Contains(err.Error(), "not in order") {
-			t.Errorf("adding %q after b: %v", key, err)
+			t.Errorf("Add(%q) after b: got %v, want a not-in-order error", key, err)
 		}
 	}
 }
