@@ -34,9 +34,9 @@ func purposeNames(purposes risk.Purpose) []string {
 	return strings.Split(purposes.String(), "+")
 }
 
-// maxKeyAge is the age at which an auditor's key no longer produces an inbox entry. It must not
-// exceed DoneRetention. Otherwise a closed entry would be deleted while the key still counts as
-// new, and would then be created again.
+// maxKeyAge is the age beyond which an auditor's key produces no inbox entry. It must not exceed
+// DoneRetention. Otherwise a closed entry would be deleted while the key still counts as new, and
+// would then be created again.
 const maxKeyAge = 30 * 24 * time.Hour
 
 // auditorKeyEvents returns an event for each active auditor with a new encryption key. The

@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestEntryNamesAllEndedPurposesUntilItIsDone(t *testing.T) {
+func TestEndedPurposesAccumulateUntilEntryIsDone(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
-	change := func(member int, from, to risk.Purpose, want string) {
+	changePurposes := func(member int, from, to risk.Purpose, want string) {
 		t.Helper()
 		inbox.Apply(inbox.Hub, &risk.SetPurposes{Reporter: inbox.Members[member].ID, From: from, To: to}, nil, nil)
 		requireNoError(t, inbox.fill(t.Context()))
@@ -20,15 +20,15 @@ func TestEntryNamesAllEndedPurposesUntilItIsDone(t *testing.T) {
 			t.Errorf("got %v, want %s", e, want)
 		}
 	}
-	change(0, risk.AllPurposes, risk.PurposeAML, "[] []") // another institution
-	change(1, risk.AllPurposes, risk.PurposeAML|risk.PurposeScreening, "[transaction_screening aml] [onboarding investigation]")
-	change(1, risk.PurposeAML|risk.PurposeScreening, risk.PurposeScreening|risk.PurposeOnboarding, "[onboarding transaction_screening] [aml investigation]")
+	changePurposes(0, risk.AllPurposes, risk.PurposeAML, "[] []") // another institution
+	changePurposes(1, risk.AllPurposes, risk.PurposeAML|risk.PurposeScreening, "[transaction_screening aml] [onboarding investigation]")
+	changePurposes(1, risk.PurposeAML|risk.PurposeScreening, risk.PurposeScreening|risk.PurposeOnboarding, "[onboarding transaction_screening] [aml investigation]")
 	_, err := inbox.Handle("purposes", StateDone, "Li", "")
 	requireNoError(t, err)
-	change(1, risk.PurposeScreening|risk.PurposeOnboarding, risk.PurposeScreening, "[transaction_screening] [onboarding]")
+	changePurposes(1, risk.PurposeScreening|risk.PurposeOnboarding, risk.PurposeScreening, "[transaction_screening] [onboarding]")
 }
 
-func TestEachNewKeyOfAnAuditorIsAnnouncedOnce(t *testing.T) {
+func TestNewAuditorKeyIsAnnouncedOnce(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	auditor := ledgertest.Author{ID: risk.ID{'c'}, Keys: []ed25519.PrivateKey{ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}}
 	inbox.Apply(inbox.Hub, &risk.Admit{Reporter: auditor.ID, Role: risk.RoleAuditor, Keys: []risk.PublicKey{auditor.Public(0)}}, nil, nil)

@@ -45,7 +45,7 @@ func isDeparture(stage string) bool {
 // departureSearch is the search for the names of departed institutions.
 type departureSearch struct {
 	membership   string          // membershipFingerprint at the start of the search
-	ledgerSize   uint64          // at the start; replies from shorter ledgers are ignored
+	ledgerSize   uint64          // at the start; replies from nodes with a shorter ledger are ignored
 	pendingNodes []*risk.PutNode // nodes of institutions that have not replied
 }
 
@@ -74,10 +74,10 @@ func (k *Keeper) watchDepartures(ctx context.Context) {
 func (k *Keeper) fetchStatuses(ctx context.Context, nodes []*risk.PutNode) []*apiv1.NodeStatusResponse {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	answers, _ := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.NodeStatusResponse, error) {
+	statuses, _ := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.NodeStatusResponse, error) {
 		return apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	})
-	return answers
+	return statuses
 }
 
 // findDepartures continues a search, or restarts it if institutions or nodes have changed. It
@@ -116,8 +116,8 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 		return err
 	}
 	search.pendingNodes = slices.DeleteFunc(search.pendingNodes, func(n *risk.PutNode) bool {
-		_, hasAnswered := stages[n.Institution]
-		return hasAnswered
+		_, hasReplied := stages[n.Institution]
+		return hasReplied
 	})
 	return nil
 }

@@ -24,11 +24,11 @@ func newFakePartners(t *testing.T) *fakePartners {
 	return p
 }
 
-func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.PutNode) (answers []*apiv1.NodeStatusResponse) {
+func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.PutNode) (statuses []*apiv1.NodeStatusResponse) {
 	for _, node := range nodes {
-		answers, p.requests = append(answers, p.statuses[node.Institution]), p.requests+1
+		statuses, p.requests = append(statuses, p.statuses[node.Institution]), p.requests+1
 	}
-	return answers
+	return statuses
 }
 
 // catchUp makes an institution's node report an up-to-date ledger and the given departure.
@@ -42,13 +42,13 @@ func (p *fakePartners) setWalletStage(to risk.Stage) {
 
 // wantEntry continues the search, then verifies the wallet's inbox entry and the number of
 // requests.
-func (p *fakePartners) wantEntry(entry string, requests int) {
+func (p *fakePartners) wantEntry(wantState string, requests int) {
 	t := p.inbox.t
 	t.Helper()
 	p.requests = 0
 	requireNoError(t, p.inbox.findDepartures(t.Context(), &p.search, p.fetchStatuses))
-	if got := p.inbox.entryState(PartnerEntryID("wallet")); got != entry || p.requests != requests || p.inbox.Get(PartnerEntryID("bank")) != nil {
-		t.Errorf("got %q after %d requests, and bank entry %v; want %q after %d", got, p.requests, p.inbox.Get(PartnerEntryID("bank")), entry, requests)
+	if got := p.inbox.entryState(PartnerEntryID("wallet")); got != wantState || p.requests != requests || p.inbox.Get(PartnerEntryID("bank")) != nil {
+		t.Errorf("got %q after %d requests, and bank entry %v; want %q after %d", got, p.requests, p.inbox.Get(PartnerEntryID("bank")), wantState, requests)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestSuspendedPartnerIsIdentifiedAfterItsNodeCatchesUp(t *testing.T) {
 	partners.wantEntry("partner_exited new", 2)
 }
 
-func TestUndoneSuspensionClosesAnUntouchedEntry(t *testing.T) {
+func TestLiftedSuspensionClosesUntouchedEntry(t *testing.T) {
 	for state, want := range map[string]string{StateNew: "partner_resumed done", StateTaken: "partner_resumed new"} {
 		partners := newFakePartners(t)
 		partners.setWalletStage(risk.StageSuspended)

@@ -15,9 +15,9 @@ type knownImport struct {
 	importrun.Import
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
-	// endedFrom caches the progress of hasImportEnded: none of the listings that the import made at
-	// or after this leaf is in force. The hub can resume suspended listings at any time, so the
-	// value is valid only for one call of fill, while endedInFill equals Keeper.fillCount.
+	// endedFrom caches the progress of hasImportEnded: the import's listings from this leaf on are
+	// not in force. It is valid only while endedInFill equals Keeper.fillCount, because the hub can
+	// resume suspended listings at any time.
 	endedFrom   uint64
 	endedInFill int
 	// subjects holds the institution's customers that are listed by this import and no other. It is
@@ -25,9 +25,9 @@ type knownImport struct {
 	subjects map[store.Key]bool
 }
 
-// readReports returns the listing changes made by the command at index. It returns nil if this node
+// readSummary returns the listing changes made by the command at index. It returns nil if this node
 // lacks that leaf.
-func (k *Keeper) readReports(index uint64) (*importrun.CommandSummary, error) {
+func (k *Keeper) readSummary(index uint64) (*importrun.CommandSummary, error) {
 	leaf, command, err := importrun.Read(k.state, index)
 	if err != nil || leaf == nil {
 		return nil, err
@@ -41,25 +41,25 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 	if imp := k.imports[index]; imp != nil {
 		return imp, k.extendImport(imp)
 	}
-	reports, err := k.readReports(index)
+	summary, err := k.readSummary(index)
 	if err != nil {
 		return nil, err
 	}
-	if reports == nil || len(reports.ReportedListings) == 0 {
+	if summary == nil || len(summary.ReportedListings) == 0 {
 		k.imports[index] = &knownImport{Import: importrun.Import{From: index, To: index + 1}, isComplete: true}
 		return k.imports[index], nil
 	}
-	imp := &knownImport{Import: importrun.NewImport(index, reports)}
+	imp := &knownImport{Import: importrun.NewImport(index, summary)}
 	for earlier := index; earlier > 0; {
 		earlier--
-		earlierReports, err := k.readReports(earlier)
+		earlierSummary, err := k.readSummary(earlier)
 		if err != nil {
 			return nil, err
 		}
-		if earlierReports == nil || imp.At-earlierReports.At > importrun.MaxPause {
+		if earlierSummary == nil || imp.At-earlierSummary.At > importrun.MaxPause {
 			break
 		}
-		if earlierReports.Author != imp.Reporter || len(earlierReports.ReportedListings) == 0 {
+		if earlierSummary.Author != imp.Reporter || len(earlierSummary.ReportedListings) == 0 {
 			continue
 		}
 		if earlierImport := k.imports[earlier]; earlierImport != nil {
@@ -68,7 +68,7 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 			}
 			break
 		}
-		imp.Import = importrun.NewImport(earlier, earlierReports)
+		imp.Import = importrun.NewImport(earlier, earlierSummary)
 	}
 	imp.nextLeaf = imp.To
 	k.imports[imp.From] = imp
@@ -79,21 +79,21 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 // the import.
 func (k *Keeper) extendImport(imp *knownImport) error {
 	for size := k.checker.Load().Head.Size; !imp.isComplete && imp.nextLeaf < size; imp.nextLeaf++ {
-		reports, err := k.readReports(imp.nextLeaf)
+		summary, err := k.readSummary(imp.nextLeaf)
 		if err != nil {
 			return err
 		}
-		if reports == nil || reports.At-imp.End > importrun.MaxLiftPause {
+		if summary == nil || summary.At-imp.End > importrun.MaxLiftPause {
 			imp.isComplete = true
 			return nil
 		}
-		if reports.Author != imp.Reporter {
+		if summary.Author != imp.Reporter {
 			continue
 		}
-		if imp.Add(imp.nextLeaf, reports) {
+		if imp.Add(imp.nextLeaf, summary) {
 			imp.endedInFill = 0
 			k.imports[imp.nextLeaf] = imp
-		} else if len(reports.ReportedListings) > 0 { // this command begins another import
+		} else if len(summary.ReportedListings) > 0 { // this command begins another import
 			imp.isComplete = true
 			return nil
 		}
@@ -109,16 +109,16 @@ func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error
 	}
 	now, reader := max(k.Now().UnixMilli(), view.Time), k.state.Reader()
 	for ; imp.endedFrom > imp.From; imp.endedFrom-- {
-		reports, err := k.readReports(imp.endedFrom - 1)
+		summary, err := k.readSummary(imp.endedFrom - 1)
 		if err != nil {
 			return false, err
 		}
-		if reports == nil || reports.Author != imp.Reporter {
+		if summary == nil || summary.Author != imp.Reporter {
 			continue
 		}
-		for _, id := range reports.ReportedListings {
-			standing, err := reader.ByID(view.Version, id)
-			if err != nil || standing != nil && standing.Listing.ActiveAt(now) {
+		for _, id := range summary.ReportedListings {
+			detail, err := reader.ByID(view.Version, id)
+			if err != nil || detail != nil && detail.Listing.ActiveAt(now) {
 				return false, err
 			}
 		}

@@ -16,8 +16,8 @@ func phoneTokens(from, count int) (tokens []risk.Token) {
 	return tokens
 }
 
-// reportMany lists count phones in one command. It first advances the clock by a minute, so that
-// each call is a separate import.
+// reportMany blacklists count phones in one command. It first advances the clock by a minute, so
+// that each call is a separate import.
 func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (ids []risk.ListingID) {
 	inbox.t.Helper()
 	inbox.At = inbox.At.Add(time.Minute)
@@ -28,8 +28,8 @@ func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (i
 	return ids
 }
 
-// suspend makes the hub suspend or resume listings with one command.
-func (inbox *testInbox) suspend(op risk.ItemOp, ids ...risk.ListingID) {
+// applyHubOp makes the hub apply op (suspend or resume) to the listings, and fills the inbox.
+func (inbox *testInbox) applyHubOp(op risk.ItemOp, ids ...risk.ListingID) {
 	inbox.t.Helper()
 	var items []risk.Item
 	var bodies []risk.Body
@@ -43,13 +43,13 @@ func (inbox *testInbox) suspend(op risk.ItemOp, ids ...risk.ListingID) {
 
 // The hub suspends the first and third of three imports. Each suspended import must get an entry
 // that offers an undo command. Neither command may cover the second import.
-func TestEachSuspendedImportHasItsOwnCommand(t *testing.T) {
+func TestEachSuspendedImportOffersSeparateUndo(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	var imports [3][]risk.ListingID
 	for i := range imports {
 		imports[i] = inbox.reportMany(inbox.Members[0], 100*i, 30)
 	}
-	inbox.suspend(risk.ItemSuspend, append(imports[0][:30:30], imports[2]...)...)
+	inbox.applyHubOp(risk.ItemSuspend, append(imports[0][:30:30], imports[2]...)...)
 	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 2 {
 		t.Fatalf("got %v", entries)
@@ -67,19 +67,19 @@ func TestEachSuspendedImportHasItsOwnCommand(t *testing.T) {
 
 // The hub suspends 30 of an import's 40 listings. A command that undoes the import would end the other ten too, so the
 // entry must not offer it.
-func TestPartlySuspendedImportOffersNoCommand(t *testing.T) {
+func TestPartlySuspendedImportOffersNoUndo(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	listings := inbox.reportMany(inbox.Members[0], 0, 40)
-	inbox.suspend(risk.ItemSuspend, listings[:30]...)
+	inbox.applyHubOp(risk.ItemSuspend, listings[:30]...)
 	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 1 || entries[0].Count != 30 || entries[0].UndoTo != 0 {
 		t.Fatalf("got %v", entries)
 	}
-	inbox.suspend(risk.ItemSuspend, listings[30:]...) // ten more listings change the same entry
+	inbox.applyHubOp(risk.ItemSuspend, listings[30:]...) // ten more listings change the same entry
 	if e := inbox.Get(entries[0].Id); e.Count != 40 || e.UndoFrom != listings[0].Leaf {
 		t.Errorf("after all listings were suspended: %v", e)
 	}
-	inbox.suspend(risk.ItemResume, listings...)
+	inbox.applyHubOp(risk.ItemResume, listings...)
 	if e := inbox.Get(entries[0].Id); e.What != "report_resumed" || e.Count != 40 || e.UndoTo != 0 {
 		t.Errorf("after all listings were resumed: %v", e)
 	}
@@ -91,15 +91,15 @@ func TestPartlySuspendedImportOffersNoCommand(t *testing.T) {
 
 // An import can revise the listings of an older import. If the hub suspends those listings, the
 // entry must offer to undo only the newer import.
-func TestRevisionIsUndoneWithoutOlderImport(t *testing.T) {
+func TestUndoOfRevisionExcludesOlderImport(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	olderListings := inbox.reportMany(inbox.Members[0], 0, 30)
 	inbox.At = inbox.At.Add(time.Minute)
 	inbox.Report(inbox.Members[0], 1, phoneTokens(0, 30)...)
 	revision := inbox.Store.Head().Size - 1
-	inbox.suspend(risk.ItemSuspend, olderListings...)
+	inbox.applyHubOp(risk.ItemSuspend, olderListings...)
 	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(entries) != 1 || entries[0].UndoFrom != revision || entries[0].UndoTo != revision+1 {
-		t.Errorf("got %v, want only the command of leaf %d", entries, revision)
+		t.Errorf("got %v, want an offer to undo only leaf %d", entries, revision)
 	}
 }

@@ -9,17 +9,17 @@
 // - payees.go: keeps a single payments entry for a payee with several listings
 // - releasedpayments.go: one entry for all stopped payments that may proceed after a rule change
 // - undo.go: closes or reopens entries when reports are undone
-// - weight.go: the entry for a drop in the weight of the institution's reports
-// - datause.go: the entries for changed purposes of the institution, and for new keys of auditors
+// - weight.go: the entry for a drop in the credibility (weight) of the institution's reports
+// - datause.go: entries for changes to the permitted uses of data, and for new auditor keys
 // - departures.go: entries for partners that were suspended or have left
 // - unneededexceptions.go: the entry for unneeded exceptions (local overrides of the advice)
-// - listedsubjects.go: one entry for all watched subjects that an import has listed
+// - listedsubjects.go: one entry for all customers that an import has blacklisted
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
 // - settlement.go: the settlement advice in the entries of listed subjects
 // - service.go: the API with which people and programs read and close entries
 //
-// An entry tracks a single matter, such as a merchant or a complaint, and changes along with it.
-// Each change assigns the entry a new cursor, which is higher than all earlier cursors. A reader
+// An entry tracks a single matter, such as a complaint, and is updated as the matter develops. Each
+// change assigns the entry a new cursor, which is higher than all earlier cursors. A reader
 // therefore misses no change if it resumes after the highest cursor it has seen.
 //
 // Package shared replicates the entries to all nodes of the institution. Only the cursors differ
@@ -111,7 +111,7 @@ func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 		err = b.shared.Put(legacyRecords...)
 	}
 	if err == nil {
-		err = b.writeFile() // the old entries are in the shared records now
+		err = b.writeFile() // drops the legacy entries, which are now in b.shared
 	}
 	if err != nil {
 		return nil, fmt.Errorf("inbox: %w", err)
@@ -354,8 +354,8 @@ func (b *Box) SaveReadPosition(size, alertCursor uint64) error {
 	return b.shared.Remove(b.removeExpired()...)
 }
 
-// removeExpired deletes expired entries from memory. If more than MaxEntries entries remain, it returns the ids of the
-// entries that the caller must also delete.
+// removeExpired deletes expired entries from memory. If more than MaxEntries remain, it returns the
+// ids of the excess entries, which the caller must remove.
 func (b *Box) removeExpired() (idsOverLimit []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -101,12 +101,12 @@ func TestKilledProcessLosesOnlyLastChange(t *testing.T) {
 	b := openTestBox(t)
 	b.putEntry("m1", "subject_listed")
 	b.putEntry("m2", "subject_listed")
-	intactFile, err := os.ReadFile(b.recordsPath())
+	intactData, err := os.ReadFile(b.recordsPath())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for missingBytes := 1; missingBytes < 10; missingBytes++ {
-		if err := os.WriteFile(b.recordsPath(), intactFile[:len(intactFile)-missingBytes], 0o600); err != nil {
+		if err := os.WriteFile(b.recordsPath(), intactData[:len(intactData)-missingBytes], 0o600); err != nil {
 			t.Fatal(err)
 		}
 		b.reopen()
@@ -149,11 +149,11 @@ func TestDoneEntryIsRemovedAfterMonth(t *testing.T) {
 	b.wantEntries(0, "m2 subject_listed new")
 }
 
-func TestRequestCannotContradictColleague(t *testing.T) {
+func TestHandleRequestDetectsConflicts(t *testing.T) {
 	type request = apiv1.HandleEntryRequest
 	for name, c := range map[string]struct {
 		earlier []*request
-		in      *request
+		req     *request
 		want    string // "state assignee result", or a prefix of the error
 	}{
 		"Wang takes Li's entry":               {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Wang"}, "id: Li has taken the entry"},
@@ -170,7 +170,7 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 	} {
 		b := openTestBox(t)
 		b.putEntry("m1", "subject_listed")
-		for _, r := range append(c.earlier, c.in) {
+		for _, r := range append(c.earlier, c.req) {
 			r.Id = "m1"
 		}
 		for _, r := range c.earlier {
@@ -179,7 +179,7 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 			}
 		}
 		previous := b.Get("m1")
-		e, err := b.HandleRequest(c.in)
+		e, err := b.HandleRequest(c.req)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = e.State + " " + e.By + " " + e.Result
@@ -187,9 +187,9 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 		if !strings.HasPrefix(got, c.want) || err == nil && got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-		isUnchanged := err != nil || c.in.DryRun || e.State == previous.State && e.By == previous.By && e.Result == previous.Result
+		isUnchanged := err != nil || c.req.DryRun || e.State == previous.State && e.By == previous.By && e.Result == previous.Result
 		if hasChanged := b.Get("m1").Cursor != previous.Cursor; hasChanged == isUnchanged {
-			t.Errorf("%s: changed the entry: %v", name, hasChanged)
+			t.Errorf("%s: entry changed = %v, want the opposite", name, hasChanged)
 		}
 	}
 }
@@ -197,7 +197,7 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 // An earlier release stored entries in the file that now holds only read positions. Migrated
 // entries must keep their cursors, so that readers can resume. An untouched entry must not
 // overwrite another node's copy, which a person may have changed.
-func TestEntriesOfOlderReleaseKeepTheirCursors(t *testing.T) {
+func TestMigratedEntriesKeepCursors(t *testing.T) {
 	b := openTestBox(t)
 	nowMillis := b.now.UnixMilli()
 	if err := b.Close(); err != nil {

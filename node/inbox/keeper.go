@@ -72,8 +72,8 @@ type Keeper struct {
 	// Only Run uses these two fields.
 	imports   map[uint64]*knownImport
 	fillCount int
-	// exceptionsCountedAt is when unneededExceptionEvents last counted, in Unix milliseconds. Only
-	// Run uses this field.
+	// exceptionsCountedAt is the time of the last count in unneededExceptionEvents, in Unix
+	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
 	seenAlerts          alertIndex // only Run uses this field
 }
@@ -94,8 +94,8 @@ func newKeeper(e *env.Env) *Keeper {
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
-// Absorb records which watched subjects a transaction affects. It must be fast, because the node
-// applies no further commands until it returns.
+// Absorb records which watched subjects are affected by a store transaction. It must be fast,
+// because the node applies no further commands until it returns.
 func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
@@ -103,10 +103,10 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	k.mu.Lock()
 	k.absorbedSize = transaction.Head.Size
 	if len(k.watched) > 0 {
-		for _, touched := range [][]store.TokenChange{transaction.Linked, transaction.Unlinked} {
-			for i := range touched {
-				if _, ok := k.watched[touched[i].Key]; ok {
-					k.changedSubjects[touched[i].Key] = struct{}{}
+		for _, tokenChanges := range [][]store.TokenChange{transaction.Linked, transaction.Unlinked} {
+			for i := range tokenChanges {
+				if _, ok := k.watched[tokenChanges[i].Key]; ok {
+					k.changedSubjects[tokenChanges[i].Key] = struct{}{}
 				}
 			}
 		}

@@ -11,12 +11,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestNewNodeReadsEventsOfLastDay(t *testing.T) {
+func TestNewNodeReadsOnlyLast24Hours(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
-	inbox.suspend(risk.ItemSuspend, inbox.reportMany(inbox.Members[0], 0, 1)...)
+	inbox.applyHubOp(risk.ItemSuspend, inbox.reportMany(inbox.Members[0], 0, 1)...)
 	inbox.At = inbox.At.Add(48 * time.Hour)
-	recent := inbox.reportMany(inbox.Members[0], 100, 1)
-	inbox.suspend(risk.ItemSuspend, recent...)
+	recentIDs := inbox.reportMany(inbox.Members[0], 100, 1)
+	inbox.applyHubOp(risk.ItemSuspend, recentIDs...)
 
 	environment := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{2}, Log: slog.New(slog.DiscardHandler), Now: inbox.Now, Nodes: inbox.Nodes}
 	records := shared.New(environment)
@@ -27,7 +27,7 @@ func TestNewNodeReadsEventsOfLastDay(t *testing.T) {
 		requireNoError(t, records.Close())
 	})
 	requireNoError(t, keeper.fill(t.Context()))
-	if list, _ := keeper.After(0, MaxEntries, nil); len(list) != 1 || list[0].Listing != recent[0].String() {
-		t.Errorf("got %v, want the listing that was suspended within the last day", list)
+	if entries, _ := keeper.After(0, MaxEntries, nil); len(entries) != 1 || entries[0].Listing != recentIDs[0].String() {
+		t.Errorf("got %v, want the listing that was suspended within the last day", entries)
 	}
 }

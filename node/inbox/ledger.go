@@ -132,12 +132,12 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 	idsByImport, view, reader := map[*knownImport][]risk.ListingID{}, k.checker.Load(), k.state.Reader()
 	for _, id := range ids {
 		leaf := id.Leaf
-		standing, err := reader.ByID(view.Version, id)
+		detail, err := reader.ByID(view.Version, id)
 		if err != nil {
 			return nil, err
 		}
-		if standing != nil {
-			leaf = standing.Listing.Rev.Leaf
+		if detail != nil {
+			leaf = detail.Listing.Rev.Leaf
 		}
 		imp, err := k.findImport(leaf)
 		if err != nil {
@@ -230,7 +230,7 @@ func (k *Keeper) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) e
 	return k.putEvents(event{id: id, change: change})
 }
 
-// RecordPassedComplaints records complaints that the institution has passed on to the hub for
+// RecordPassedComplaints records complaints that the institution has forwarded to the hub for
 // filing. They must be recorded locally, because the ledger does not show which institution
 // forwarded a complaint.
 func (k *Keeper) RecordPassedComplaints(complaints, listings []string) error {
@@ -247,8 +247,8 @@ func (k *Keeper) RecordPassedComplaints(complaints, listings []string) error {
 
 func productEntryID(product, acquirer string) string { return "product-" + product + "-" + acquirer }
 
-// RecordProductRequest records that the institution has asked the hub for permission to use a product, such as App
-// payment. The ledger does not show such requests.
+// RecordProductRequest records that the institution has asked the hub for permission to use a
+// payment product, such as in-app payment. The ledger does not show such requests.
 func (k *Keeper) RecordProductRequest(product, acquirer string) error {
 	return k.Put(productEntryID(product, acquirer), func(e *apiv1.InboxEntry) bool {
 		e.What, e.Product, e.Acquirer, e.Outcome = "product_asked", product, acquirer, ""
@@ -276,7 +276,7 @@ func (k *Keeper) productEvents(changes []risk.PermitChange, sizes ledgerSizes) (
 const filingTimeout = 7 * 24 * time.Hour
 
 // PassedComplaints returns the complaints recorded by RecordPassedComplaints. It also returns the
-// ids of the listings whose complaints still await filing.
+// ids of the listings whose complaints the hub has yet to file.
 func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
 	complaints, waitingListings = map[risk.ID]bool{}, map[string]bool{}
 	entries, _ := k.After(0, MaxEntries, nil)

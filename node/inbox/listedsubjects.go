@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Watched subjects are the institution's merchants and other customers. Normally each listed
-// subject has a separate inbox entry. If one import lists many of them, they share an entry
-// instead, so that they do not flood the inbox. A subject keeps its separate entry if another
-// import also lists it, or if someone has already acted on the entry.
+// Watched subjects are the institution's merchants and other customers. Normally each blacklisted
+// subject has a separate inbox entry. If one import (a bulk upload of listings) blacklists many
+// subjects, they share an entry instead, so that they do not flood the inbox. A subject keeps its
+// separate entry if another import also lists it, or if someone has already acted on the entry.
 
 // importSubjectsEntryID returns the id of an import's shared entry.
 func importSubjectsEntryID(imp *knownImport) string {
@@ -58,9 +58,9 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 			listingPtrs[i] = &listings[i]
 		}
 		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now))
-		byImport[imp].settlement = byImport[imp].settlement.or(settlementOf(view, key, listings, now))
+		byImport[imp].settlement = byImport[imp].settlement.stricter(subjectSettlement(view, key, listings, now))
 	}
-	merged, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
+	mergedSubjects, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
 	for imp, subjects := range byImport {
 		if err := k.addSubjects(view, imp, subjects.keys); err != nil {
 			return nil, err
@@ -73,23 +73,23 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 			return nil, err
 		}
 		for _, key := range subjects.keys {
-			merged[key] = true
+			mergedSubjects[key] = true
 		}
 		entrySubjects := subjects.keys
 		if k.Get(importSubjectsEntryID(imp)) == nil { // earlier subjects may still have separate entries
 			entrySubjects = slices.Collect(maps.Keys(imp.subjects))
 		}
 		for _, key := range entrySubjects {
-			if e := k.Get(subjectEntryID(key)); e != nil && (merged[key] || !isHandled(e)) {
+			if e := k.Get(subjectEntryID(key)); e != nil && (mergedSubjects[key] || !isHandled(e)) {
 				obsoleteEntryIDs = append(obsoleteEntryIDs, e.Id)
 			}
 		}
 		events = append(events, k.importedSubjectsEvent(view, imp, subjects, hasEnded))
 	}
 	if err := k.putEvents(events...); err != nil || len(obsoleteEntryIDs) == 0 {
-		return merged, err
+		return mergedSubjects, err
 	}
-	return merged, k.shared.Remove(obsoleteEntryIDs...)
+	return mergedSubjects, k.shared.Remove(obsoleteEntryIDs...)
 }
 
 // findSoleImport returns the import that created all of a subject's current listings, along with
@@ -97,25 +97,25 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 // imports.
 func (k *Keeper) findSoleImport(listings []risk.ListingDetail, now int64) (imp *knownImport, newest *risk.ListingDetail, err error) {
 	for i := range listings {
-		standing := &listings[i]
-		if !isShownInInbox(standing, now) {
+		detail := &listings[i]
+		if !isShownInInbox(detail, now) {
 			continue
 		}
-		nextImport, err := k.findImport(standing.Listing.ID.Leaf)
-		if err != nil || imp != nil && nextImport != imp {
+		listingImport, err := k.findImport(detail.Listing.ID.Leaf)
+		if err != nil || imp != nil && listingImport != imp {
 			return nil, nil, err
 		}
-		if imp = nextImport; newest == nil || laterListing(newest.Listing.ID, standing.Listing.ID) == standing.Listing.ID {
-			newest = standing
+		if imp = listingImport; newest == nil || laterListing(newest.Listing.ID, detail.Listing.ID) == detail.Listing.ID {
+			newest = detail
 		}
 	}
 	return imp, newest, nil
 }
 
-// isShownInInbox reports whether a listing is suspended, or is in force against a subject other
-// than a victim.
-func isShownInInbox(standing *risk.ListingDetail, now int64) bool {
-	return standing.ActiveAt(now) && standing.Body.Part != risk.PartVictim || standing.Listing.StateAt(now) == risk.Suspended
+// isShownInInbox reports whether a listing is either suspended or in force. Listings in force do
+// not count if their subject is a victim.
+func isShownInInbox(detail *risk.ListingDetail, now int64) bool {
+	return detail.ActiveAt(now) && detail.Body.Part != risk.PartVictim || detail.Listing.StateAt(now) == risk.Suspended
 }
 
 // addSubjects adds keys to imp.subjects. If the import has an entry but the set was lost in a
@@ -141,7 +141,7 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
 	reader := k.state.Reader()
 	for index := imp.From; index < imp.To; index++ {
-		reports, err := k.readReports(index)
+		reports, err := k.readSummary(index)
 		if err != nil {
 			return err
 		}
@@ -149,14 +149,14 @@ func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
 			continue
 		}
 		for _, id := range reports.ReportedListings {
-			standing, err := reader.ByID(view.Version, id)
+			detail, err := reader.ByID(view.Version, id)
 			if err != nil {
 				return err
 			}
-			if standing == nil || standing.Listing.State.Terminal() {
+			if detail == nil || detail.Listing.State.Terminal() {
 				continue
 			}
-			key := store.Key{Kind: standing.Listing.Item.Kind, Token: standing.Body.Token}
+			key := store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
 			k.mu.Lock()
 			if _, isWatched := k.watched[key]; isWatched {
 				imp.subjects[key] = true
@@ -187,11 +187,11 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 		}
 		clearUndone(e)
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
-		money := settlement{}
+		settlementAdvice := settlement{}
 		if subjects.advice != 0 {
-			e.Advice, money = max(previousAdvice, subjects.advice).String(), settlementIn(e).or(subjects.settlement)
+			e.Advice, settlementAdvice = max(previousAdvice, subjects.advice).String(), entrySettlement(e).stricter(subjects.settlement)
 		}
-		mustAct = money.writeTo(e) || mustAct
+		mustAct = settlementAdvice.writeTo(e) || mustAct
 		if e.Reporter = reporter.String(); reporter == k.reporterID() {
 			e.Reporter = ""
 		}
@@ -269,10 +269,10 @@ func (k *Keeper) hasOpenListings(view *check.View, imp *knownImport) (bool, erro
 	if hasEnded, err := k.hasImportEnded(view, imp); err != nil || !hasEnded {
 		return true, err
 	}
-	reports, err := k.readReports(imp.From)
+	reports, err := k.readSummary(imp.From)
 	if err != nil || reports == nil || len(reports.ReportedListings) == 0 {
 		return true, err
 	}
-	standing, err := k.state.Reader().ByID(view.Version, reports.ReportedListings[0])
-	return standing != nil && standing.Listing.State == risk.Suspended, err
+	detail, err := k.state.Reader().ByID(view.Version, reports.ReportedListings[0])
+	return detail != nil && detail.Listing.State == risk.Suspended, err
 }

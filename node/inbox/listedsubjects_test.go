@@ -32,8 +32,8 @@ func (inbox *testInbox) wantOpenEntries(step string, want ...string) {
 	}
 }
 
-// An import lists 800 customers of the institution with three commands. The first command lists only ten customers, so
-// each of them has a separate entry at first.
+// An import of three commands blacklists 800 of the institution's customers. The first command
+// covers only ten customers, so each of them has a separate entry at first.
 func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(900)
@@ -105,24 +105,24 @@ func TestImportEntryIsClosedByUndo(t *testing.T) {
 			}
 			inbox.wantUndoneBy(id, inbox.Members[0], inbox.Members[0])
 			if action := inbox.Get(id).Action; (action == "hold_funds") != strings.HasPrefix(name, "the institution") {
-				t.Errorf("the entry has the measure %q", action)
+				t.Errorf("got unexpected Action %q", action)
 			}
 		})
 	}
 }
 
 // The hub suspends and resumes the import, and later its listings expire. Each step reopens the same entry.
-func TestImportEntryFollowsItsListings(t *testing.T) {
+func TestImportEntryTracksListingState(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(30)
 	ids := inbox.reportMany(inbox.Members[0], 0, 30)
 	requireNoError(t, inbox.fill(t.Context()))
 	inbox.wantOpenEntries("after the import", "subject_listed new 30")
-	inbox.suspend(risk.ItemSuspend, ids[:10]...)
+	inbox.applyHubOp(risk.ItemSuspend, ids[:10]...)
 	inbox.wantOpenEntries("with 10 of 30 listings suspended", "subject_listed new 30")
-	inbox.suspend(risk.ItemSuspend, ids[10:]...)
+	inbox.applyHubOp(risk.ItemSuspend, ids[10:]...)
 	inbox.wantOpenEntries("with all listings suspended", "subject_suspended new 30")
-	inbox.suspend(risk.ItemResume, ids...)
+	inbox.applyHubOp(risk.ItemResume, ids...)
 	inbox.wantOpenEntries("with all listings resumed", "subject_listed new 30")
 	inbox.At = inbox.At.Add(48 * time.Hour)
 	requireNoError(t, inbox.fill(t.Context()))

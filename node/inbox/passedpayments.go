@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A passed payment is a payment that passed a check before its payee was listed. Normally each
-// payee has one inbox entry for these payments. If one import lists many payees, their payments
-// share an entry instead, so that they do not flood the inbox.
+// A passed payment is a payment that passed a check before its payee was blacklisted (listed).
+// Normally each payee has one inbox entry for these payments. If one import lists many payees,
+// their payments share an entry instead, so that they do not flood the inbox.
 
 type passedPayment struct {
 	*store.Alert
@@ -79,25 +79,25 @@ func (k *Keeper) passedPayments(alerts []store.Alert) (payments []passedPayment,
 		if !isAboutPassedPayment(alert) {
 			continue
 		}
-		standing, err := reader.ByID(view.Version, alert.Listing)
+		detail, err := reader.ByID(view.Version, alert.Listing)
 		if err != nil {
 			return nil, err
 		}
-		if standing == nil {
+		if detail == nil {
 			payments = append(payments, passedPayment{Alert: alert})
 			continue
 		}
-		if standing.Listing.State == risk.Undone {
+		if detail.Listing.State == risk.Undone {
 			continue
 		}
-		p := passedPayment{Alert: alert, reporter: standing.Listing.Reporter.String(), epoch: standing.Body.Epoch, token: standing.Body.Token}
+		p := passedPayment{Alert: alert, reporter: detail.Listing.Reporter.String(), epoch: detail.Body.Epoch, token: detail.Body.Token}
 		if _, ok := isBulk[alert.Listing.Leaf]; !ok {
 			if isBulk[alert.Listing.Leaf], err = k.isBulkCommand(alert.Listing.Leaf); err != nil {
 				return nil, err
 			}
 		}
 		if isBulk[alert.Listing.Leaf] {
-			p.reportedAt = standing.Listing.ReportedAt
+			p.reportedAt = detail.Listing.ReportedAt
 		}
 		payments = append(payments, p)
 	}
@@ -192,8 +192,8 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 // isHandled reports whether someone has taken on or closed an entry, or has acted because of it.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew }
 
-// newEvent returns an event that adds payments to an entry. The payments argument is zero if the
-// entry already includes p. inImportEntry distinguishes an import's shared entry from a payee's
+// newEvent returns an event that adds payments to an entry's payment count. The argument is zero if
+// the entry already counts p. inImportEntry distinguishes an import's shared entry from a payee's
 // entry.
 func (p passedPayment) newEvent(id string, payments uint32, inImportEntry bool) event {
 	return event{id: id, payments: payments, change: func(e *apiv1.InboxEntry) bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If several institutions list a payee, every earlier payment to the payee raises one alert per
-// listing. The inbox still keeps a single entry for the payee, keyed by the first listing, and
+// If several institutions blacklist a payee, every earlier payment to the payee raises one alert
+// per listing. The inbox still keeps a single entry for the payee, keyed by the first listing, and
 // counts each payment once.
 
 // payeeEntry is the entry for the payments to one payee.
@@ -41,11 +41,11 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 		if !isPayee[payee] {
 			continue
 		}
-		current, err := k.currentListings(k.checker.Load(), e.Listings)
+		listings, err := k.currentListings(k.checker.Load(), e.Listings)
 		if err != nil {
 			return nil, err
 		}
-		if len(current) > 0 {
+		if len(listings) > 0 {
 			entriesByPayee[payee] = &payeeEntry{e.Id, slices.Clone(e.Listings)}
 		}
 	}
@@ -53,22 +53,22 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 }
 
 // currentListings returns the listings with these ids that have not ended.
-func (k *Keeper) currentListings(view *check.View, ids []string) (current []*risk.ListingDetail, err error) {
+func (k *Keeper) currentListings(view *check.View, ids []string) (listings []*risk.ListingDetail, err error) {
 	now := max(k.Now().UnixMilli(), view.Time)
 	for _, text := range ids {
 		id, err := risk.ParseItemID(text)
 		if err != nil {
 			return nil, err
 		}
-		standing, err := k.state.Reader().ByID(view.Version, id)
+		detail, err := k.state.Reader().ByID(view.Version, id)
 		if err != nil {
 			return nil, err
 		}
-		if standing != nil && !standing.Listing.StateAt(now).Terminal() {
-			current = append(current, standing)
+		if detail != nil && !detail.Listing.StateAt(now).Terminal() {
+			listings = append(listings, detail)
 		}
 	}
-	return current, nil
+	return listings, nil
 }
 
 // paymentEntriesByListing maps each listing id to the id of the payee entry that includes it.
@@ -152,15 +152,15 @@ func (k *Keeper) indexAlerts(alerts []store.Alert) error {
 	if cursors := k.seenAlerts.firstCursor; cursors == nil || len(cursors) > maxIndexedAlerts {
 		index := alertIndex{maphash.MakeSeed(), map[uint64]uint64{}}
 		for after := uint64(0); after < alerts[0].Cursor; {
-			earlier, _, err := k.alerts.Alerts(after, alertsPerRead)
+			earlierAlerts, _, err := k.alerts.Alerts(after, alertsPerRead)
 			if err != nil {
 				return err
 			}
-			if len(earlier) == 0 {
+			if len(earlierAlerts) == 0 {
 				break
 			}
-			index.add(earlier)
-			after = earlier[len(earlier)-1].Cursor
+			index.add(earlierAlerts)
+			after = earlierAlerts[len(earlierAlerts)-1].Cursor
 		}
 		k.seenAlerts = index
 	}

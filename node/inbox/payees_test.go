@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// alertPayments adds one alert per payment and fills the inbox.
-func (inbox *testInbox) alertPayments(change store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
+// addPaymentAlerts adds one alert per payment and fills the inbox.
+func (inbox *testInbox) addPaymentAlerts(change store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
 	inbox.t.Helper()
 	for _, payment := range payments {
 		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: change, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
@@ -25,7 +25,7 @@ func (inbox *testInbox) onlyPaymentsEntry() *apiv1.InboxEntry {
 	entries, _ := inbox.After(0, MaxEntries, nil)
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What != "payments_passed" && e.What != "payments_cleared" })
 	if len(entries) != 1 {
-		inbox.t.Fatalf("the entries about payments are %v; want one", entries)
+		inbox.t.Fatalf("got payment entries %v, want one", entries)
 	}
 	return entries[0]
 }
@@ -43,15 +43,15 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 		t.Run(fmt.Sprint("restart ", hasRestarted), func(t *testing.T) {
 			inbox := newTestInbox(t, acquirerID)
 			first := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-			inbox.alertPayments(store.Listed, first, risk.StepUp, "T-1", "T-2")
+			inbox.addPaymentAlerts(store.Listed, first, risk.StepUp, "T-1", "T-2")
 			_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateDone, "Li", "")
 			requireNoError(t, err)
 			if hasRestarted {
 				inbox.seenAlerts = alertIndex{}
 			}
 			second := inbox.Report(inbox.Hub, 2, phoneToken(0))
-			inbox.alertPayments(store.Risen, first, risk.HoldFunds, "T-1", "T-2")
-			inbox.alertPayments(store.Listed, second, risk.Deny, "T-1", "T-2", "T-3")
+			inbox.addPaymentAlerts(store.Risen, first, risk.HoldFunds, "T-1", "T-2")
+			inbox.addPaymentAlerts(store.Listed, second, risk.Deny, "T-1", "T-2", "T-3")
 			inbox.wantPaymentsEntry("payments_passed new, 3 payments, 4.0 of [3.0 4.0]")
 			if e := inbox.onlyPaymentsEntry(); e.Advice != "deny" || risk.Token(e.Token.GetToken()) != phoneToken(0) {
 				t.Errorf("the entry lacks the strictest advice or the payee's token: %v", e)
@@ -60,13 +60,13 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 	}
 }
 
-func TestEntryOfPayeeEndsWithItsLastListing(t *testing.T) {
+func TestPayeeEntryIsClearedWithLastListing(t *testing.T) {
 	for _, isTaken := range []bool{false, true} {
 		t.Run(fmt.Sprint("taken ", isTaken), func(t *testing.T) {
 			inbox := newTestInbox(t, acquirerID)
 			first, second := inbox.Report(inbox.Members[0], 2, phoneToken(0)), inbox.Report(inbox.Hub, 2, phoneToken(0))
-			inbox.alertPayments(store.Listed, first, risk.Deny, "T-1")
-			inbox.alertPayments(store.Listed, second, risk.StepUp, "T-1")
+			inbox.addPaymentAlerts(store.Listed, first, risk.Deny, "T-1")
+			inbox.addPaymentAlerts(store.Listed, second, risk.StepUp, "T-1")
 			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
 			wantAfterFirstUndo, wantAfterSecondUndo := "payments_passed new", "payments_cleared done undone"
 			if isTaken {
@@ -85,13 +85,13 @@ func TestEntryOfPayeeEndsWithItsLastListing(t *testing.T) {
 	}
 }
 
-func TestListingAfterAnEndedOneGetsANewEntry(t *testing.T) {
+func TestRelistedPayeeGetsNewEntry(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	first := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-	inbox.alertPayments(store.Listed, first, risk.Deny, "T-1")
+	inbox.addPaymentAlerts(store.Listed, first, risk.Deny, "T-1")
 	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftWithdrawn, first)
 	second := inbox.Report(inbox.Hub, 2, phoneToken(0))
-	inbox.alertPayments(store.Listed, second, risk.Deny, "T-1")
+	inbox.addPaymentAlerts(store.Listed, second, risk.Deny, "T-1")
 	if e := inbox.Get("payments-" + second.String()); e.GetPayments() != 1 || len(e.Listings) != 1 {
 		t.Errorf("the entry of the second listing is %v", e)
 	}

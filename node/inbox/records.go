@@ -102,7 +102,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 		if r.EndsAt <= b.now().UnixMilli() {
 			continue
 		}
-		if e.State == StateNew { // as derived, it cannot overwrite a person's change at another node
+		if e.State == StateNew { // a derived record cannot overwrite a person's change at another node
 			r.IsDerived = true
 		} else {
 			r.ChangedAt = e.AtMs

@@ -5,8 +5,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// releasedEvents returns inbox events for stopped payments that may proceed after a rule change.
-// All payments released by one change share an entry, even if different nodes found them.
+// releasedEvents returns inbox events for payments that a check stopped, and that a later rule
+// change allows to proceed. All payments released by one change share an entry, even if different
+// nodes found them.
 func releasedEvents(alerts []store.Alert) (events []event) {
 	for i := range alerts {
 		alert := &alerts[i]

@@ -23,7 +23,7 @@ func TestReleasedPaymentsShareEntryPerRuleChange(t *testing.T) {
 	addAlerts("rules-8-cd", "rules_replaced", 2)
 	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 	if len(openEntries) != 2 || openEntries[0].Payments != 31 || openEntries[1].Payments != 2 || openEntries[0].RulesVersion != 7 {
-		t.Fatalf("the inbox has %v", openEntries)
+		t.Fatalf("got entries %v, want two, with 31 and 2 payments", openEntries)
 	}
 	if got := inbox.entryState(openEntries[0].Id) + ", " + inbox.entryState(openEntries[1].Id); got != "payments_can_go_on new rule_off, payments_can_go_on new rules_replaced" {
 		t.Error(got)

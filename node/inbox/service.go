@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const maxEntriesPerAnswer = 1_000
+const maxEntriesPerResponse = 1_000
 
 var entryStates = []string{StateNew, StateTaken, StateDone}
 
@@ -28,9 +28,9 @@ func (k *Keeper) ListInbox(ctx context.Context, req *apiv1.ListInboxRequest) (*a
 		return nil, err
 	}
 	k.shared.Refresh(ctx)
-	limit := int(min(req.Limit, maxEntriesPerAnswer))
+	limit := int(min(req.Limit, maxEntriesPerResponse))
 	if limit == 0 {
-		limit = maxEntriesPerAnswer
+		limit = maxEntriesPerResponse
 	}
 	response := &apiv1.ListInboxResponse{}
 	response.Entries, response.More = k.After(req.After, limit, req.States)
@@ -52,7 +52,7 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 	}
 	for after := req.After; ; {
 		changed := k.Changed()
-		entries, hasMore := k.After(after, maxEntriesPerAnswer, req.States)
+		entries, hasMore := k.After(after, maxEntriesPerResponse, req.States)
 		for _, e := range entries {
 			if err := stream.Send(e); err != nil {
 				return err

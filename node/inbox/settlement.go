@@ -14,13 +14,13 @@ type settlement struct {
 	until  int64 // Unix milliseconds; zero if the advice has no fixed end
 }
 
-// settlementOf returns the settlement advice for a watched subject that has the listings in list.
-func settlementOf(view *check.View, key store.Key, list []risk.ListingDetail, now int64) (s settlement) {
-	s.advice, s.until = view.Settlement(key.Kind, key.Token, list, now)
+// subjectSettlement returns the settlement advice for a watched subject with the given listings.
+func subjectSettlement(view *check.View, key store.Key, listings []risk.ListingDetail, now int64) (s settlement) {
+	s.advice, s.until = view.Settlement(key.Kind, key.Token, listings, now)
 	return s
 }
 
-func settlementIn(e *apiv1.InboxEntry) settlement {
+func entrySettlement(e *apiv1.InboxEntry) settlement {
 	advice, _ := risk.ParseAdvice(e.Settlement) // zero if the entry has none
 	return settlement{advice, e.SettlementUntilMs}
 }
@@ -33,8 +33,8 @@ func (s settlement) exceeds(other settlement) bool {
 	return other.until != 0 && (s.until == 0 || s.until > other.until)
 }
 
-// or returns whichever of s and other is stricter or lasts longer.
-func (s settlement) or(other settlement) settlement {
+// stricter returns whichever of s and other is stricter or lasts longer.
+func (s settlement) stricter(other settlement) settlement {
 	if other.exceeds(s) {
 		return other
 	}
@@ -43,9 +43,9 @@ func (s settlement) or(other settlement) settlement {
 
 // writeTo stores s in e. It reports whether s exceeds the advice that e had before.
 func (s settlement) writeTo(e *apiv1.InboxEntry) bool {
-	exceeds := s.exceeds(settlementIn(e))
+	isStricter := s.exceeds(entrySettlement(e))
 	if e.Settlement, e.SettlementUntilMs = "", s.until; s.advice != 0 {
 		e.Settlement = s.advice.String()
 	}
-	return exceeds
+	return isStricter
 }

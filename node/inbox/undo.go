@@ -39,7 +39,7 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	return report
 }
 
-// hasMeasure reports whether the institution's published feedback on the listing names a measure
+// hasMeasure reports whether the institution's published feedback on the listing mentions a measure
 // that must be reversed. Merely observing a subject needs no reversal.
 func (undone undoneReport) hasMeasure() bool { return undone.measure > risk.Observe }
 
@@ -65,25 +65,25 @@ func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.O
 	view, reader, ownID := k.checker.Load(), k.state.Reader(), k.reporterID()
 	var complaints []risk.ID
 	paymentEntries := k.paymentEntriesByListing()
-	changedListings, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(params.Reporter, author)
+	changedCount, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(params.Reporter, author)
 	undone.undoLeaf = sizes.sizeBefore
 	for i, id := range params.Listings {
-		isMadeInRange := params.From <= id.Leaf && id.Leaf < params.To
-		if i >= len(outcomes) || outcomes[i].Status == risk.Refused || !isMadeInRange && outcomes[i].Status != risk.StatusRestored {
+		isCreatedInRange := params.From <= id.Leaf && id.Leaf < params.To
+		if i >= len(outcomes) || outcomes[i].Status == risk.Refused || !isCreatedInRange && outcomes[i].Status != risk.StatusRestored {
 			continue
 		}
 		k.undoneReports[id] = undone
 		if outcomes[i].Status != risk.Unchanged {
-			changedListings++
+			changedCount++
 		}
-		standing, err := reader.ByID(view.Version, id)
+		detail, err := reader.ByID(view.Version, id)
 		if err != nil {
 			return nil, err
 		}
-		if standing != nil && !standing.Listing.Dispute.Complaint.IsZero() {
-			complaints = append(complaints, standing.Listing.Dispute.Complaint)
+		if detail != nil && !detail.Listing.Dispute.Complaint.IsZero() {
+			complaints = append(complaints, detail.Listing.Dispute.Complaint)
 		}
-		if !isMadeInRange {
+		if !isCreatedInRange {
 			continue
 		}
 		imp, err := k.findImport(id.Leaf)
@@ -109,9 +109,9 @@ func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.O
 		}
 		events = append(events, listingEvents...)
 	}
-	if params.Reporter == ownID && author != ownID && changedListings > 0 {
+	if params.Reporter == ownID && author != ownID && changedCount > 0 {
 		events = append(events, sizes.newEvent(fmt.Sprintf("reports-undone-%d-%d", params.From, params.To), func(e *apiv1.InboxEntry) bool {
-			e.What, e.UndoFrom, e.UndoTo, e.Count = "reports_undone", params.From, params.To, e.Count+changedListings
+			e.What, e.UndoFrom, e.UndoTo, e.Count = "reports_undone", params.From, params.To, e.Count+changedCount
 			return true
 		}))
 	}
@@ -137,10 +137,9 @@ func stricterAction(action string, measure risk.Advice) string {
 	return max(previous, measure).String()
 }
 
-// closeListingEntries returns events for up to two entries of an undone listing: the entry for
-// payments to its subject and, if this institution reported the listing, the entry for the listing
-// itself. paymentsID identifies the payments entry. If it is empty, the id is derived from the
-// listing.
+// closeListingEntries returns events for the two entries that an undone listing may have: one for
+// the payments to its subject, and one for the listing itself. paymentsID is the id of the former;
+// if empty, it is derived from the listing id.
 func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
 	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
 		if undone.measure, err = k.state.Reader().LatestMeasure(view.Version, id, k.reporterID()); err != nil {
@@ -200,13 +199,13 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 		}
 		undone, ok := k.undoneReports[id]
 		if !ok {
-			n := slices.IndexFunc(listings, func(standing risk.ListingDetail) bool {
-				return standing.Listing.ID == id && standing.Listing.State == risk.Undone
+			i := slices.IndexFunc(listings, func(detail risk.ListingDetail) bool {
+				return detail.Listing.ID == id && detail.Listing.State == risk.Undone
 			})
-			if n < 0 {
+			if i < 0 {
 				continue
 			}
-			undone = k.newUndoneReport(listings[n].Listing.Reporter, risk.ID{})
+			undone = k.newUndoneReport(listings[i].Listing.Reporter, risk.ID{})
 			undone.undoneBy = "" // unknown, because k.undoneReports lacks the report
 		}
 		measure, err := k.state.Reader().LatestMeasure(view.Version, id, k.reporterID())
@@ -231,9 +230,8 @@ func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) boo
 	return closeUnlessActed(e, undone.hasMeasure())
 }
 
-// closeUndoSuggestions returns events that close the entries that suggested this undo, such as a
-// warning about a faulty import. If the undo spans several commands, only the last command closes
-// them.
+// closeUndoSuggestions returns events to close any entries suggesting this undo, such as a warning
+// about a faulty import. If the undo spans several commands, only the last command closes them.
 func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
@@ -259,8 +257,8 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, si
 	return events, nil
 }
 
-// haveListingsEnded reports whether the last listing created by each of the commands at indexes has
-// ended. A command that this node lacks counts as ended.
+// haveListingsEnded reports whether the listings of the commands at indexes have ended. It checks
+// only the last listing that each command created. A command that this node lacks counts as ended.
 func (k *Keeper) haveListingsEnded(indexes ...uint64) (bool, error) {
 	view := k.checker.Load()
 	for _, index := range indexes {
@@ -275,8 +273,8 @@ func (k *Keeper) haveListingsEnded(indexes ...uint64) (bool, error) {
 			if s := leaf.Outcomes[i].Status; s != risk.Created && s != risk.CreatedParallel {
 				continue
 			}
-			standing, err := k.state.Reader().ByID(view.Version, risk.ListingID{Leaf: index, Item: uint16(i)})
-			if err != nil || standing != nil && !standing.Listing.State.Terminal() {
+			detail, err := k.state.Reader().ByID(view.Version, risk.ListingID{Leaf: index, Item: uint16(i)})
+			if err != nil || detail != nil && !detail.Listing.State.Terminal() {
 				return false, err
 			}
 			break

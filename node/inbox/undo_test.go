@@ -27,7 +27,7 @@ type testInbox struct {
 	alerts []store.Alert
 }
 
-func (inbox *testInbox) Alerts(after uint64, _ int) (list []store.Alert, lost uint64, err error) {
+func (inbox *testInbox) Alerts(after uint64, _ int) (entries []store.Alert, lost uint64, err error) {
 	return inbox.alerts[min(after, uint64(len(inbox.alerts))):], 0, nil
 }
 
@@ -116,8 +116,8 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 	}{
 		{"nobody has acted", func(*testInbox, risk.ListingID) {}, closed},
 		{"Li has taken the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateTaken, "") }, reopened},
-		{"Li has settled the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateDone, "confirmed") }, reopened},
-		{"Li has settled the entry, and the listing was revised", func(inbox *testInbox, _ risk.ListingID) {
+		{"Li has closed the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateDone, "confirmed") }, reopened},
+		{"Li has closed the entry, and the listing was revised", func(inbox *testInbox, _ risk.ListingID) {
 			inbox.handleSubject(0, StateDone, "confirmed")
 			inbox.Report(inbox.Members[0], 1, phoneToken(0))
 			requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
@@ -188,9 +188,10 @@ func (inbox *testInbox) handleSubject(i int, state, result string) {
 	requireNoError(inbox.t, err)
 }
 
-// Li holds money because of a wrong listing, which is then undone. Before Li releases the money,
-// the listing is made and undone a second time. Each undo must reopen the entry until Li closes it.
-func TestMeasureIsReportedUntilReversed(t *testing.T) {
+// Li, a member of staff, freezes money because of a false listing, which is then undone. Before Li
+// releases the money, the listing is made and undone a second time. Each undo must reopen the entry
+// until Li closes it.
+func TestUndoReopensEntryUntilMeasureIsReversed(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
 	for i := range 2 {
@@ -201,7 +202,7 @@ func TestMeasureIsReportedUntilReversed(t *testing.T) {
 		}
 		inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id)
 		if got := inbox.entryState(phoneEntryID(0)); got != "subject_cleared new undone" {
-			t.Errorf("mistake %d: %q", i+1, got)
+			t.Errorf("undo %d: got %q, want a reopened entry", i+1, got)
 		}
 	}
 	inbox.handleSubject(0, StateDone, "") // Li has released the money
@@ -235,7 +236,7 @@ func TestSubjectListedByOthersStaysListedAfterUndo(t *testing.T) {
 }
 
 // Undoing a payee's listing closes the entry for earlier payments, unless someone has taken it.
-func TestUndoClosesEntriesOfPayments(t *testing.T) {
+func TestUndoClosesPaymentEntries(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
 	for i := range 2 {
@@ -276,9 +277,9 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 	if got := inbox.entryState("report-" + ids[0].String()); got != "report_suspended done undone" {
 		t.Errorf("the entry of a suspended listing: %q", got)
 	}
-	list, _ := inbox.After(0, MaxEntries, []string{StateNew})
-	if len(list) != 2 { // the second entry reports the loss of weight
-		t.Errorf("open entries: %v", list)
+	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
+	if len(entries) != 2 { // the second entry reports the loss of weight
+		t.Errorf("open entries: %v", entries)
 	}
 	e := inbox.Get(fmt.Sprintf("reports-undone-%d-%d", from, to))
 	if e == nil || e.Count != 6 || e.State != StateNew {
@@ -318,7 +319,7 @@ func TestUndoneImportMakesOneWeightEntry(t *testing.T) {
 	}
 }
 
-// Each import lists so few subjects that every subject has its own entry.
+// The imports are small enough that every subject gets a separate entry.
 func TestUndoClosesThousandsOfEntries(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	const imports, phonesPerImport = 100, maxSeparateEntries
@@ -339,7 +340,8 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 	}
 }
 
-// reportWithTier makes the first member list a phone. The tier is the strength of the evidence.
+// reportWithTier makes the first member blacklist a phone. The tier is the strength of the
+// evidence.
 func (inbox *testInbox) reportWithTier(tier risk.Tier) risk.ListingID {
 	inbox.t.Helper()
 	data, err := (&risk.ListingBody{Token: phoneToken(0), Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: tier}).Encode()
@@ -393,9 +395,9 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 			inbox.Apply(inbox.Hub, &risk.Listings{}, items, bodies)
 		}
 		requireNoError(t, inbox.fill(t.Context()))
-		list, _ := inbox.After(0, MaxEntries, []string{StateNew})
-		if entryKind := map[risk.ItemOp]string{risk.ItemSuspend: "report_suspended", risk.ItemResume: "report_resumed"}[op]; len(list) != 1 || list[0].What != entryKind || list[0].Count != uint32(len(phones)) {
-			t.Errorf("%s: %v", entryKind, list)
+		entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
+		if entryKind := map[risk.ItemOp]string{risk.ItemSuspend: "report_suspended", risk.ItemResume: "report_resumed"}[op]; len(entries) != 1 || entries[0].What != entryKind || entries[0].Count != uint32(len(phones)) {
+			t.Errorf("%s: %v", entryKind, entries)
 		}
 	}
 	var ids []risk.ListingID
@@ -408,8 +410,8 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 	}
 }
 
-// An import lists the payees of 60 recent payments. The payments share one entry, even though their
-// alerts arrive in two batches. The entry that Li has already taken stays separate.
+// An import blacklists the payees of 60 recent payments. The payments share one entry, even though
+// their alerts arrive in two batches. The entry that Li has already taken stays separate.
 func TestPaymentsOfImportShareEntry(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	correctListing := inbox.Report(inbox.Members[0], 2, phoneToken(1_000))
@@ -427,17 +429,17 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	addAlerts(correctListing, itemID(first, 0), itemID(first, 1))
 	_, err := inbox.Handle("payments-"+first.String(), StateTaken, "Li", "")
 	requireNoError(t, err)
-	var rest []risk.ListingID
+	var remainingIDs []risk.ListingID
 	for i := 1; i < 60; i++ {
-		rest = append(rest, itemID(first, i))
+		remainingIDs = append(remainingIDs, itemID(first, i))
 	}
-	addAlerts(rest...)
+	addAlerts(remainingIDs...)
 	id := importPaymentsEntryID(inbox.Members[0].ID.String(), inbox.At.UnixMilli())
 	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken})
 	if e := inbox.Get(id); len(openEntries) != 3 || e == nil || e.Payments != 60 || e.UndoFrom != first.Leaf || e.UndoTo != first.Leaf+1 {
 		t.Fatalf("%d open entries; the entry of the import is %v", len(openEntries), e)
 	}
-	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, append(rest, first)...)
+	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, append(remainingIDs, first)...)
 	for entry, want := range map[string]string{id: "payments_cleared done undone", "payments-" + first.String(): "payments_cleared new undone", "payments-" + correctListing.String(): "payments_passed new"} {
 		if got := inbox.entryState(entry); got != want {
 			t.Errorf("%s: %q, want %q", entry, got, want)
@@ -451,7 +453,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 }
 
-func TestEntryNamesAuthorOfUndoThatArrivesDuringFill(t *testing.T) {
+func TestUndoDuringFillRecordsAuthor(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))

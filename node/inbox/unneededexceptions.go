@@ -28,10 +28,10 @@ func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	if k.Get(exceptionsEntryID).GetCount() == count {
 		return nil, nil
 	}
-	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(exception *apiv1.InboxEntry) bool {
-		hasMoreExceptions := count > exception.Count
-		if exception.What, exception.Count = "exceptions_unneeded", count; count == 0 {
-			exception.State = StateDone
+	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(e *apiv1.InboxEntry) bool {
+		hasMoreExceptions := count > e.Count
+		if e.What, e.Count = "exceptions_unneeded", count; count == 0 {
+			e.State = StateDone
 		}
 		return hasMoreExceptions
 	})}, nil

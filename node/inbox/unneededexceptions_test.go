@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Four phones are listed by mistake. The institution's exceptions allow three of them and deny the
-// fourth. A fifth exception allows an unlisted phone.
+// Four phones are blacklisted by mistake. The institution's exceptions allow three of them and deny
+// the fourth. A fifth exception allows an unlisted phone.
 func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	ids := inbox.reportMany(inbox.Members[0], 0, 4)
@@ -33,7 +33,7 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	requireNoError(t, err)
 	wantEntry("after the entry was closed", "exceptions_unneeded done", 1)
 	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftError, ids[1])
-	wantEntry("after another listing was lifted as an error", "exceptions_unneeded new", 2)
+	wantEntry("after another listing was lifted as a false report", "exceptions_unneeded new", 2)
 	requireNoError(t, inbox.checker.SetOverrides(exceptions[2:]))
 	wantEntry("after both exceptions were removed", "exceptions_unneeded done", 0)
 }

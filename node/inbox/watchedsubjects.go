@@ -182,17 +182,17 @@ func (k *Keeper) watch(req *apiv1.WatchSubjectsRequest, kind risk.Kind) (int, er
 // removes the subjects of every kind. total is the final size of the new list, including subjects
 // that later requests will add.
 func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) ([]shared.Record, error) {
-	otherSubjects := 0
+	otherKindsCount := 0
 	var changes []shared.Record
 	for listKind, list := range k.watchLists {
 		switch {
 		case kind == 0:
 			changes = append(changes, shared.Record{ID: recordID{listKind, k.nextListTime(list), k.ID.String(), 0}.String()})
 		case kind != listKind:
-			otherSubjects += list.subjectCount
+			otherKindsCount += list.subjectCount
 		}
 	}
-	if uint64(otherSubjects)+min(total, maxWatched+1) > maxWatched {
+	if uint64(otherKindsCount)+min(total, maxWatched+1) > maxWatched {
 		return nil, errTooManyWatched
 	}
 	for r := range k.watchedSet.All() {
@@ -245,7 +245,7 @@ func (k *Keeper) scheduleListedSubjects() {
 
 // subjectChanges holds the watched subjects whose listings have changed.
 type subjectChanges struct {
-	epochs     map[store.Key]risk.Epoch // watch adds the subjects in req to the watch list for kind. If req.Anew is set, the subjects replace the list instead. watch returns the new size of the list.
+	epochs     map[store.Key]risk.Epoch // the token epoch of each subject
 	ledgerSize uint64                   // changes by later commands are not included
 }
 
@@ -277,13 +277,13 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 		}
 		return err
 	}
-	merged, err := k.mergeSubjects(view, changedSubjects, now)
+	mergedSubjects, err := k.mergeSubjects(view, changedSubjects, now)
 	if err != nil {
 		return retryLater(err)
 	}
 	var events []event
 	for key, epoch := range changedSubjects {
-		if merged[key] {
+		if mergedSubjects[key] {
 			continue
 		}
 		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
@@ -317,16 +317,16 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 	entryKind, mostSevere, newest := "", (*risk.ListingDetail)(nil), risk.ListingID{}
 	listingPtrs := make([]*risk.ListingDetail, len(listings))
 	for i := range listings {
-		standing := &listings[i]
-		listingPtrs[i] = standing
+		detail := &listings[i]
+		listingPtrs[i] = detail
 		switch {
-		case standing.ActiveAt(now) && standing.Body.Part != risk.PartVictim:
-			if entryKind != "subject_listed" || standing.Listing.Item.Level < mostSevere.Listing.Item.Level {
-				entryKind, mostSevere = "subject_listed", standing
+		case detail.ActiveAt(now) && detail.Body.Part != risk.PartVictim:
+			if entryKind != "subject_listed" || detail.Listing.Item.Level < mostSevere.Listing.Item.Level {
+				entryKind, mostSevere = "subject_listed", detail
 			}
-			newest = laterListing(newest, standing.Listing.ID)
-		case standing.Listing.StateAt(now) == risk.Suspended && entryKind == "":
-			entryKind, mostSevere = "subject_suspended", standing
+			newest = laterListing(newest, detail.Listing.ID)
+		case detail.Listing.StateAt(now) == risk.Suspended && entryKind == "":
+			entryKind, mostSevere = "subject_suspended", detail
 		}
 	}
 	id := subjectEntryID(key)
@@ -347,7 +347,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
 		before := subjectState{e.What, e.Listing}
 		previousNewest, _ := risk.ParseItemID(cmp.Or(e.NewestListing, e.Listing)) // zero for a new entry
-		adviceBefore, _ := risk.ParseAdvice(e.Advice)
+		previousAdvice, _ := risk.ParseAdvice(e.Advice)
 		advice := risk.Advice(0)
 		if mostSevere == nil {
 			e.What = "subject_cleared"
@@ -361,9 +361,9 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Advice, e.NewestListing = advice.String(), laterListing(previousNewest, newest).String()
 		}
 		hasChanged := before != subjectState{e.What, e.Listing}
-		delaysMore := settlementOf(view, key, listings, now).writeTo(e)
-		mustAct := hasChanged || delaysMore || laterListing(previousNewest, newest) != previousNewest || advice > adviceBefore
-		if !hasChanged && advice == adviceBefore {
+		isSettlementStricter := subjectSettlement(view, key, listings, now).writeTo(e)
+		mustAct := hasChanged || isSettlementStricter || laterListing(previousNewest, newest) != previousNewest || advice > previousAdvice
+		if !hasChanged && advice == previousAdvice {
 			return mustAct
 		}
 		if clearUndone(e); measure > risk.Observe {

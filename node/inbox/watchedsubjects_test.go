@@ -45,11 +45,11 @@ func (watcher *testWatcher) restart() {
 }
 
 // newTokens returns count consecutive tokens, starting at from.
-func newTokens(from, count int) (list []*apiv1.AskedToken) {
+func newTokens(from, count int) (tokens []*apiv1.AskedToken) {
 	for i := range count {
-		list = append(list, &apiv1.AskedToken{Epoch: 1, Token: binary.BigEndian.AppendUint64(make([]byte, 8), uint64(from+i))})
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: 1, Token: binary.BigEndian.AppendUint64(make([]byte, 8), uint64(from+i))})
 	}
-	return list
+	return tokens
 }
 
 func TestReplacingOneKindKeepsOtherKindsWatched(t *testing.T) {
@@ -85,7 +85,7 @@ func TestReplacingOneKindKeepsOtherKindsWatched(t *testing.T) {
 
 // Adding subjects must not rewrite the whole list, which would be slow for long lists. Adding them
 // one at a time must not create one record per subject.
-func TestAddedSubjectsAreWrittenSeparately(t *testing.T) {
+func TestAddingSubjectsCreatesFewRecords(t *testing.T) {
 	watcher := newTestWatcher(t)
 	subjectsPerRequest := maxRecordSubjects + 10
 	for i := range 3 {
@@ -109,7 +109,7 @@ func TestAddedSubjectsAreWrittenSeparately(t *testing.T) {
 
 // An earlier release stored the subjects in a separate file. The file may be truncated, here in the
 // middle of the third subject.
-func TestSubjectsOfOlderReleaseAreWatched(t *testing.T) {
+func TestLegacyWatchedFileIsMigrated(t *testing.T) {
 	watcher := newTestWatcher(t)
 	var data []byte
 	for _, token := range newTokens(0, 3) {

@@ -21,8 +21,8 @@ const (
 )
 
 // needsDelivery reports whether the institution's answer to a question must be sent to the hub. A
-// "yes" is sent repeatedly until the hub decides, because the hub can report a refusal only in its
-// response to such a call. A "no" is sent only if it retracts a "yes".
+// "yes" is resent until the hub decides, because the hub can report a refusal only in a response. A
+// "no" is sent only if it retracts a "yes".
 func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
 }
@@ -64,12 +64,12 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv
 		}
 	}
 	for part := range slices.Chunk(answers, maxLinksPerCall) {
-		sent := &apiv1.LinkList{}
+		request := &apiv1.LinkList{}
 		for _, link := range part {
-			sent.Links = append(sent.Links, &apiv1.MerchantLink{Id: link.Id, State: link.State, Merchant: link.Merchant, Acquirer: link.Acquirer,
+			request.Links = append(request.Links, &apiv1.MerchantLink{Id: link.Id, State: link.State, Merchant: link.Merchant, Acquirer: link.Acquirer,
 				CaseListing: link.CaseListing, AnsweredMs: link.AnsweredMs})
 		}
-		results, err := k.send(ctx, hub, sent)
+		results, err := k.send(ctx, hub, request)
 		if err == nil {
 			err = k.saveResults(results)
 		}
@@ -80,8 +80,8 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv
 	return hub, nil
 }
 
-// send passes answers to the node hub. A nil hub means that the local node itself belongs to the
-// hub.
+// send sends answers to the given hub node. If hub is nil, the local node belongs to the hub and
+// receives them itself.
 func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()

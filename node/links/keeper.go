@@ -3,7 +3,7 @@
 // code but not the number, the institution is asked whether the number belongs to the case. A "yes" goes to the hub,
 // which enters the link into the ledger; see [risk.LinkOrigin].
 //
-//   - keeper.go: the parts of the feature, and its background work
+//   - keeper.go: the Keeper and its background work
 //   - merchants.go: the institution's merchants with their credit codes
 //   - questions.go: creates questions, and updates them when listings change
 //   - records.go: stores questions and requests, and creates their entries in the inbox
@@ -56,7 +56,7 @@ type Keeper struct {
 	links     *shared.Set
 
 	onboarded chan merchant // merchants from onboarding checks; dropped if the channel is full
-	dropped   atomic.Uint64 // number of dropped merchants that were not logged yet
+	dropped   atomic.Uint64 // number of merchants dropped since the last warning
 
 	mustSearch     atomic.Bool   // listings of credit codes have changed since the last search
 	wakeSignal     chan struct{} // wakes Run; has capacity 1
@@ -71,8 +71,9 @@ const (
 	updateInterval = time.Minute
 	// searchInterval is the longest time between two searches of all merchants.
 	searchInterval = time.Hour
-	// After each round, Run pauses for pauseFactor times the round's duration, within minPause and updateInterval.
-	// This keeps a long import of listings from slowing down checks.
+	// After each update, Run pauses pauseFactor times as long as the update took, but at least
+	// minPause and at most updateInterval. This keeps a long import of listings from slowing down
+	// checks.
 	pauseFactor, minPause = 10, 100 * time.Millisecond
 )
 
@@ -90,9 +91,9 @@ func Open(e *env.Env, records *shared.Store, state State, checker *check.Checker
 	return k, err
 }
 
-func signal(to chan struct{}) {
+func signal(ch chan struct{}) {
 	select {
-	case to <- struct{}{}:
+	case ch <- struct{}{}:
 	default: // a signal is pending
 	}
 }
@@ -122,7 +123,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer updates.Stop()
 	defer searches.Stop()
 	for {
-		began := time.Now()
+		start := time.Now()
 		err := k.update()
 		if k.mustSearch.Swap(false) {
 			if searchErr := k.searchAll(ctx); searchErr != nil {
@@ -133,7 +134,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil && !errors.Is(err, check.ErrEmpty) && !errors.Is(err, check.ErrGone) {
 			k.Log.Warn("cannot update the questions about merchants that have moved; the node tries again", "error", err)
 		}
-		if len(k.onboarded) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(began), updateInterval))) {
+		if len(k.onboarded) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(start), updateInterval))) {
 			return nil
 		}
 		select {

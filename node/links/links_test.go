@@ -92,13 +92,13 @@ func newTestHub(t *testing.T) *testHub {
 	return &testHub{k, t, ledger, risk.ListingID{Leaf: ledger.Store.Head().Size - 1, Item: 1}}
 }
 
-// pass sends the hub an answer from the acquirer bolt, and returns the state and the reason in the
+// sendAnswer sends the hub an answer from the acquirer bolt, and returns the state and the reason in the
 // hub's response.
-func (h *testHub) pass(answer string, number byte, acquirer string, source risk.ListingID, at int64) string {
+func (h *testHub) sendAnswer(answer string, number byte, acquirer string, source risk.ListingID, answeredAt int64) string {
 	h.t.Helper()
 	token := risk.Token{number}
 	results, err := h.receive(h.t.Context(), "bolt", &apiv1.LinkList{Links: []*apiv1.MerchantLink{
-		{State: answer, Merchant: &apiv1.AskedToken{Epoch: 1, Token: token[:]}, Acquirer: acquirer, CaseListing: source.String(), AnsweredMs: at}}})
+		{State: answer, Merchant: &apiv1.AskedToken{Epoch: 1, Token: token[:]}, Acquirer: acquirer, CaseListing: source.String(), AnsweredMs: answeredAt}}})
 	switch {
 	case err != nil:
 		return status.Code(err).String()
@@ -111,14 +111,14 @@ func (h *testHub) pass(answer string, number byte, acquirer string, source risk.
 func TestHubVerifiesRequests(t *testing.T) {
 	h := newTestHub(t)
 	for name, test := range map[string]struct{ got, want string }{
-		"own code":               {h.pass("yes", 2, "0203", h.source, 1), "yes"},
-		"unknown code":           {h.pass("yes", 3, "0999", h.source, 1), "yes"},
-		"code of another member": {h.pass("yes", 4, "0102", h.source, 1), "refusednot_your_merchant"},
-		"number of the case":     {h.pass("yes", 1, "0203", h.source, 1), "refusedalready_listed"},
-		"no credit code":         {h.pass("yes", 5, "0203", risk.ListingID{Leaf: h.source.Leaf}, 1), "refusedno_case"},
-		"case is not here yet":   {h.pass("yes", 5, "0203", risk.ListingID{Leaf: 99}, 1), "later"},
-		"whole number as code":   {h.pass("yes", 5, "0203/77", h.source, 1), "InvalidArgument"},
-		"no without earlier yes": {h.pass("no", 6, "0203", h.source, 1), "no"},
+		"own code":                    {h.sendAnswer("yes", 2, "0203", h.source, 1), "yes"},
+		"unknown code":                {h.sendAnswer("yes", 3, "0999", h.source, 1), "yes"},
+		"code of another member":      {h.sendAnswer("yes", 4, "0102", h.source, 1), "refusednot_your_merchant"},
+		"number already in case":      {h.sendAnswer("yes", 1, "0203", h.source, 1), "refusedalready_listed"},
+		"source is not a credit code": {h.sendAnswer("yes", 5, "0203", risk.ListingID{Leaf: h.source.Leaf}, 1), "refusedno_case"},
+		"case not replicated yet":     {h.sendAnswer("yes", 5, "0203", risk.ListingID{Leaf: 99}, 1), "later"},
+		"merchant number as code":     {h.sendAnswer("yes", 5, "0203/77", h.source, 1), "InvalidArgument"},
+		"no without a previous yes":   {h.sendAnswer("no", 6, "0203", h.source, 1), "no"},
 	} {
 		if test.got != test.want {
 			t.Errorf("%s: got %s, want %s", name, test.got, test.want)
@@ -126,28 +126,28 @@ func TestHubVerifiesRequests(t *testing.T) {
 	}
 	requests := h.selectLinks(nil)
 	if len(requests) != 2 || requests[0].IsOwnCode == requests[1].IsOwnCode {
-		t.Fatalf("the hub has %v", requests)
+		t.Fatalf("got requests %v, want two, of which one has IsOwnCode", requests)
 	}
-	if h.pass("no", 3, "0999", h.source, 2); h.pass("yes", 3, "0999", h.source, 1) != "no" {
-		t.Error("a late copy of a yes has replaced the no that took it back")
+	if h.sendAnswer("no", 3, "0999", h.source, 2); h.sendAnswer("yes", 3, "0999", h.source, 1) != "no" {
+		t.Error("a delayed yes overwrote the no that retracted it")
 	}
 	h.ledger.At = h.ledger.At.Add(2 * time.Hour)
-	if got := h.pass("yes", 7, "0203", h.source, 1); got != "refusedno_case" {
+	if got := h.sendAnswer("yes", 7, "0203", h.source, 1); got != "refusedno_case" {
 		t.Errorf("the case has expired, and the request is %s", got)
 	}
 	if err := h.update(); err != nil || len(h.selectLinks(nil)) != 0 {
-		t.Errorf("requests are left after the end of their case: %v", err)
+		t.Errorf("got error %v or remaining requests after the case expired, want neither", err)
 	}
 }
 
-func TestNewRequestShowsThatAnEarlierLinkHasEnded(t *testing.T) {
+func TestNewRequestKeepsReasonOfEndedLink(t *testing.T) {
 	h := newTestHub(t)
-	h.pass("yes", 2, "0203", h.source, 1)
-	ended := h.selectLinks(nil)[0]
-	ended.State, ended.Reason = stateEnded, "link_ended"
-	requireNoError(t, h.save(ended, byThisNode))
+	h.sendAnswer("yes", 2, "0203", h.source, 1)
+	endedLink := h.selectLinks(nil)[0]
+	endedLink.State, endedLink.Reason = stateEnded, "link_ended"
+	requireNoError(t, h.save(endedLink, byThisNode))
 	for i, answer := range []string{"yes", "no", "yes"} {
-		h.pass(answer, 2, "0203", h.source, int64(2+i))
+		h.sendAnswer(answer, 2, "0203", h.source, int64(2+i))
 		requireNoError(t, h.update())
 		if got := h.selectLinks(nil)[0]; got.State != answer || got.Reason != "link_ended" {
 			t.Fatalf("after answer %d, the hub has %v", i+1, got)
@@ -155,7 +155,7 @@ func TestNewRequestShowsThatAnEarlierLinkHasEnded(t *testing.T) {
 	}
 }
 
-func TestOnboardingCheckAsksWithoutAllocation(t *testing.T) {
+func TestRecordOnboardingCreatesQuestionWithoutAllocating(t *testing.T) {
 	h := newTestHub(t)
 	query := &check.Query{Subjects: []check.Subject{
 		{Kind: risk.KindMerchant, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Epoch: 1, Token: risk.Token{2}}}},

@@ -18,9 +18,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// merchant holds the tokens (keyed hashes) of a merchant's number and credit code, and the code of
-// its acquirer. It has no pointers, so that a check can queue it without an allocation. In a
-// record, it is encoded as follows:
+// merchant holds the tokens (keyed hashes) of a merchant's number and credit code (its company
+// registration number), and the code of its acquirer. It has no pointers, so that a check can queue
+// it without an allocation. In a record, it is encoded as follows:
 //
 //	4 bytes   epoch of the tokens
 //	16 bytes  token of the merchant number
@@ -87,16 +87,16 @@ func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	}
 }
 
-// saveWatched adds watched merchants. If replaces is true, it atomically removes all previously
+// saveWatched adds watched merchants. If replaceAll is true, it atomically removes all previously
 // watched merchants too.
-func (k *Keeper) saveWatched(list []merchant, replaces bool) error {
+func (k *Keeper) saveWatched(merchants []merchant, replaceAll bool) error {
 	return k.merchants.Change(func() (changes []shared.Record, _ error) {
 		for r := range k.merchants.All() {
-			if replaces && strings.HasPrefix(r.ID, watchedPrefix) {
+			if replaceAll && strings.HasPrefix(r.ID, watchedPrefix) {
 				changes = append(changes, shared.Record{ID: r.ID, IsRemoved: true})
 			}
 		}
-		for part := range slices.Chunk(list, merchantsPerRecord) {
+		for part := range slices.Chunk(merchants, merchantsPerRecord) {
 			var data []byte
 			for i := range part {
 				data = part[i].appendTo(data)
@@ -119,11 +119,11 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	m.setAcquirer(serving.AcquirerAsWritten(q, number))
 	for _, code := range q.Subjects[company].Asked {
 		numbers := q.Subjects[number].Asked // each epoch's first token is the form used in listings
-		at := slices.IndexFunc(numbers, func(a risk.TokenLookup) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
-		if at < 0 || code.Kind != risk.KindCompany {
+		i := slices.IndexFunc(numbers, func(a risk.TokenLookup) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
+		if i < 0 || code.Kind != risk.KindCompany {
 			continue
 		}
-		m.epoch, m.number, m.company = code.Epoch, numbers[at].Token, code.Token
+		m.epoch, m.number, m.company = code.Epoch, numbers[i].Token, code.Token
 		select {
 		case k.onboarded <- m:
 		default:
@@ -136,16 +136,16 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 // onlySubject returns the index of q's only subject of the given kind. It returns -1 if there is
 // none, or more than one.
 func onlySubject(q *check.Query, kind risk.Kind) int {
-	found := -1
+	index := -1
 	for i := range q.Subjects {
 		if q.Subjects[i].Kind == kind {
-			if found >= 0 {
+			if index >= 0 {
 				return -1
 			}
-			found = i
+			index = i
 		}
 	}
-	return found
+	return index
 }
 
 // saveOnboarded saves the queued merchants, and creates questions about them. The caller must hold k.mu.
@@ -153,18 +153,18 @@ func (k *Keeper) saveOnboarded() error {
 	if n := k.dropped.Swap(0); n > 0 {
 		k.Log.Warn("checks for onboarding came too quickly, so some merchants are not compared with cases; name them with risknet inbox watch", "merchants", n)
 	}
-	var list []merchant
+	var merchants []merchant
 	var records []shared.Record
 	endsAt := k.Now().Add(OnboardedRetention).UnixMilli()
 	for range len(k.onboarded) {
 		m := <-k.onboarded
 		m.setAcquirer(normaliseAcquirer(m.acquirerCode()))
-		list = append(list, m)
+		merchants = append(merchants, m)
 		records = append(records, shared.Record{ID: fmt.Sprintf("%s%.8x%.8x", onboardedPrefix, m.number[:], m.company[:]), Value: string(m.appendTo(nil)), EndsAt: endsAt})
 	}
-	if len(list) == 0 {
+	if len(merchants) == 0 {
 		return nil
 	}
-	questions, err := k.findQuestions(slices.Values(list))
-	return errors.Join(err, k.merchants.Put(records...), k.ask(questions))
+	questions, err := k.findQuestions(slices.Values(merchants))
+	return errors.Join(err, k.merchants.Put(records...), k.saveQuestions(questions))
 }

@@ -14,25 +14,25 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// maxOpenQuestions limits the questions that wait for an answer, so that a wrong import cannot fill the inbox.
-// Further questions are created by a later search.
+// maxOpenQuestions limits the questions that wait for an answer, so that a faulty import cannot
+// fill the inbox. Further questions are created by a later search.
 const maxOpenQuestions = 1_000
 
-// listings reads listings from one consistent version of the replicated state.
-type listings struct {
+// listingSnapshot reads listings from one consistent version of the replicated state.
+type listingSnapshot struct {
 	view   *check.View
 	reader *store.Reader
 	now    int64
 }
 
-func (k *Keeper) currentListings() listings {
+func (k *Keeper) currentListings() listingSnapshot {
 	view := k.checker.Load()
-	return listings{view, k.state.Reader(), max(k.Now().UnixMilli(), view.Time)}
+	return listingSnapshot{view, k.state.Reader(), max(k.Now().UnixMilli(), view.Time)}
 }
 
 // findCase returns the listing of a link's credit code, or nil if the listing was removed. isKnown
 // is false if this node has not yet applied the command that created the listing.
-func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail, isKnown bool, err error) {
+func (l listingSnapshot) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail, isKnown bool, err error) {
 	id, err := risk.ParseItemID(link.CaseListing)
 	if err != nil || id.Leaf >= l.view.Head.Size {
 		return nil, false, err
@@ -41,20 +41,20 @@ func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail
 	return source, true, err
 }
 
-func (l listings) isCurrent(s *risk.ListingDetail) bool {
-	return s != nil && !s.Listing.StateAt(l.now).Terminal()
+func (l listingSnapshot) isCurrent(detail *risk.ListingDetail) bool {
+	return detail != nil && !detail.Listing.StateAt(l.now).Terminal()
 }
 
-// findNumber returns the listing, if any, that currently links a merchant number to the case that
-// source belongs to. isReported is true if the reporter of the case has itself listed the number
-// with the same risk code, whether in this case or in another.
-func (l listings) findNumber(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
-	list, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
-	for i := range list {
-		switch listing := &list[i].Listing; {
-		case !l.isCurrent(&list[i]):
+// findMerchantListing returns the current listing, if any, that links a merchant number to source's
+// case. isReported is true if the reporter of the case has itself listed the number with the same
+// risk code, whether in this case or in another.
+func (l listingSnapshot) findMerchantListing(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
+	details, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
+	for i := range details {
+		switch listing := &details[i].Listing; {
+		case !l.isCurrent(&details[i]):
 		case listing.Item.Origin == risk.LinkOrigin(source.Listing.ID):
-			link = &list[i]
+			link = &details[i]
 		case !listing.IsLink() && listing.Reporter == source.Listing.Reporter && listing.Item.Code == source.Listing.Item.Code:
 			isReported = true
 		}
@@ -62,11 +62,11 @@ func (l listings) findNumber(number []byte, source *risk.ListingDetail) (link *r
 	return link, isReported, err
 }
 
-// isCaseOfSuspect reports whether s lists a suspect's credit code as part of a case, which is a
-// report with several identifiers.
-func isCaseOfSuspect(s *risk.ListingDetail) bool {
-	return s.Listing.Item.Kind == risk.KindCompany && s.Listing.Case != nil && len(s.Listing.Case.Members) > 1 &&
-		s.Body.Part != risk.PartVictim && s.Body.Category != risk.CategoryName
+// isSuspectCreditCode reports whether detail blacklists a suspect's credit code as part of a case.
+// A case is a report with several identifiers.
+func isSuspectCreditCode(detail *risk.ListingDetail) bool {
+	return detail.Listing.Item.Kind == risk.KindCompany && detail.Listing.Case != nil && len(detail.Listing.Case.Members) > 1 &&
+		detail.Body.Part != risk.PartVictim && detail.Body.Category != risk.CategoryName
 }
 
 // searchAll compares all stored merchants with the cases, and saves any new questions.
@@ -80,18 +80,18 @@ func (k *Keeper) searchAll(ctx context.Context) error {
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return errors.Join(err, k.ask(questions))
+	return errors.Join(err, k.saveQuestions(questions))
 }
 
 // findQuestions returns a new question for each merchant whose credit code appears in a case that
 // lacks the merchant's number. It looks up credit codes the same way as a payment check does, so
 // almost no lookup reads from disk.
 func (k *Keeper) findQuestions(merchants iter.Seq[merchant]) (questions []*apiv1.MerchantLink, err error) {
-	asked := []risk.TokenLookup{{Kind: risk.KindCompany}}
-	query := check.Query{Payment: risk.Payment{Purpose: risk.PurposeOnboarding}, Subjects: []check.Subject{{Kind: risk.KindCompany, Role: risk.RolePayee, Asked: asked}}}
+	lookups := []risk.TokenLookup{{Kind: risk.KindCompany}}
+	query := check.Query{Payment: risk.Payment{Purpose: risk.PurposeOnboarding}, Subjects: []check.Subject{{Kind: risk.KindCompany, Role: risk.RolePayee, Asked: lookups}}}
 	var verdict risk.Verdict
 	for m := range merchants {
-		asked[0].Epoch, asked[0].Token = m.epoch, m.company
+		lookups[0].Epoch, lookups[0].Token = m.epoch, m.company
 		if err := k.checker.Review(&query, &verdict); err != nil {
 			return questions, err
 		}
@@ -118,12 +118,12 @@ func (k *Keeper) newQuestion(m merchant, listing risk.ListingID) (*apiv1.Merchan
 	if _, wasAsked := k.links.Get(id); wasAsked {
 		return nil, nil
 	}
-	current := k.currentListings()
-	source, err := current.reader.ByID(current.view.Version, listing)
-	if err != nil || !current.isCurrent(source) || !isCaseOfSuspect(source) {
+	snapshot := k.currentListings()
+	source, err := snapshot.reader.ByID(snapshot.view.Version, listing)
+	if err != nil || !snapshot.isCurrent(source) || !isSuspectCreditCode(source) {
 		return nil, err
 	}
-	if link, isReported, err := current.findNumber(m.number[:], source); err != nil || link != nil || isReported {
+	if link, isReported, err := snapshot.findMerchantListing(m.number[:], source); err != nil || link != nil || isReported {
 		return nil, err
 	}
 	if owner, err := k.findOwner(m.acquirerCode(), k.Institution()); err != nil || owner == ownerOther {
@@ -138,17 +138,17 @@ func newLink(id string, number *apiv1.AskedToken, acquirer string, source *risk.
 		CaseListing: source.Listing.ID.String(), Code: uint32(source.Listing.Item.Code)}
 }
 
-// ask saves new questions. The caller must hold k.mu.
-func (k *Keeper) ask(questions []*apiv1.MerchantLink) error {
+// saveQuestions saves new questions. The caller must hold k.mu.
+func (k *Keeper) saveQuestions(questions []*apiv1.MerchantLink) error {
 	if len(questions) == 0 {
 		return nil
 	}
-	open := len(k.selectLinks(func(link *apiv1.MerchantLink) bool { return link.State == stateAsked }))
+	openCount := len(k.selectLinks(func(link *apiv1.MerchantLink) bool { return link.State == stateAsked }))
 	for _, question := range questions {
 		if _, wasAsked := k.links.Get(question.Id); wasAsked {
 			continue
 		}
-		if open++; open > maxOpenQuestions {
+		if openCount++; openCount > maxOpenQuestions {
 			k.Log.Warn("too many questions about merchants that have moved are open, so further ones wait; see risknet link list", "open", maxOpenQuestions)
 			return nil
 		}
@@ -173,26 +173,26 @@ func (k *Keeper) updateLinks() error {
 }
 
 func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
-	current := k.currentListings()
-	source, isKnown, err := current.findCase(link)
+	snapshot := k.currentListings()
+	source, isKnown, err := snapshot.findCase(link)
 	if err != nil || !isKnown {
 		return err
 	}
-	if !current.isCurrent(source) {
+	if !snapshot.isCurrent(source) {
 		if link.State == stateNo && source != nil && source.Listing.State == risk.Withdrawn {
 			return nil // keep the answer, because an undo can restore the case
 		}
 		return k.remove(link, "case_ended")
 	}
-	listed, isReported, err := current.findNumber(link.Merchant.Token, source)
+	linkListing, isReported, err := snapshot.findMerchantListing(link.Merchant.Token, source)
 	if err != nil {
 		return err
 	}
 	before := proto.CloneOf(link)
-	switch entered, _ := risk.ParseItemID(link.Listing); { // zero if there is none
-	case listed != nil:
-		link.State, link.Listing, link.Reason = stateEntered, listed.Listing.ID.String(), ""
-	case link.State == stateEntered && entered.Leaf < current.view.Head.Size:
+	switch enteredID, _ := risk.ParseItemID(link.Listing); { // zero if there is none
+	case linkListing != nil:
+		link.State, link.Listing, link.Reason = stateEntered, linkListing.Listing.ID.String(), ""
+	case link.State == stateEntered && enteredID.Leaf < snapshot.view.Head.Size:
 		link.State, link.Reason = stateEnded, "link_ended"
 	case isReported && (link.State == stateAsked || link.State == stateYes):
 		return k.remove(link, "already_listed")

@@ -17,7 +17,7 @@ import (
 
 // A question asks an acquirer whether one of its merchants belongs to a reported case. A request is
 // an acquirer's "yes" as stored at the hub. Both are stored as a MerchantLink, and kept until their
-// case ends. Only a request has Institution set; it names the acquirer that sent the request.
+// case ends. Only a request has Institution set; it identifies the acquirer that sent the request.
 
 // The states of a question or request.
 const (
@@ -61,17 +61,18 @@ func (k *Keeper) get(id string) *apiv1.MerchantLink {
 	return nil
 }
 
-// selectLinks returns the links that match, the oldest answer first. If matches is nil, it returns all.
-func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (list []*apiv1.MerchantLink) {
+// selectLinks returns the matching links, sorted by the time of their answer. If matches is nil, it
+// returns all.
+func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (links []*apiv1.MerchantLink) {
 	for r := range k.links.All() {
 		if link := decodeLink(r); link != nil && (matches == nil || matches(link)) {
-			list = append(list, link)
+			links = append(links, link)
 		}
 	}
-	slices.SortFunc(list, func(a, b *apiv1.MerchantLink) int {
+	slices.SortFunc(links, func(a, b *apiv1.MerchantLink) int {
 		return cmp.Or(cmp.Compare(a.AnsweredMs, b.AnsweredMs), cmp.Compare(a.Id, b.Id))
 	})
-	return list
+	return links
 }
 
 // changeOrigin distinguishes a change that every node derives independently from a change made at a
@@ -91,25 +92,26 @@ func (k *Keeper) save(link *apiv1.MerchantLink, origin changeOrigin) error {
 	if err := k.links.Put(shared.Record{ID: link.Id, Value: string(data), IsDerived: bool(origin)}); err != nil {
 		return err
 	}
-	return k.putEntry(link, needsPerson(link))
+	return k.putEntry(link, needsAttention(link))
 }
 
-// needsPerson reports whether the link's state requires an open inbox entry.
-func needsPerson(link *apiv1.MerchantLink) bool {
+// needsAttention reports whether the link's state requires an open inbox entry.
+func needsAttention(link *apiv1.MerchantLink) bool {
 	if link.Institution != "" {
 		return link.State == stateYes
 	}
 	return link.State != stateNo
 }
 
-// remove removes a link that is not needed any more. It erases the tokens from the inbox entry, because the case may
-// have been an error. The entry is reopened only if this institution answered yes.
+// remove removes a link that is not needed any more. It erases the tokens from the inbox entry,
+// because the case may have been a false report. The entry is reopened only if this institution
+// answered yes.
 func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
-	mustTell := link.Institution == "" && (link.State == stateYes || link.State == stateEntered)
-	if k.inbox.Get(entryPrefix+link.Id) != nil || mustTell {
-		ended := &apiv1.MerchantLink{Id: link.Id, State: stateEnded, Reason: reason, Acquirer: link.Acquirer, CaseListing: link.CaseListing,
+	mustNotify := link.Institution == "" && (link.State == stateYes || link.State == stateEntered)
+	if k.inbox.Get(entryPrefix+link.Id) != nil || mustNotify {
+		endedLink := &apiv1.MerchantLink{Id: link.Id, State: stateEnded, Reason: reason, Acquirer: link.Acquirer, CaseListing: link.CaseListing,
 			Code: link.Code, Institution: link.Institution, Version: link.Version + 1}
-		if err := k.putEntry(ended, mustTell); err != nil {
+		if err := k.putEntry(endedLink, mustNotify); err != nil {
 			return err
 		}
 	}
@@ -123,7 +125,7 @@ func (k *Keeper) repairEntry(link *apiv1.MerchantLink) error {
 	if entry == nil && link.State != stateAsked && link.State != stateYes || entry != nil && entry.MerchantLink.GetVersion() >= link.Version {
 		return nil
 	}
-	return k.putEntry(link, needsPerson(link))
+	return k.putEntry(link, needsAttention(link))
 }
 
 // putEntry copies a link into its inbox entry. If isOpen is false, it closes the entry. Otherwise

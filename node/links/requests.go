@@ -35,15 +35,15 @@ func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.Link
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	requests := k.selectLinks(func(link *apiv1.MerchantLink) bool { return link.Institution == sender })
-	all := len(requests)
-	waiting := len(slices.DeleteFunc(requests, func(link *apiv1.MerchantLink) bool { return link.State != stateYes }))
+	totalCount := len(requests)
+	waitingCount := len(slices.DeleteFunc(requests, func(link *apiv1.MerchantLink) bool { return link.State != stateYes }))
 	for _, answer := range answers.Links {
-		request, isNew, err := k.requestOf(sender, answer)
+		request, isNew, err := k.requestFromAnswer(sender, answer)
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
 		if isNew && request.State == stateYes {
-			if all, waiting = all+1, waiting+1; all > maxRequests || waiting > maxWaitingRequests {
+			if totalCount, waitingCount = totalCount+1, waitingCount+1; totalCount > maxRequests || waitingCount > maxWaitingRequests {
 				continue
 			}
 		}
@@ -73,10 +73,10 @@ func validateAnswers(answers []*apiv1.MerchantLink) error {
 	return nil
 }
 
-// requestOf converts an acquirer's answer into a request to the hub. isNew is true if the request
-// must be saved, which is never so for a request that is refused automatically. The request is nil
-// if this node does not have the case yet.
-func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
+// requestFromAnswer converts an acquirer's answer into a request to the hub. isNew is true if the
+// request must be saved. Automatically refused requests are not saved. The request is nil if this
+// node does not have the case yet.
+func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
 	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
 	previous := k.get(id)
 	switch {
@@ -85,18 +85,18 @@ func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *
 	case answer.State == stateNo && previous == nil:
 		return answer, false, nil
 	case answer.State == stateNo:
-		previous.State, previous.Reason, previous.AnsweredMs = stateNo, earlierEnd(previous), answer.AnsweredMs
+		previous.State, previous.Reason, previous.AnsweredMs = stateNo, previousEndReason(previous), answer.AnsweredMs
 		return previous, true, nil
 	}
-	current := k.currentListings()
-	source, isKnown, err := current.findCase(answer)
+	snapshot := k.currentListings()
+	source, isKnown, err := snapshot.findCase(answer)
 	if err != nil || !isKnown {
 		return nil, false, err
 	}
-	if !current.isCurrent(source) || !isCaseOfSuspect(source) {
+	if !snapshot.isCurrent(source) || !isSuspectCreditCode(source) {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "no_case"}, false, nil
 	}
-	if _, isReported, err := current.findNumber(answer.Merchant.Token, source); err != nil || isReported {
+	if _, isReported, err := snapshot.findMerchantListing(answer.Merchant.Token, source); err != nil || isReported {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "already_listed"}, false, err
 	}
 	owner, err := k.findOwner(answer.Acquirer, sender)
@@ -105,14 +105,14 @@ func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *
 	}
 	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, source)
 	request.State, request.AnsweredMs, request.Version = stateYes, answer.AnsweredMs, previous.GetVersion()
-	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerSame, earlierEnd(previous)
+	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerSame, previousEndReason(previous)
 	return request, true, nil
 }
 
-// earlierEnd returns "link_ended" if the previous request's link was entered into the ledger and
+// previousEndReason returns "link_ended" if the previous request's link was entered into the ledger and
 // has since ended, and "" otherwise. A new request for the same link inherits this reason. The link
 // may have ended because of a complaint, and the hub must not restore it unknowingly.
-func earlierEnd(previous *apiv1.MerchantLink) string {
+func previousEndReason(previous *apiv1.MerchantLink) string {
 	if previous.GetReason() == "link_ended" {
 		return previous.Reason
 	}

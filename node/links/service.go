@@ -25,28 +25,28 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 	if len(req.Merchants) > maxMerchantsPerCall {
 		return nil, status.Errorf(codes.InvalidArgument, "merchants: %d are given; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
 	}
-	list, numbers := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
+	merchants, numbers := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
 	for i, pair := range req.Merchants {
 		if len(pair.Merchant) != len(risk.Token{}) || len(pair.Company) != len(risk.Token{}) {
 			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: needs the tokens of number and credit code, with 16 bytes each", i)
 		}
-		list[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
-		list[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
-		numbers[list[i].number] = true
+		merchants[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
+		merchants[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
+		numbers[merchants[i].number] = true
 	}
 	k.merchants.Refresh(ctx)
-	if err := k.saveWatched(list, req.Anew); err != nil || len(list) == 0 {
+	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 {
 		return &apiv1.LinkList{}, err
 	}
 	k.links.Refresh(ctx)
-	questions, err := k.findQuestions(slices.Values(list))
+	questions, err := k.findQuestions(slices.Values(merchants))
 	if err != nil {
 		k.mustSearch.Store(true)
 		return nil, env.InternalError(err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err := k.ask(questions); err != nil {
+	if err := k.saveQuestions(questions); err != nil {
 		return nil, err
 	}
 	return &apiv1.LinkList{Links: k.selectLinks(func(link *apiv1.MerchantLink) bool {
@@ -54,8 +54,8 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 	})}, nil
 }
 
-// ListLinks returns questions and requests, including the questions that arise from checks that
-// this node has only just answered.
+// ListLinks returns questions and requests. It first creates any questions that result from recent
+// onboarding checks.
 func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*apiv1.LinkList, error) {
 	for _, state := range req.States {
 		if entryKinds[state] == "" {
@@ -85,7 +85,7 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 		return nil, env.InternalError(err)
 	}
 	defer signal(k.deliverySignal)
-	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
+	return k.editLink(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		switch {
 		case link.Institution != "":
 			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: this is a request from an acquirer; use risknet link enter or risknet link refuse"))
@@ -110,7 +110,7 @@ func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有 %q 这种原因，请使用 other_merchant、evidence_missing 或 not_your_merchant",
 			"reason: %q must be other_merchant, evidence_missing or not_your_merchant", req.Reason))
 	}
-	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
+	return k.editLink(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		if link.Institution == "" || link.State != stateYes && link.State != stateRefused {
 			return false, refuse(bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），请用 risknet link list 查看", "id: this is not a request awaiting the hub's decision (its state is %s); see risknet link list", link.State))
 		}
@@ -121,8 +121,9 @@ func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (
 
 func refuse(err error) error { return wire.Refuse(codes.FailedPrecondition, err) }
 
-// change updates a link to match the current listings, then applies a person's edit and saves the result.
-func (k *Keeper) change(ctx context.Context, id string, edit func(*apiv1.MerchantLink) (hasChanged bool, err error)) (*apiv1.MerchantLink, error) {
+// editLink updates a link to match the current listings, then applies a person's edit and saves the
+// result.
+func (k *Keeper) editLink(ctx context.Context, id string, edit func(*apiv1.MerchantLink) (hasChanged bool, err error)) (*apiv1.MerchantLink, error) {
 	k.links.Refresh(ctx)
 	k.mu.Lock()
 	defer k.mu.Unlock()

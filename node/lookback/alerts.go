@@ -14,8 +14,8 @@ import (
 )
 
 // Service streams alerts to the node's institution. An alert concerns an earlier payment. It
-// reports that a party to the payment has since been listed, that a listing has ended, or that a
-// stopped payment may now proceed.
+// reports that a party to the payment has since been blacklisted, that a listing has ended, or that
+// a stopped payment may now proceed.
 type Service struct {
 	apiv1.UnimplementedAlertsServer
 	keeper *Keeper

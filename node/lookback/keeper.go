@@ -1,8 +1,8 @@
 // Package lookback raises alerts about past payments when the blacklist or the rules change.
 //
-// Each check leaves a note in a journal (see [store.Journal]). The note records the payment, its
-// subjects and the answer. When a listing changes, the [Keeper] finds the notes about the listed
-// subject and alerts the node's institution.
+// Each payment check leaves a note in a journal (see [store.Journal]). The note records the
+// payment, its subjects and the answer. When a listing changes, the [Keeper] finds the notes about
+// the listed subject and alerts the node's institution.
 //
 //   - keeper.go: queues notes without blocking checks, and writes them to the journal
 //   - search.go: collects changed listings and searches the journal for them
@@ -40,7 +40,7 @@ type Keeper struct {
 	*env.Env
 	state      State
 	checker    *check.Checker
-	writeError func() error // non-nil result forbids writes, e.g. on a full disk
+	writeError func() error // returns an error if writes must be skipped, e.g. on a full disk
 
 	journal  *store.Journal
 	queue    chan *store.Note
@@ -211,9 +211,9 @@ func (k *Keeper) Flush() error {
 // write adds a batch of notes to the journal.
 //
 // If a listing changed while a note was queued, the search for that change has missed the note. So
-// write examines every note whose answer predates the current ledger size. To cover a crash in
-// between, Journal.Write first rewinds the cursor to the oldest of these answers, which makes the
-// next start examine all notes.
+// write examines every note whose check ran on an older ledger. In case we crash before that,
+// Journal.Write first rewinds the cursor to the oldest such ledger size. The next start then
+// examines all notes.
 func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))

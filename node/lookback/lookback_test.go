@@ -26,8 +26,8 @@ const (
 	otherPhone = "13900139000"
 )
 
-// Each check records a note about the payment in the journal. Listing the payee later creates an
-// alert.
+// Each check records a note about the payment in the journal. Blacklisting the payee later creates
+// an alert.
 //
 // wantAlerts takes a cursor and the alerts expected after it, in this format:
 //
@@ -92,8 +92,8 @@ func TestAlertReportsCauseOfLift(t *testing.T) {
 		node.searchOnce()
 		c.endListing(id)
 		node.searchOnce()
-		list := node.alerts(0)
-		alert := list[len(list)-1]
+		alerts := node.alerts(0)
+		alert := alerts[len(alerts)-1]
 		if alert.TransactionId != c.cause || alert.What != "lifted" || alert.AdviceNow != "allow" || alert.Cause != c.cause || alert.Token.GetEpoch() == 0 || len(alert.Token.GetToken()) != len(risk.Token{}) {
 			t.Errorf("%s: got unexpected alert %v", c.cause, alert)
 		}
@@ -125,7 +125,7 @@ func TestListingWhileNoteIsQueuedCreatesAlert(t *testing.T) {
 	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
-func TestStoppingNodeWritesQueuedNotes(t *testing.T) {
+func TestFlushWritesQueuedNotes(t *testing.T) {
 	node := newTestNode(t)
 	for i := range maxNotesPerBatch + 1 {
 		node.checkPayment("member", fmt.Sprint("T-", i), phone)
@@ -137,7 +137,7 @@ func TestStoppingNodeWritesQueuedNotes(t *testing.T) {
 
 // The node stops with searches pending. After a restart it completes them without repeating any
 // alert.
-func TestRestartMissesAndRepeatsNoAlert(t *testing.T) {
+func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", otherPhone)
@@ -217,9 +217,9 @@ func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 		tx        store.TransactionChanges
 		searchAll bool
 	}{
-		"a policy":     {store.TransactionChanges{PolicyChanged: true}, true},
-		"a protection": {store.TransactionChanges{ProtectionsChanged: true}, true},
-		"a rule set":   {store.TransactionChanges{RulesChanged: true}, false},
+		"policy changed":      {store.TransactionChanges{PolicyChanged: true}, true},
+		"protections changed": {store.TransactionChanges{ProtectionsChanged: true}, true},
+		"rules changed":       {store.TransactionChanges{RulesChanged: true}, false},
 	} {
 		node.keeper.backlog.take()
 		node.keeper.Absorb(&c.tx)
@@ -284,7 +284,7 @@ func TestChecksOfOtherInstitutionsAreNotRecorded(t *testing.T) {
 	}
 }
 
-func TestNoIdentifierReachesTheDisk(t *testing.T) {
+func TestJournalOmitsRawIdentifiers(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1-in-clear", phone)
 	node.searchOnce()
@@ -347,13 +347,13 @@ func TestSearchWaitsForOtherNodes(t *testing.T) {
 func TestConcurrentListingsCreateOneAlertPerPayment(t *testing.T) {
 	node := newTestNode(t)
 	ctx, stop := context.WithCancel(await.Context(t))
-	var running, checks sync.WaitGroup
-	defer running.Wait()
+	var keeperGroup, checkGroup sync.WaitGroup
+	defer keeperGroup.Wait()
 	defer stop()
-	running.Go(func() { _ = node.keeper.Run(ctx) })
+	keeperGroup.Go(func() { _ = node.keeper.Run(ctx) })
 	const payments = 40
 	alerts := map[string]int{}
-	checks.Go(func() {
+	checkGroup.Go(func() {
 		for i := range payments {
 			if node.checkPayment("member", fmt.Sprint("T-", i), fmt.Sprintf("138%08d", i)).Listed {
 				alerts[fmt.Sprint("T-", i)]++
@@ -363,7 +363,7 @@ func TestConcurrentListingsCreateOneAlertPerPayment(t *testing.T) {
 	for i := range payments {
 		node.reportPhones(node.Members[0], 1, fmt.Sprintf("138%08d", i))
 	}
-	checks.Wait()
+	checkGroup.Wait()
 	readerCtx, stopReading := context.WithCancel(ctx)
 	stream := &alertStream{ctx: readerCtx}
 	stream.onSend = func() {
@@ -395,9 +395,9 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 		original, previous, current risk.Advice
 		alerts                      int
 	}{
-		"a milder advice for a while":          {risk.Deny, risk.StepUp, risk.Deny, 0},
-		"a stricter advice than in the answer": {risk.StepUp, risk.StepUp, risk.Deny, 1},
-		"a milder advice than in the answer":   {risk.Deny, risk.Deny, risk.StepUp, 0},
+		"temporarily milder":         {risk.Deny, risk.StepUp, risk.Deny, 0},
+		"stricter than the original": {risk.StepUp, risk.StepUp, risk.Deny, 1},
+		"milder than the original":   {risk.Deny, risk.Deny, risk.StepUp, 0},
 	} {
 		e := node.keeper.newExaminer()
 		e.current = []store.NotifiedListing{{Listing: id, Advice: c.current}}
@@ -408,7 +408,7 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 	}
 }
 
-// One payee is malformed. The journal must still record the others, so that listing them later
+// One payee is malformed. The journal must still record the others, so that blacklisting them later
 // creates an alert.
 func TestPaymentWithUnreadableSubjectCreatesAlert(t *testing.T) {
 	node := newTestNode(t)

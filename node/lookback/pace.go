@@ -42,12 +42,12 @@ func (b *backlog) classify(tx *store.TransactionChanges, now time.Time) {
 		b.lastImportAt = now
 		return
 	}
-	for _, touched := range slices.Concat(tx.Linked, tx.Unlinked) {
+	for _, change := range slices.Concat(tx.Linked, tx.Unlinked) {
 		if b.urgent == nil {
 			b.urgent = map[store.Key]struct{}{}
 		}
 		if len(b.urgent) < maxUrgentTokens {
-			b.urgent[touched.Key] = struct{}{}
+			b.urgent[change.Key] = struct{}{}
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A full search reaches the newest payment last. A new report about that payment's payee must not
-// wait so long: it must be handled after one search step.
+// A full search reaches the newest payment last. If that payment's payee is blacklisted meanwhile,
+// the alert must come after one search step, not at the end.
 func TestSingleReportDoesNotWaitForTheWholeSearch(t *testing.T) {
 	node := newTestNode(t)
 	for i := range 3 * notesPerStep {

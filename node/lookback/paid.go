@@ -7,8 +7,8 @@ import (
 )
 
 // FindPaid looks up tokens, which are hashed identifiers, in the journal of past checks. It returns
-// the indexes of the tokens that appeared in an allowed payment. since is the time of the oldest
-// check in the journal, or zero if the journal is empty.
+// the indexes of the tokens that appeared in a payment that was allowed to proceed. since is the
+// time of the oldest check in the journal, or zero if the journal is empty.
 func (k *Keeper) FindPaid(kind risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error) {
 	if k == nil {
 		return nil, since, false, nil

@@ -35,11 +35,11 @@ const maxBacklog = 1 << 16
 
 // add adds changed tokens, or requests a full search if examineAll is set. It is called while
 // commands are applied, so it never waits for a search.
-func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.TokenChange) {
+func (b *backlog) add(size uint64, examineAll bool, changeLists ...[]store.TokenChange) {
 	b.mu.Lock()
-	for _, list := range lists {
+	for _, changes := range changeLists {
 		if !b.examineAll && !examineAll {
-			b.addKeys(list)
+			b.addKeys(changes)
 		}
 	}
 	if b.examineAll = b.examineAll || examineAll; b.examineAll {
@@ -53,12 +53,12 @@ func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.TokenChange
 	}
 }
 
-func (b *backlog) addKeys(list []store.TokenChange) {
+func (b *backlog) addKeys(changes []store.TokenChange) {
 	if b.keys == nil {
-		b.keys = make(map[store.Key]struct{}, len(list))
+		b.keys = make(map[store.Key]struct{}, len(changes))
 	}
-	for i := range list {
-		b.keys[list[i].Key] = struct{}{}
+	for i := range changes {
+		b.keys[changes[i].Key] = struct{}{}
 	}
 	b.examineAll = len(b.keys) > maxBacklog
 }
@@ -250,13 +250,13 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	}
 }
 
-// mergeCase merges the entries of list that belong to the same case as listing id. A case is a
+// mergeCase merges the entries of listings that belong to the same case as listing id. A case is a
 // group of listings created by one report. The merged entry has the strictest advice and the most
 // severe level of those entries. It is nil if there are none.
-func (e *examiner) mergeCase(list []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
+func (e *examiner) mergeCase(listings []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
 	var merged *store.NotifiedListing
-	for i := range list {
-		entry := list[i]
+	for i := range listings {
+		entry := listings[i]
 		if entry.Listing != id && !e.inSameCase(entry.Listing, id) {
 			continue
 		}

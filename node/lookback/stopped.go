@@ -24,11 +24,11 @@ type StoppedPayments struct {
 	answers  Answers
 	reviewer PaymentReviewer
 
-	lastRules   string // fingerprint seen in Run's previous round
+	lastRules   string // rulesFingerprint at the previous poll
 	rulesChange string // ID of the latest rule change
 	version     uint32
 	rulesOff    []string // rules that are switched off
-	rulesBraked []string // rules reverted to their previous version
+	rulesBraked []string // rules that the emergency brake reverted to their previous version
 }
 
 // Answers provides the answers recorded by the institution's nodes.
@@ -109,7 +109,7 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 	switch {
 	case searchedRules == "":
 		return s.journal.SetRules(current)
-	case current == searchedRules, current != previousRules: // after a change, wait one round so that queued checks get written
+	case current == searchedRules, current != previousRules: // after a change, wait for one more poll so that queued checks get written
 		return nil
 	}
 	if err := s.searchStopped(ctx); err != nil {
@@ -122,20 +122,20 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 // of s. The string includes the times of changes, so that it differs even if a rule was switched on
 // and off again between two polls. Such a rule may have stopped payments.
 func (s *StoppedPayments) rulesFingerprint() (string, error) {
-	switches, err := s.state.RulesActivation()
+	activation, err := s.state.RulesActivation()
 	if err != nil {
 		return "", err
 	}
-	view, until := s.checker.Load(), []int64(nil)
+	view, offUntil := s.checker.Load(), []int64(nil)
 	s.version, s.rulesOff, s.rulesBraked = view.ProgramVersion, nil, s.checker.BrakedRules()
 	for _, off := range s.checker.RulesOff() {
-		s.rulesOff, until = append(s.rulesOff, off.Rule), append(until, off.Until)
+		s.rulesOff, offUntil = append(s.rulesOff, off.Rule), append(offUntil, off.Until)
 	}
 	hash := risk.Hash{}
 	if view.Program != nil {
 		hash = view.Program.Hash()
 	}
-	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.version, hash[:8], switches.Since, s.rulesOff, until, s.rulesBraked)
+	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.version, hash[:8], activation.Since, s.rulesOff, offUntil, s.rulesBraked)
 	sum := sha256.Sum256([]byte(rules))
 	s.rulesChange = fmt.Sprintf("rules-%d-%x", s.version, sum[:4])
 	return rules, nil
@@ -153,11 +153,11 @@ var errStale = errors.New("this node is out of touch with the network")
 // is considered.
 func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 	endMillis, started := s.Now().UnixMilli()+1, time.Now()
-	seen, candidates, alerted := map[uint64]struct{}{}, []candidate(nil), 0
+	seen, candidates, alertCount := map[uint64]struct{}{}, []candidate(nil), 0
 	flushCandidates := func() {
 		var count int
 		count, err = s.createAlerts(ctx, candidates, endMillis)
-		alerted, candidates = alerted+count, candidates[:0]
+		alertCount, candidates = alertCount+count, candidates[:0]
 	}
 	readErr := s.answers.EachStricterAnswer(ctx, endMillis-min(maxPaymentAge, s.Config.Journal.Keep).Milliseconds(), endMillis, func(d *apiv1.Decision) bool {
 		if time.Since(started) > workSlice {
@@ -180,7 +180,7 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 		if s.checker.Age() > s.Config.Stale.MaxAge {
 			err = errStale
 		}
-		return err == nil && alerted < maxAlertsPerChange && len(seen) < maxAnswers
+		return err == nil && alertCount < maxAlertsPerChange && len(seen) < maxAnswers
 	})
 	if err = cmp.Or(readErr, err, ctx.Err()); err == nil {
 		flushCandidates()
@@ -246,18 +246,18 @@ func isStopped(advice string) bool {
 func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 	view, reader := s.checker.Load(), s.state.Reader()
 	now := max(s.Now().UnixMilli(), view.Time)
-	isSuspended := func(standing risk.ListingDetail) bool { return standing.Listing.StateAt(now) == risk.Suspended }
+	isSuspended := func(detail risk.ListingDetail) bool { return detail.Listing.StateAt(now) == risk.Suspended }
 	return slices.ContainsFunc(q.Subjects, func(subject check.Subject) bool {
 		return slices.ContainsFunc(subject.Asked, func(a risk.TokenLookup) bool {
-			list, _, err := reader.StandingAt(view.Version, a.Kind, a.Token, now)
-			return err != nil || slices.ContainsFunc(list, isSuspended)
+			listings, _, err := reader.StandingAt(view.Version, a.Kind, a.Token, now)
+			return err != nil || slices.ContainsFunc(listings, isSuspended)
 		})
 	})
 }
 
 // createAlerts creates an alert for each candidate, unless it already has an alert or a more recent
 // answer.
-func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candidate, endMillis int64) (alerted int, err error) {
+func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candidate, endMillis int64) (alertCount int, err error) {
 	if len(candidates) == 0 {
 		return 0, nil
 	}
@@ -291,8 +291,8 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candida
 		}
 		alert.Transaction, alert.CheckedAt, alert.Amount, alert.Currency, alert.Then = n.Transaction, n.At, n.Amount, n.Currency, n.Advice
 		n.Advice = alert.Now
-		alerted++
+		alertCount++
 		return []store.Alert{alert}, true
 	})
-	return alerted, err
+	return alertCount, err
 }

@@ -61,11 +61,11 @@ func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, v
 }
 
 func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
-	isLater := make([]bool, len(payments))
+	hasLaterAnswer := make([]bool, len(payments))
 	for i, decision := range payments {
-		isLater[i] = decision.Payment.TransactionId == node.answeredLater
+		hasLaterAnswer[i] = decision.Payment.TransactionId == node.answeredLater
 	}
-	return isLater
+	return hasLaterAnswer
 }
 
 // pollRules performs two rounds of Run, because the search starts only in the second round after a
@@ -112,9 +112,9 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 		want    []string
 	}{
 		"no other reason to stop":    {want: []string{"can_go_on T-1 deny allow"}},
-		"a rule that only observes":  {rules: []string{"look observe payment.amount >= 100"}, want: []string{"can_go_on T-1 deny observe"}},
+		"observe-only rule":          {rules: []string{"look observe payment.amount >= 100"}, want: []string{"can_go_on T-1 deny observe"}},
 		"another rule that stops it": {rules: []string{"hold hold_funds payment.amount >= 200"}},
-		"another rule, which reads velocity": {rules: []string{"busy deny payee.count_1h >= 2"},
+		"velocity rule also stops it": {rules: []string{"busy deny payee.count_1h >= 2"},
 			prepare: func(node *rulesNode) {
 				for i := range 3 {
 					node.checkPayment("member", fmt.Sprint("before-", i), phone)
@@ -134,19 +134,19 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 			node.reportPhones(node.Members[0], 1, phone)
 			node.Change(node.Hub, risk.ItemSuspend, 0, risk.ListingID{Leaf: node.Store.Head().Size - 1})
 		}},
-		"an exception of the institution": {change: func(node *rulesNode) {
+		"local exception denies": {change: func(node *rulesNode) {
 			token, now := node.phoneTokens(phone)[0], node.At.UnixMilli()
 			set, _ := node.checker.EmptyExceptions().With(now, []check.ExceptionChange{{Tokens: []risk.Token{token.Token},
 				Exception: check.Exception{Kind: risk.KindPhone, Epoch: 1, Advice: risk.Deny, Expires: now + 1e9, Changed: now, Keep: now + 1e9}}})
 			node.checker.SetExceptions(set)
 		}},
-		"a later answer of this node": {change: func(node *rulesNode) {
+		"newer answer at this node": {change: func(node *rulesNode) {
 			node.Apply(node.Hub, &risk.SwitchRule{Version: node.latestVersion, Rule: "refuse-all", Millis: time.Hour.Milliseconds()}, nil, nil)
 			if got := node.checkPayment("member", "T-1", phone).Advice; got != "allow" {
 				node.t.Fatalf("T-1: got %s, want allow", got)
 			}
 		}},
-		"a later answer of another node": {change: func(node *rulesNode) { node.answeredLater = "T-1" }},
+		"newer answer at another node": {change: func(node *rulesNode) { node.answeredLater = "T-1" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newRulesNode(t)
@@ -235,7 +235,7 @@ func TestPaymentStaysStoppedIfFactsAreMissing(t *testing.T) {
 	}
 }
 
-// A faulty new rule stops small payments. The node "brakes" it, reverting to the rule's previous
+// A faulty new rule stops small payments. The node's emergency brake reverts to the rule's previous
 // version.
 func TestBrakedRuleReleasesPayment(t *testing.T) {
 	node := newRulesNode(t)

@@ -23,7 +23,8 @@ import (
 )
 
 // testNode answers checks for the institution "member". Each check queues a note, which the keeper
-// writes to its journal. Tests apply other institutions' listings directly to the node's state.
+// writes to its journal. Tests apply other institutions' blacklist entries (listings) directly to
+// the node's state.
 type testNode struct {
 	*ledgertest.Ledger
 	keeper  *Keeper

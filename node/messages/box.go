@@ -33,32 +33,33 @@ type Box struct {
 	mu          sync.Mutex
 	file        *recordfile.File
 	threads     map[string]*thread
-	orders      map[string][]*thread // threads by order; the first message of a thread names its orders
+	orders      map[string][]*thread // threads by the purchase orders in their first message
 	groups      map[string][]*thread // threads by the group of their request; see partner.GroupOf
 	byHash      map[Hash]*storedMessage
 	undelivered map[Hash]*storedMessage // messages between institutions without a receipt
 	byCursor    []*storedMessage        // ordered by cursor; includes replaced and deleted messages
 	bytes       map[string]int          // size of messages and receipts, by sender
 	cursor      uint64                  // number of the last change
-	incarnation uint64                  // of the node's current data; see Open
+	incarnation uint64                  // see Open
 	isDamaged   bool                    // the file was damaged when it was opened
 
-	hasDeletedAcceptances bool // Open deleted them because the node's data was old or damaged
+	hasDeletedAcceptances bool // set by Open if the node's data was old or damaged
 
-	isIncomplete     bool          // a write has failed, so the file may lack a message
-	hasDeleted       bool          // the file still has deleted messages
-	compactedAt      time.Time     // when the file was last rewritten without its deleted messages
-	compactedRecords int           // number of records in the file at that time
-	changed          chan struct{} // closed on the next change
+	isIncomplete       bool          // a write has failed, so the file may lack a message
+	hasDeletedMessages bool          // the file still contains deleted messages
+	compactedAt        time.Time     // when the file was last rewritten without its deleted messages
+	compactedRecords   int           // number of records in the file at that time
+	changed            chan struct{} // closed on the next change
 }
 
-// thread holds the messages about one hold, warning or acceptance; see [Thread].
+// thread contains the messages about one hold (a stop on a payout), warning or acceptance; see
+// [Thread].
 type thread struct {
-	subjectID  string
-	orders     []string          // orders under which Box.orders has the thread
-	group      string            // group under which Box.groups has the thread
+	threadID   string
+	orders     []string          // the thread's keys in Box.orders
+	group      string            // the thread's key in Box.groups
 	messages   []*storedMessage  // in the order of partner.Compare
-	list       []partner.Message // the same messages; a change replaces the whole list
+	list       []partner.Message // the same messages, decoded; replaced on change, never modified
 	cursor     uint64
 	state      string // the state when the thread's cursor last changed
 	endedAt    int64  // end of the hold or warning, Unix ms; 0 if open
@@ -76,7 +77,7 @@ type storedMessage struct {
 // Open reads the file at path, creating it if necessary. incarnation is a number that increases
 // each time the node's data is rebuilt. If it differs from the number in the file, the node's data
 // was old or damaged, and Open deletes all acceptances. An acceptance approves a partner's holds
-// automatically, so it must not be used if its withdrawal may have been lost.
+// automatically, and such data may lack the message that withdrew it.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
@@ -87,9 +88,9 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 		return b.applyRecord(r)
 	})
 	b.isDamaged = damage == recordfile.DamagedInside
-	for subjectID, t := range b.threads {
+	for threadID, t := range b.threads {
 		if b.incarnation != 0 && b.incarnation != incarnation && t.list[0].What == partner.Accept {
-			b.deleteThread(subjectID)
+			b.deleteThread(threadID)
 			b.hasDeletedAcceptances = true
 		}
 	}
@@ -132,8 +133,8 @@ func (b *Box) applyRecord(r *apiv1.MessageRecord) error {
 	return nil
 }
 
-func (b *Box) deleteThread(subjectID string) {
-	if t := b.threads[subjectID]; t != nil {
+func (b *Box) deleteThread(threadID string) {
+	if t := b.threads[threadID]; t != nil {
 		for _, stored := range t.messages {
 			delete(b.byHash, stored.hash)
 			delete(b.undelivered, stored.hash)
@@ -141,7 +142,7 @@ func (b *Box) deleteThread(subjectID string) {
 		}
 		b.indexByOrders(t, nil)
 		b.indexByGroup(t, "")
-		delete(b.threads, subjectID)
+		delete(b.threads, threadID)
 	}
 }
 
@@ -152,7 +153,7 @@ func (b *Box) indexByOrders(t *thread, orders []string) {
 		return
 	}
 	for _, order := range t.orders {
-		b.orders[order] = slices.DeleteFunc(b.orders[order], func(o *thread) bool { return o == t })
+		b.orders[order] = slices.DeleteFunc(b.orders[order], func(other *thread) bool { return other == t })
 		if len(b.orders[order]) == 0 {
 			delete(b.orders, order)
 		}
@@ -168,7 +169,7 @@ func (b *Box) indexByGroup(t *thread, group string) {
 	if t.group == group {
 		return
 	}
-	if b.groups[t.group] = slices.DeleteFunc(b.groups[t.group], func(o *thread) bool { return o == t }); len(b.groups[t.group]) == 0 {
+	if b.groups[t.group] = slices.DeleteFunc(b.groups[t.group], func(other *thread) bool { return other == t }); len(b.groups[t.group]) == 0 {
 		delete(b.groups, t.group)
 	}
 	if t.group = group; group != "" {
@@ -189,8 +190,8 @@ func decodeMessage(k *apiv1.KeptMessage) (*storedMessage, error) {
 func (b *Box) addMessage(stored *storedMessage) *thread {
 	t := b.threads[stored.message.About]
 	if t == nil {
-		t = &thread{subjectID: stored.message.About}
-		b.threads[t.subjectID] = t
+		t = &thread{threadID: stored.message.About}
+		b.threads[t.threadID] = t
 	}
 	if previous := b.byHash[stored.hash]; previous != nil {
 		b.bytes[stored.message.From] -= previous.SizeVT()
@@ -228,7 +229,7 @@ func (t *thread) updateState(now int64) {
 		if t.state, t.endedAt = w.State, w.EndedAtMs; t.endedAt == 0 {
 			t.nextChange = w.OpenUntil()
 		}
-	} else if t.list[0].What != partner.Accept { // an answer whose request may never come
+	} else if t.list[0].What != partner.Accept { // an answer whose request may never arrive
 		t.endedAt = t.list[0].AtMs
 	}
 	switch {
@@ -240,18 +241,18 @@ func (t *thread) updateState(now int64) {
 	}
 }
 
-// isOver reports whether a thread ended so long ago that it is due for deletion.
-func (t *thread) isOver(now int64) bool {
+// isExpired reports whether a thread ended so long ago that it is due for deletion.
+func (t *thread) isExpired(now int64) bool {
 	return t.endedAt != 0 && t.endedAt+partner.Retention.Milliseconds() < now
 }
 
 // Put stores messages and receipts, and returns once they are on disk. It skips a message that is
-// already stored, unless the new copy adds a receipt. changed lists the ids of the holds and
+// already stored, unless the new copy adds a receipt. changed contains the ids of the holds and
 // warnings that have changed.
-func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
-	all := make([]*storedMessage, len(list))
-	for i, k := range list {
-		if all[i], err = decodeMessage(k); err != nil {
+func (b *Box) Put(messages ...*apiv1.KeptMessage) (changed []string, err error) {
+	decoded := make([]*storedMessage, len(messages))
+	for i, k := range messages {
+		if decoded[i], err = decodeMessage(k); err != nil {
 			return nil, fmt.Errorf("messages: %w", err)
 		}
 	}
@@ -262,7 +263,7 @@ func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 			return nil, fmt.Errorf("messages: %w", err)
 		}
 	}
-	for _, stored := range all {
+	for _, stored := range decoded {
 		if previous := b.byHash[stored.hash]; previous != nil && (previous.Receipt != nil || stored.Receipt == nil) {
 			continue
 		}
@@ -273,8 +274,8 @@ func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 		b.cursor = stored.cursor
 		t := b.addMessage(stored)
 		t.updateState(b.now().UnixMilli())
-		if !slices.Contains(changed, t.subjectID) {
-			changed = append(changed, t.subjectID)
+		if !slices.Contains(changed, t.threadID) {
+			changed = append(changed, t.threadID)
 		}
 	}
 	if len(changed) == 0 && err == nil {
@@ -308,13 +309,14 @@ func (b *Box) notifyReaders() {
 // compactInterval is the longest time for which deleted messages stay in the file.
 const compactInterval = time.Hour
 
-// Tick applies deadlines that have passed, such as the end of a hold. If clockIsRight is true, it also deletes
-// threads that ended long ago. It returns the ids of the holds and warnings that have changed.
-func (b *Box) Tick(clockIsRight bool) (changed []string, err error) {
+// Tick applies deadlines that have passed, such as the end of a hold. If isClockTrusted is true, it
+// also deletes threads that ended long ago. It returns the ids of the holds and warnings that have
+// changed.
+func (b *Box) Tick(isClockTrusted bool) (changed []string, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
-	for subjectID, t := range b.threads {
+	for threadID, t := range b.threads {
 		if previous := t.state; t.stateAt > now.UnixMilli() { // the clock was ahead
 			if t.updateState(now.UnixMilli()); t.state != previous {
 				t.nextChange = now.UnixMilli()
@@ -323,25 +325,25 @@ func (b *Box) Tick(clockIsRight bool) (changed []string, err error) {
 		if t.nextChange > now.UnixMilli() {
 			continue
 		}
-		if t.isOver(now.UnixMilli()) {
-			if clockIsRight {
-				b.deleteThread(subjectID)
-				b.hasDeleted = true
+		if t.isExpired(now.UnixMilli()) {
+			if isClockTrusted {
+				b.deleteThread(threadID)
+				b.hasDeletedMessages = true
 			}
 			continue
 		}
-		if err := b.appendRecord(&apiv1.MessageRecord{Cursor: b.cursor + 1, Moved: subjectID}); err != nil {
+		if err := b.appendRecord(&apiv1.MessageRecord{Cursor: b.cursor + 1, Moved: threadID}); err != nil {
 			return changed, fmt.Errorf("messages: %w", err)
 		}
 		t.updateState(now.UnixMilli())
 		b.cursor++
 		t.cursor = b.cursor
-		changed = append(changed, subjectID)
+		changed = append(changed, threadID)
 	}
 	if len(changed) > 0 {
 		b.notifyReaders()
 	}
-	if (b.hasDeleted || b.file.RecordCount > 2*b.compactedRecords+1_000) && now.Sub(b.compactedAt) > compactInterval {
+	if (b.hasDeletedMessages || b.file.RecordCount > 2*b.compactedRecords+1_000) && now.Sub(b.compactedAt) > compactInterval {
 		b.compactedAt = now // set first, so that a failure on a full disk is not retried at once
 		if err := b.compact(); err != nil {
 			return changed, fmt.Errorf("messages: %w", err)
@@ -357,9 +359,9 @@ func (b *Box) compact() error {
 		return err
 	}
 	oldFile := b.file
-	b.file, b.compactedAt, b.compactedRecords, b.isIncomplete, b.hasDeleted = newFile, b.now(), newFile.RecordCount, err != nil, false
+	b.file, b.compactedAt, b.compactedRecords, b.isIncomplete, b.hasDeletedMessages = newFile, b.now(), newFile.RecordCount, err != nil, false
 	b.byCursor = slices.SortedFunc(maps.Values(b.byHash), func(a, b *storedMessage) int { return cmp.Compare(a.cursor, b.cursor) })
-	_ = oldFile.Close() // the new file has all kept messages
+	_ = oldFile.Close() // the new file contains all remaining messages
 	return err
 }
 
@@ -378,7 +380,7 @@ func (b *Box) records() iter.Seq[[]byte] {
 					return
 				}
 			}
-			if t.changedByTime() && !yieldRecord(&apiv1.MessageRecord{Cursor: t.cursor, Moved: t.subjectID}) {
+			if t.changedByTime() && !yieldRecord(&apiv1.MessageRecord{Cursor: t.cursor, Moved: t.threadID}) {
 				return
 			}
 		}

@@ -38,11 +38,11 @@ func (box *testBox) reopen() {
 	if err := box.Close(); err != nil {
 		box.Fatal(err)
 	}
-	opened, err := Open(box.path, box.incarnation, func() time.Time { return box.now })
+	reopened, err := Open(box.path, box.incarnation, func() time.Time { return box.now })
 	if err != nil {
 		box.Fatal(err)
 	}
-	box.Box = opened
+	box.Box = reopened
 }
 
 // message returns a message of the given type, such as partner.Ask, dated at the test's current time.
@@ -71,28 +71,28 @@ func withReceipt(k *apiv1.KeptMessage) *apiv1.KeptMessage {
 	return &apiv1.KeptMessage{Signed: k.Signed, Receipt: &apiv1.MessageReceipt{Hash: hash[:], Node: k.Signed.Node, AtMs: 1, Signature: make([]byte, 200)}}
 }
 
-func (box *testBox) put(list ...*apiv1.KeptMessage) (changed int) {
+func (box *testBox) put(messages ...*apiv1.KeptMessage) (changed int) {
 	box.Helper()
-	about, err := box.Put(list...)
+	changedIDs, err := box.Put(messages...)
 	if err != nil {
 		box.Fatal(err)
 	}
-	return len(about)
+	return len(changedIDs)
 }
 
 func (box *testBox) tick() (changed int) {
 	box.Helper()
-	about, err := box.Tick(true)
+	changedIDs, err := box.Tick(true)
 	if err != nil {
 		box.Fatal(err)
 	}
-	return len(about)
+	return len(changedIDs)
 }
 
 func anyMessage(*apiv1.PartnerMessage) bool { return true }
 
-// changesAfter returns the changes after a cursor: the orders and their states, with * for a message that was not
-// delivered.
+// changesAfter describes each thread that changed after a cursor, for example as "A-1 asked" (order
+// number and state). A trailing * marks an undelivered message.
 func (box *testBox) changesAfter(after uint64) (got []string, last uint64) {
 	last = after
 	for _, t := range box.ThreadsAfter(after, wallet, anyMessage) {
@@ -119,7 +119,7 @@ func (box *testBox) expectChanges(after uint64, want ...string) (last uint64) {
 	return last
 }
 
-func TestARestartChangesNothing(t *testing.T) {
+func TestRestartPreservesThreads(t *testing.T) {
 	box := newTestBox(t)
 	first, second := box.message(1, wallet, acquirer, partner.Ask), box.message(2, acquirer, wallet, partner.Ask)
 	box.put(first, withReceipt(second))
@@ -132,28 +132,28 @@ func TestARestartChangesNothing(t *testing.T) {
 		box.tick()
 		box.expectChanges(last)
 		if n := len(box.Undelivered(wallet)[acquirer]); n != 1 {
-			t.Errorf("%d messages wait for the partner, want 1", n)
+			t.Errorf("got %d undelivered messages, want 1", n)
 		}
 	}
 }
 
-func TestARepeatedMessageChangesNothing(t *testing.T) {
+func TestPutIgnoresDuplicates(t *testing.T) {
 	box := newTestBox(t)
-	ask := box.message(1, wallet, acquirer, partner.Ask)
-	if n := box.put(ask, ask); n != 1 {
+	request := box.message(1, wallet, acquirer, partner.Ask)
+	if n := box.put(request, request); n != 1 {
 		t.Errorf("got %d changed threads, want 1", n)
 	}
 	last := box.expectChanges(0, "A-1 asked*")
-	if n := box.put(ask); n != 0 {
+	if n := box.put(request); n != 0 {
 		t.Errorf("got %d changed threads, want 0", n)
 	}
 	box.expectChanges(last)
-	box.put(withReceipt(ask))
+	box.put(withReceipt(request))
 	last = box.expectChanges(last, "A-1 asked")
-	box.put(ask, withReceipt(ask)) // a copy without the receipt keeps the stored receipt
+	box.put(request, withReceipt(request)) // a copy without the receipt keeps the stored receipt
 	box.expectChanges(last)
-	if list, _, _ := box.Copy(0, 10, "", ""); len(list) != 1 || list[0].Receipt == nil {
-		t.Errorf("%d messages are kept: %v", len(list), list)
+	if messages, _, _ := box.Copy(0, 10, "", ""); len(messages) != 1 || messages[0].Receipt == nil {
+		t.Errorf("got %d messages (%v), want one with a receipt", len(messages), messages)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestReaderSeesThatHoldsAndWarningsEnd(t *testing.T) {
 	}
 }
 
-func TestCursorsRiseEvenIfTheFileIsLost(t *testing.T) {
+func TestCursorsIncreaseAfterFileLoss(t *testing.T) {
 	box := newTestBox(t)
 	box.put(box.message(1, wallet, acquirer, partner.Ask))
 	last := box.expectChanges(0, "A-1 asked*")
@@ -201,7 +201,7 @@ func TestCursorsRiseEvenIfTheFileIsLost(t *testing.T) {
 
 func TestEndedThreadsAreDeletedFromTheFile(t *testing.T) {
 	box := newTestBox(t)
-	box.put(box.message(1, wallet, acquirer, partner.Ask), box.message(3, acquirer, wallet, partner.Held)) // its request never comes
+	box.put(box.message(1, wallet, acquirer, partner.Ask), box.message(3, acquirer, wallet, partner.Held)) // an answer without a request
 	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept}
 	data, err := acceptance.MarshalVT()
 	if err != nil {
@@ -230,22 +230,22 @@ func TestEndedThreadsAreDeletedFromTheFile(t *testing.T) {
 		t.Error("an acceptance was deleted")
 	}
 	if _, _, bytes, _ := box.Usage(acquirer, wallet); bytes != 0 {
-		t.Errorf("%d bytes of the partner are counted", bytes)
+		t.Errorf("got usage of %d bytes for the partner, want 0", bytes)
 	}
 }
 
 // If a record is damaged, only that record is lost, and the box reports it. A record that a crash has cut short is not
 // reported as damage.
-func TestDamagedRecordLosesOnlyItself(t *testing.T) {
+func TestDamageAffectsOnlyOneRecord(t *testing.T) {
 	box := newTestBox(t)
 	for i := range 3 {
 		box.put(box.message(i+1, wallet, acquirer, partner.Ask))
 	}
-	damage := func(damage func([]byte) []byte) {
+	damage := func(corrupt func([]byte) []byte) {
 		t.Helper()
 		data, err := os.ReadFile(box.path)
 		if err == nil {
-			err = os.WriteFile(box.path, damage(data), 0o600)
+			err = os.WriteFile(box.path, corrupt(data), 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -254,11 +254,11 @@ func TestDamagedRecordLosesOnlyItself(t *testing.T) {
 	}
 	damage(func(data []byte) []byte { return data[:len(data)-1] })
 	if got, _ := box.changesAfter(0); box.WasDamaged() || len(got) != 2 {
-		t.Errorf("after a crash %q are left, damaged: %v", got, box.WasDamaged())
+		t.Errorf("after a crash: got %q, WasDamaged %v; want two threads, false", got, box.WasDamaged())
 	}
 	damage(func(data []byte) []byte { data[len(data)/2] ^= 1; return data })
 	if got, _ := box.changesAfter(0); !box.WasDamaged() || len(got) != 1 {
-		t.Errorf("after damage %q are left, damaged: %v", got, box.WasDamaged())
+		t.Errorf("after damage: got %q, WasDamaged %v; want one thread, true", got, box.WasDamaged())
 	}
 	if box.reopen(); box.WasDamaged() {
 		t.Error("the damage is reported again after a restart")
@@ -266,7 +266,7 @@ func TestDamagedRecordLosesOnlyItself(t *testing.T) {
 }
 
 // A node that starts with a wrong clock must not delete holds that seem to have ended long ago.
-func TestAWrongClockDeletesNothing(t *testing.T) {
+func TestUntrustedClockDeletesNothing(t *testing.T) {
 	box := newTestBox(t)
 	box.put(withReceipt(box.message(1, acquirer, wallet, partner.Ask)))
 	correctTime := box.now
@@ -295,20 +295,20 @@ func TestEndedThreadsAreNotCopied(t *testing.T) {
 		if _, err := box.Tick(false); err != nil {
 			t.Fatal(err)
 		}
-		if list, _, _ := box.Copy(0, 10, "", ""); len(list) != c.want {
-			t.Errorf("after %s, %d messages are copied, want %d", c.after, len(list), c.want)
+		if messages, _, _ := box.Copy(0, 10, "", ""); len(messages) != c.want {
+			t.Errorf("after %s, %d messages are copied, want %d", c.after, len(messages), c.want)
 		}
 	}
 }
 
 // If the data is replaced by an older copy, acceptances that were withdrawn since must not take effect again.
-func TestOldDataLosesItsAcceptances(t *testing.T) {
+func TestNewIncarnationDropsAcceptances(t *testing.T) {
 	box := newTestBox(t)
-	accepted, err := (&apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept, Partner: acquirer, Currency: "CNY", Amount: 500, Hours: 24}).MarshalVT()
+	acceptanceData, err := (&apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept, Partner: acquirer, Currency: "CNY", Amount: 500, Hours: 24}).MarshalVT()
 	if err != nil {
 		t.Fatal(err)
 	}
-	box.put(&apiv1.KeptMessage{Signed: &apiv1.SignedMessage{Message: accepted}}, box.message(1, wallet, acquirer, partner.Ask))
+	box.put(&apiv1.KeptMessage{Signed: &apiv1.SignedMessage{Message: acceptanceData}}, box.message(1, wallet, acquirer, partner.Ask))
 	if box.reopen(); box.HasDroppedAcceptances() {
 		t.Error("a restart deletes acceptances")
 	}
@@ -324,27 +324,27 @@ func TestOldDataLosesItsAcceptances(t *testing.T) {
 
 func TestCopyContinuesAtItsCursor(t *testing.T) {
 	box := newTestBox(t)
-	third := "Third"
+	thirdPartner := "Third"
 	for i := range 5 {
-		box.put(box.message(i, wallet, []string{acquirer, third}[i%2], partner.Ask))
+		box.put(box.message(i, wallet, []string{acquirer, thirdPartner}[i%2], partner.Ask))
 	}
-	list, next, hasMore := box.Copy(0, 2, "", "")
-	if len(list) != 2 || !hasMore {
-		t.Fatalf("%d messages, more %v", len(list), hasMore)
+	messages, next, hasMore := box.Copy(0, 2, "", "")
+	if len(messages) != 2 || !hasMore {
+		t.Fatalf("got %d messages, hasMore %v; want 2, true", len(messages), hasMore)
 	}
-	box.put(withReceipt(list[0])) // comes again at the end, with its receipt
-	list, next, hasMore = box.Copy(next, 10, "", "")
-	if len(list) != 4 || hasMore || list[3].Receipt == nil {
-		t.Errorf("%d messages, more %v", len(list), hasMore)
+	box.put(withReceipt(messages[0])) // the receipt moves this message to the end
+	messages, next, hasMore = box.Copy(next, 10, "", "")
+	if len(messages) != 4 || hasMore || messages[3].Receipt == nil {
+		t.Errorf("got %d messages, hasMore %v; want 4, false", len(messages), hasMore)
 	}
-	if list, _, _ := box.Copy(next, 10, "", ""); len(list) != 0 {
-		t.Errorf("%d messages come twice", len(list))
+	if messages, _, _ := box.Copy(next, 10, "", ""); len(messages) != 0 {
+		t.Errorf("got %d messages again, want none", len(messages))
 	}
-	if list, _, _ := box.Copy(0, 10, third, ""); len(list) != 2 {
-		t.Errorf("a partner gets %d messages, want 2", len(list))
+	if messages, _, _ := box.Copy(0, 10, thirdPartner, ""); len(messages) != 2 {
+		t.Errorf("a partner gets %d messages, want 2", len(messages))
 	}
-	if list, _, _ := box.Copy(0, 10, "", fmt.Sprintf("%032x", 4)); len(list) != 1 {
-		t.Errorf("%d messages are about one hold", len(list))
+	if messages, _, _ := box.Copy(0, 10, "", fmt.Sprintf("%032x", 4)); len(messages) != 1 {
+		t.Errorf("got %d messages for one thread, want 1", len(messages))
 	}
 }
 
@@ -354,11 +354,11 @@ func TestPutSucceedsOnlyWhenMessagesAreOnDisk(t *testing.T) {
 	if err := box.file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	ask := box.message(1, acquirer, wallet, partner.Ask)
-	if _, err := box.Put(ask); err == nil {
+	request := box.message(1, acquirer, wallet, partner.Ask)
+	if _, err := box.Put(request); err == nil {
 		t.Fatal("a message was written to a closed file")
 	}
-	box.put(ask)
+	box.put(request)
 	box.reopen()
 	box.expectChanges(0, "A-1 asked")
 }
@@ -371,31 +371,31 @@ func BenchmarkBox(b *testing.B) {
 	runtime.GC()
 	runtime.ReadMemStats(&before)
 	for i := 0; i < holds; i += 100 {
-		var list []*apiv1.KeptMessage
+		var messages []*apiv1.KeptMessage
 		for j := range 100 {
 			box.now = box.now.Add(time.Millisecond)
-			for _, what := range []string{partner.Ask, partner.Held, partner.Returned} {
-				if what == partner.Returned && j%2 == 0 {
+			for _, messageType := range []string{partner.Ask, partner.Held, partner.Returned} {
+				if messageType == partner.Returned && j%2 == 0 {
 					continue // half of them are open
 				}
 				from, to := wallet, acquirer
-				if what != partner.Ask {
+				if messageType != partner.Ask {
 					from, to = acquirer, wallet
 				}
-				list = append(list, withReceipt(box.message(i+j, from, to, what)))
+				messages = append(messages, withReceipt(box.message(i+j, from, to, messageType)))
 			}
 		}
-		box.put(list...)
+		box.put(messages...)
 	}
 	runtime.GC()
 	runtime.ReadMemStats(&after)
-	_, _, _, all := box.Usage(wallet, "")
+	_, _, _, totalBytes := box.Usage(wallet, "")
 	b.Run("tick", func(b *testing.B) {
 		for range b.N {
 			box.tick()
 		}
 		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/(1<<20), "MiB")
-		b.ReportMetric(float64(all)/(1<<20), "MiB-counted")
+		b.ReportMetric(float64(totalBytes)/(1<<20), "MiB-counted")
 	})
 	b.Run("all threads", func(b *testing.B) {
 		for range b.N {

@@ -13,21 +13,21 @@ import (
 // in the file that a restart reads.
 func TestMessagesSurviveALackOfFileDescriptors(t *testing.T) {
 	box := newTestBox(t)
-	box.put(box.message(1, wallet, acquirer, partner.Refused)) // its request never comes, so it is deleted half a year later
+	box.put(box.message(1, wallet, acquirer, partner.Refused)) // an answer without a request; deleted after partner.Retention
 	box.now = box.now.Add(partner.Retention + time.Hour)
 	var oldLimit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &oldLimit); err != nil {
 		t.Fatal(err)
 	}
-	free, err := os.Open(os.DevNull)
+	probe, err := os.Open(os.DevNull)
 	if err != nil {
 		t.Fatal(err)
 	}
-	next := uint64(free.Fd())
-	if err := free.Close(); err != nil {
+	nextFD := uint64(probe.Fd())
+	if err := probe.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: next + 1, Max: oldLimit.Max}); err != nil {
+	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: nextFD + 1, Max: oldLimit.Max}); err != nil {
 		t.Fatal(err)
 	}
 	_, tickErr := box.Tick(true)

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// A program can request holds on the money of thousands of orders. The cost of a
-// request must not grow with the number of earlier requests.
+// A client can request holds (payout stops) for thousands of purchase orders. The cost of a request
+// must not grow with the number of earlier requests.
 func TestLookupByOrderReadsNoOtherThreads(t *testing.T) {
 	box, count := newTestBox(t), 500
 	for i := range count {

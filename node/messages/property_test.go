@@ -36,46 +36,46 @@ func stateOf(box *testBox, t Thread) string {
 
 // Messages come in any order, and the node restarts at any time. A reader that continues after its last cursor must
 // end up with the same states as a reader that starts from the beginning.
-func TestReaderThatContinuesMissesNothing(t *testing.T) {
+func TestResumingReaderMissesNothing(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		box := newTestBox(t)
 		defer box.Close()
-		program := &reader{states: map[string]string{}}
+		client := &reader{states: map[string]string{}}
 		var sent []*apiv1.KeptMessage
 		for range rapid.IntRange(1, 30).Draw(r, "steps") {
 			switch rapid.SampledFrom([]string{"send", "send", "repeat", "receipt", "wait", "restart", "tick", "read"}).Draw(r, "step") {
 			case "send":
-				what := rapid.SampledFrom([]string{partner.Ask, partner.Held, partner.Refused, partner.Withdraw}).Draw(r, "what")
+				messageType := rapid.SampledFrom([]string{partner.Ask, partner.Held, partner.Refused, partner.Withdraw}).Draw(r, "type")
 				from, to := wallet, acquirer
-				if what == partner.Held || what == partner.Refused {
+				if messageType == partner.Held || messageType == partner.Refused {
 					from, to = acquirer, wallet
 				}
-				sent = append(sent, box.message(rapid.IntRange(1, 3).Draw(r, "about"), from, to, what))
+				sent = append(sent, box.message(rapid.IntRange(1, 3).Draw(r, "thread"), from, to, messageType))
 				box.put(sent[len(sent)-1])
 			case "repeat":
 				box.put(sent...)
 			case "receipt":
 				if len(sent) > 0 {
-					box.put(withReceipt(rapid.SampledFrom(sent).Draw(r, "of")))
+					box.put(withReceipt(rapid.SampledFrom(sent).Draw(r, "message")))
 				}
 			case "wait":
-				box.now = box.now.Add(rapid.SampledFrom([]time.Duration{time.Millisecond, time.Hour, partner.AnswerWithin, 80 * time.Hour}).Draw(r, "for"))
+				box.now = box.now.Add(rapid.SampledFrom([]time.Duration{time.Millisecond, time.Hour, partner.AnswerWithin, 80 * time.Hour}).Draw(r, "duration"))
 			case "restart":
 				box.reopen()
 			case "tick":
 				box.tick()
 			case "read":
-				program.read(r, box)
+				client.read(r, box)
 			}
 		}
 		box.tick()
-		program.read(r, box)
+		client.read(r, box)
 		want := map[string]string{}
 		for _, view := range box.ThreadsAfter(0, wallet, anyMessage) {
 			want[view.About] = stateOf(box, view)
 		}
-		if !maps.Equal(program.states, want) {
-			r.Fatalf("the reader that continues knows %v, want %v", program.states, want)
+		if !maps.Equal(client.states, want) {
+			r.Fatalf("resuming reader: got %v, want %v", client.states, want)
 		}
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Thread holds the messages about one hold, warning or acceptance. A hold stops the payout of an order's money. An
-// acceptance allows a partner's holds in advance, up to a limit.
+// Thread contains the messages about one hold, warning or acceptance. A hold stops the payout for a
+// purchase order. An acceptance approves a partner's hold requests in advance, up to a limit.
 type Thread struct {
 	About    string
 	Cursor   uint64
@@ -23,24 +23,24 @@ type Thread struct {
 }
 
 func (t *thread) viewFor(institution string) Thread {
-	out := Thread{About: t.subjectID, Cursor: t.cursor, Messages: t.list}
+	result := Thread{About: t.threadID, Cursor: t.cursor, Messages: t.list}
 	for _, stored := range t.messages {
 		if stored.message.From == institution && stored.message.To != institution {
-			out.Waiting = stored.Receipt == nil
+			result.Waiting = stored.Receipt == nil
 		}
 	}
-	return out
+	return result
 }
 
 // Thread returns the thread about a hold, warning or acceptance. If there is no such thread, the
 // result has no messages.
-func (b *Box) Thread(about, institution string) Thread {
+func (b *Box) Thread(threadID, institution string) Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if t := b.threads[about]; t != nil {
+	if t := b.threads[threadID]; t != nil {
 		return t.viewFor(institution)
 	}
-	return Thread{About: about}
+	return Thread{About: threadID}
 }
 
 // ThreadsAfter returns the threads that changed after cursor and satisfy isWanted, in cursor order.
@@ -52,7 +52,7 @@ func (b *Box) ThreadsAfter(cursor uint64, institution string, isWanted func(firs
 	return selectThreads(maps.Values(b.threads), institution, func(t *thread) bool { return t.cursor > cursor && isWanted(t.list[0].PartnerMessage) })
 }
 
-// ThreadsOfOrder returns the threads whose first message names order and satisfies isWanted, in
+// ThreadsOfOrder returns the threads whose first message mentions order and satisfies isWanted, in
 // cursor order. It uses an index, so it does not read the threads of other orders.
 func (b *Box) ThreadsOfOrder(order, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
@@ -97,7 +97,7 @@ func (b *Box) Changed() <-chan struct{} {
 	return b.changed
 }
 
-// Has reports whether a message is kept.
+// Has reports whether a message is stored.
 func (b *Box) Has(hash Hash) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -147,21 +147,21 @@ func (b *Box) UndeliveredSince(institution string, cursor uint64) (undelivered m
 }
 
 func byReceiver(list iter.Seq[*storedMessage], institution string) map[string][]partner.Message {
-	out := map[string][]partner.Message{}
+	result := map[string][]partner.Message{}
 	for stored := range list {
 		if m := stored.message; m.From == institution {
-			out[m.To] = append(out[m.To], m)
+			result[m.To] = append(result[m.To], m)
 		}
 	}
-	for _, list := range out {
+	for _, list := range result {
 		// Sort by time, so that the withdrawal of a request is delivered before a later request.
 		// Otherwise the withdrawn request could block the later one.
 		slices.SortFunc(list, func(a, b partner.Message) int { return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), partner.Compare(a, b)) })
 	}
-	return out
+	return result
 }
 
-// Signed returns a message with its signature, or nil if it is not kept.
+// Signed returns a message with its signature, or nil if it is not stored.
 func (b *Box) Signed(hash Hash) *apiv1.SignedMessage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -172,11 +172,11 @@ func (b *Box) Signed(hash Hash) *apiv1.SignedMessage {
 }
 
 // Copy returns up to limit messages that were stored or got their receipt after the given cursor,
-// in cursor order. next is the cursor from which to continue. If about is not empty, Copy returns
-// only the messages of that thread. If partner is not empty, it returns only the messages exchanged
-// with that partner. Threads that are due for deletion are left out, so that a node that has
-// already deleted them does not get them back.
-func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
+// in cursor order. next is the cursor from which to continue. If threadID is not empty, Copy
+// returns only the messages of that thread. If partner is not empty, it returns only the messages
+// exchanged with that partner. Threads that are due for deletion are left out, so that a node that
+// has already deleted them does not get them back.
+func (b *Box) Copy(after uint64, limit int, partner, threadID string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if after >= b.cursor {
@@ -186,8 +186,8 @@ func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv
 	first, _ := slices.BinarySearchFunc(b.byCursor, after+1, func(k *storedMessage, cursor uint64) int { return cmp.Compare(k.cursor, cursor) })
 	for _, stored := range b.byCursor[first:] {
 		m := stored.message
-		isBetween := partner == "" || m.From != m.To && (m.From == partner || m.To == partner)
-		if b.byHash[stored.hash] != stored || !isBetween || about != "" && m.About != about || b.threads[m.About].isOver(now) {
+		matchesPartner := partner == "" || m.From != m.To && (m.From == partner || m.To == partner)
+		if b.byHash[stored.hash] != stored || !matchesPartner || threadID != "" && m.About != threadID || b.threads[m.About].isExpired(now) {
 			continue
 		}
 		if len(list) == limit {

@@ -9,24 +9,24 @@ import (
 )
 
 // byAcceptance is the author recorded when the node permits a hold automatically. A hold stops the
-// payout of an order's money, and normally needs a person's permission. With an acceptance, the
+// payout for a purchase order, and normally needs a person's permission. With an acceptance, the
 // institution permits a partner's holds in advance, up to a limit.
 const byAcceptance = "acceptance"
 
-// allowWithoutPerson prepares the permission for a newly requested hold that an acceptance covers.
+// prepareAutomaticPermission prepares the permission for a newly requested hold that an acceptance covers.
 // The permission is stored together with the request, so nobody sees the request without the
 // permission.
-func (d *delivery) allowWithoutPerson(m *apiv1.PartnerMessage, encoded []byte) error {
+func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded []byte) error {
 	if m.What != partner.Ask || len(d.box.Thread(m.About, d.Institution()).Messages) > 0 {
 		return nil
 	}
-	isRepeated := d.orders[m.Orders[0]]
+	isOrderSeen := d.orders[m.Orders[0]]
 	d.orders[m.Orders[0]] = true
-	if isRepeated {
+	if isOrderSeen {
 		return nil
 	}
-	list := []partner.Message{{PartnerMessage: m, Encoded: encoded}}
-	permission := d.automaticPermission(list)
+	thread := []partner.Message{{PartnerMessage: m, Encoded: encoded}}
+	permission := d.automaticPermission(thread)
 	if permission == nil {
 		return nil
 	}
@@ -38,8 +38,8 @@ func (d *delivery) allowWithoutPerson(m *apiv1.PartnerMessage, encoded []byte) e
 	return nil
 }
 
-// allowAccepted permits those of the given stored holds that an acceptance covers.
-func (s *Service) allowAccepted(threadIDs []string) error {
+// permitCoveredHolds permits each of the given stored holds if an acceptance covers it.
+func (s *Service) permitCoveredHolds(threadIDs []string) error {
 	for _, id := range threadIDs {
 		if m := s.automaticPermission(s.box.Thread(id, s.Institution()).Messages); m != nil {
 			if err := s.signAndStore(m); err != nil {
@@ -50,19 +50,19 @@ func (s *Service) allowAccepted(threadIDs []string) error {
 	return nil
 }
 
-// automaticPermission returns the permission for a hold that has no message yet except the request. It
+// automaticPermission returns the permission for a hold whose thread contains only the request. It
 // returns nil if a person has to decide.
-func (s *Service) automaticPermission(list []partner.Message) *apiv1.PartnerMessage {
-	h := partner.HoldOf(list, s.Now().UnixMilli())
-	if h == nil || len(list) > 1 || h.Holder != s.Institution() || !h.WaitsForPerson() {
+func (s *Service) automaticPermission(thread []partner.Message) *apiv1.PartnerMessage {
+	h := partner.HoldOf(thread, s.Now().UnixMilli())
+	if h == nil || len(thread) > 1 || h.Holder != s.Institution() || !h.WaitsForPerson() {
 		return nil
 	}
-	accepted := s.acceptance(h.Asker, h.Currency)
-	if !partner.Accepts(accepted, h) || s.hasEarlierHold(h) {
+	acceptance := s.acceptance(h.Asker, h.Currency)
+	if !partner.Accepts(acceptance, h) || s.hasEarlierHold(h) {
 		return nil
 	}
-	m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: s.Institution(), What: partner.Allow, By: byAcceptance, Hours: accepted.Hours}
-	s.setTime(m, list)
+	m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: s.Institution(), What: partner.Allow, By: byAcceptance, Hours: acceptance.Hours}
+	s.setTime(m, thread)
 	return m
 }
 

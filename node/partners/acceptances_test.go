@@ -19,18 +19,18 @@ func (member *testMember) setAcceptance(partnerName string, amount int64) {
 	}
 }
 
-// listToDo returns the next task of the institution's settlement system for each hold: "look_up" to refuse
-// a hold that is impossible, before a person decides, or "hold" to hold the money.
-func (member *testMember) listToDo(about ...*apiv1.PartnerMessage) (list []string) {
+// nextTasks returns the settlement system's next task for each hold request. "hold" means to freeze
+// the money. "look_up" means to check that the hold is possible before a person decides.
+func (member *testMember) nextTasks(requests ...*apiv1.PartnerMessage) (tasks []string) {
 	member.t.Helper()
-	for _, m := range about {
+	for _, m := range requests {
 		h, err := member.findHold(m.About)
 		if err != nil {
 			member.t.Fatal(err)
 		}
-		list = append(list, h.ToDo)
+		tasks = append(tasks, h.ToDo)
 	}
-	return list
+	return tasks
 }
 
 // An acceptance is a limit up to which a partner's holds need no decision by a person. It allows the amount
@@ -48,30 +48,30 @@ func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 		requests, signed = append(requests, m), append(signed, member.signAs("acquirer", m))
 	}
 	member.deliverAs("acquirer", signed...)
-	if got := member.listToDo(requests...); !slices.Equal(got, []string{"hold", "look_up", "hold"}) {
-		t.Errorf("to do: %q", got)
+	if got := member.nextTasks(requests...); !slices.Equal(got, []string{"hold", "look_up", "hold"}) {
+		t.Errorf("got unexpected tasks %q", got)
 	}
-	held := &apiv1.AnswerHoldRequest{Id: requests[0].About, Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.at.UnixMilli() + 72*3_600_000}
-	if _, err := member.answerHoldAsLi(held); err == nil {
+	heldRequest := &apiv1.AnswerHoldRequest{Id: requests[0].About, Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.now.UnixMilli() + 72*3_600_000}
+	if _, err := member.answerHoldAsLi(heldRequest); err == nil {
 		t.Error("money is held for 72 hours without a person; want an error above 24 hours")
 	}
-	held.UntilMs = 0
-	h, err := member.answerHoldAsLi(held)
-	if err != nil || h.HeldUntilMs > member.at.Add(25*time.Hour).UnixMilli() {
+	heldRequest.UntilMs = 0
+	h, err := member.answerHoldAsLi(heldRequest)
+	if err != nil || h.HeldUntilMs > member.now.Add(25*time.Hour).UnixMilli() {
 		t.Fatalf("held until %d (%v)", h.GetHeldUntilMs(), err)
 	}
-	member.at = member.at.Add(30 * time.Hour)
-	repeated := member.newMessage(7, "acquirer", partner.Ask)
-	repeated.Orders = requests[0].Orders
-	member.deliverAs("acquirer", member.signAs("acquirer", repeated))
-	if got := member.listToDo(repeated); got[0] != "look_up" {
-		t.Errorf("the money of an order can be held again without a person, to do: %q", got)
+	member.now = member.now.Add(30 * time.Hour)
+	repeatedRequest := member.newMessage(7, "acquirer", partner.Ask)
+	repeatedRequest.Orders = requests[0].Orders
+	member.deliverAs("acquirer", member.signAs("acquirer", repeatedRequest))
+	if got := member.nextTasks(repeatedRequest); got[0] != "look_up" {
+		t.Errorf("second request for the same order: got tasks %q, want look_up", got)
 	}
 }
 
 // A full disk interrupts the handling of a delivery after its messages were stored. When the partner delivers them
 // again, the inbox entry must still be created.
-func TestRepeatedDeliveryCompletesInterruptedOne(t *testing.T) {
+func TestRedeliveryCreatesMissingInboxEntry(t *testing.T) {
 	member := newTestMember(t)
 	member.setAcceptance("acquirer", 100)
 	large, small := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "acquirer", partner.Ask)
@@ -84,10 +84,10 @@ func TestRepeatedDeliveryCompletesInterruptedOne(t *testing.T) {
 	}
 	member.deliverAs("acquirer", signed...)
 	if e := member.inbox.Get("hold-" + large.About); e.GetWhat() != "hold_asked" {
-		t.Errorf("the inbox has %v", e)
+		t.Errorf("got entry %v, want hold_asked", e)
 	}
-	if got := member.listToDo(large, small); !slices.Equal(got, []string{"look_up", "hold"}) {
-		t.Errorf("to do: %q", got)
+	if got := member.nextTasks(large, small); !slices.Equal(got, []string{"look_up", "hold"}) {
+		t.Errorf("got unexpected tasks %q", got)
 	}
 }
 
@@ -131,11 +131,11 @@ func TestOrderIsHeldOnceAndInOneCurrency(t *testing.T) {
 }
 
 // A node that copies old holds from other nodes must not create inbox entries for them.
-func TestCopiedOldHoldMakesNoEntry(t *testing.T) {
+func TestCopiedOldHoldCreatesNoEntry(t *testing.T) {
 	member := newTestMember(t)
 	for i, days := range []int{100, 1} {
 		holdRequest := member.newMessage(i, "acquirer", partner.Ask)
-		holdRequest.From, holdRequest.To, holdRequest.AtMs = "member", "acquirer", member.at.AddDate(0, 0, -days).UnixMilli()
+		holdRequest.From, holdRequest.To, holdRequest.AtMs = "member", "acquirer", member.now.AddDate(0, 0, -days).UnixMilli()
 		refusal := member.newMessage(i, "acquirer", partner.Refused)
 		refusal.AtMs, refusal.Reason = holdRequest.AtMs+1, "no_balance"
 		changedThreads, err := member.box.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", refusal)})
@@ -147,7 +147,7 @@ func TestCopiedOldHoldMakesNoEntry(t *testing.T) {
 		}
 		hasEntry := member.inbox.Get("hold-"+holdRequest.About) != nil
 		if hasEntry != (days == 1) {
-			t.Errorf("a refusal %d days ago makes an entry: %v", days, hasEntry)
+			t.Errorf("refusal %d days ago: got hasEntry = %v, want the opposite", days, hasEntry)
 		}
 	}
 }

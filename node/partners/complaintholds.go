@@ -22,31 +22,31 @@ type Complaints interface {
 	Complaints(context.Context, func(*risk.Complaint)) error
 }
 
-// complaintWindow is how long after a complaint ends the holds that it concerns can still be found.
-// They are found by the listing's token, and the token of a wrong listing is destroyed after this
-// time.
+// complaintWindow is how long the holds (payout stops) affected by a complaint can be found after
+// it ends. The search needs the listing's token, which is destroyed after this time if the listing
+// was false.
 const complaintWindow = risk.TokenDays * 24 * time.Hour
 
-// complaintHolds lists this institution's hold requests that are affected by a complaint against a
-// merchant's listing. It includes only the requests that were open when the complaint ended the
+// complaintHolds contains this institution's hold requests that are affected by a complaint against
+// a merchant's listing. It includes only the requests that were open when the complaint ended the
 // listing.
 type complaintHolds struct {
 	merchant  *apiv1.AskedToken
 	code      uint32        // risk code of the listing
-	conceded  []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost
+	conceded  []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost the complaint
 	kept      []*apiv1.Hold // not withdrawn, because of a police or court order
 	unmatched []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
 	doubted   []*apiv1.Hold // same merchant, but this institution did not lose the complaint
 }
 
-// hasFreedSubject reports whether c ended the listing that it disputed, no more than
+// hasRecentlyEndedListing reports whether c ended the listing that it disputed, no more than
 // complaintWindow ago.
-func hasFreedSubject(c *risk.Complaint, now int64) bool {
+func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.Since() < complaintWindow.Milliseconds()
 }
 
-// freedMerchants returns the ended merchant listings that belong to the case that c disputed.
-func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.ListingDetail, err error) {
+// endedMerchantListings returns the ended merchant listings in the case disputed by c.
+func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.ListingDetail, err error) {
 	disputed, err := s.Listing(c.Listing)
 	if err != nil || disputed == nil {
 		return nil, err
@@ -60,31 +60,31 @@ func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.ListingDetail,
 		}
 	}
 	for _, id := range ids {
-		standing, err := s.Listing(id)
+		detail, err := s.Listing(id)
 		if err != nil {
 			return nil, err
 		}
-		if standing != nil && standing.Listing.Item.Kind == risk.KindMerchant && standing.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
-			list = append(list, standing)
+		if detail != nil && detail.Listing.Item.Kind == risk.KindMerchant && detail.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
+			listings = append(listings, detail)
 		}
 	}
-	return list, nil
+	return listings, nil
 }
 
 // requestsOpenAt returns the current state of the institution's hold requests that were open at the
-// given time. If a request names no merchant, as in older releases, the merchant is taken from the
-// stored answers to payment checks.
-func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, error) {
+// given time. Requests from older releases lack the merchant, so it is looked up in the stored
+// answers to payment checks.
+func (s *Service) requestsOpenAt(ctx context.Context, atMillis int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string
 	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
-		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= at
+		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= atMillis
 	}) {
 		h := s.viewHold(t)
 		wasWithdrawn := slices.ContainsFunc(t.Messages, func(m partner.Message) bool {
-			return m.What == partner.Withdraw && m.From == s.Institution() && m.AtMs < at
+			return m.What == partner.Withdraw && m.From == s.Institution() && m.AtMs < atMillis
 		})
-		if wasWithdrawn || h.EndedAtMs != 0 && h.EndedAtMs < at {
+		if wasWithdrawn || h.EndedAtMs != 0 && h.EndedAtMs < atMillis {
 			continue
 		}
 		if holds = append(holds, h); len(h.MerchantTokens) == 0 {
@@ -99,47 +99,47 @@ func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, 
 }
 
 // findComplaintHolds returns the requests that a complaint concerns. It changes nothing. The complaint may be nil.
-func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (found complaintHolds, err error) {
-	if !hasFreedSubject(c, s.Now().UnixMilli()) {
-		return found, nil
+func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (affected complaintHolds, err error) {
+	if !hasRecentlyEndedListing(c, s.Now().UnixMilli()) {
+		return affected, nil
 	}
-	listings, err := s.freedMerchants(c)
+	listings, err := s.endedMerchantListings(c)
 	if err != nil || len(listings) == 0 {
-		return found, err
+		return affected, err
 	}
 	holds, err := s.requestsOpenAt(ctx, c.Since())
 	if err != nil {
-		return found, err
+		return affected, err
 	}
 	var merchants []*apiv1.AskedToken
 	for _, l := range listings {
-		found.merchant, found.code = &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch), Token: l.Body.Token[:]}, uint32(l.Listing.Item.Code)
-		tokens, err := s.addOtherEpochs(ctx, []*apiv1.AskedToken{found.merchant}, holds)
+		affected.merchant, affected.code = &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch), Token: l.Body.Token[:]}, uint32(l.Listing.Item.Code)
+		tokens, err := s.addOtherEpochs(ctx, []*apiv1.AskedToken{affected.merchant}, holds)
 		if err != nil {
-			return found, err
+			return affected, err
 		}
 		merchants = append(merchants, tokens...)
 	}
 	hasLost := c.Reporter == s.ReporterID() && c.State != risk.Lapsed
 	for _, h := range holds {
-		isOpen, isSame := h.EndedAtMs == 0 && !h.Withdrawn, partner.SameMerchant(merchants, h.MerchantTokens)
+		isOpen, isSameMerchant := h.EndedAtMs == 0 && !h.Withdrawn, partner.SameMerchant(merchants, h.MerchantTokens)
 		switch {
-		case !isOpen && !h.Withdrawn, hasLost && h.Code != found.code:
-		case hasLost && isSame && h.Reference == "" && h.Longer == "":
-			found.conceded = append(found.conceded, h)
+		case !isOpen && !h.Withdrawn, hasLost && h.Code != affected.code:
+		case hasLost && isSameMerchant && h.Reference == "" && h.Longer == "":
+			affected.conceded = append(affected.conceded, h)
 		case !isOpen:
-		case hasLost && isSame:
-			found.kept = append(found.kept, h)
+		case hasLost && isSameMerchant:
+			affected.kept = append(affected.kept, h)
 		case hasLost && !partner.ShareEpoch(merchants, h.MerchantTokens):
-			found.unmatched = append(found.unmatched, h)
-		case isSame:
-			found.doubted = append(found.doubted, h)
+			affected.unmatched = append(affected.unmatched, h)
+		case isSameMerchant:
+			affected.doubted = append(affected.doubted, h)
 		}
 	}
-	return found, nil
+	return affected, nil
 }
 
-// readComplaint returns the complaint with an id that a caller has given.
+// readComplaint parses a complaint id and returns the complaint.
 func (s *Service) readComplaint(text string) (*risk.Complaint, error) {
 	id, err := risk.ParseID(text)
 	if err != nil {
@@ -161,12 +161,12 @@ func (s *Service) holdIDsOfComplaint(ctx context.Context, id string) (map[string
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.findComplaintHolds(ctx, c)
+	affected, err := s.findComplaintHolds(ctx, c)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	ids := map[string]bool{}
-	for _, h := range slices.Concat(found.conceded, found.kept, found.unmatched, found.doubted) {
+	for _, h := range slices.Concat(affected.conceded, affected.kept, affected.unmatched, affected.doubted) {
 		ids[h.Id] = true
 	}
 	return ids, nil

@@ -14,12 +14,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If an institution loses a complaint about a merchant, its nodes withdraw the holds that are based on the same
-// report. The ledger and the messages are enough to find these holds. So any node of the institution can withdraw
-// them, even after a restart, and nothing has to be saved.
+// If an institution loses a complaint about a merchant, its nodes withdraw the holds (payout stops
+// at partners) that it requested because of the disputed report. The ledger and the messages are
+// enough to find these holds. So any node of the institution can withdraw them, even after a
+// restart, and nothing has to be saved.
 //
-// The withdrawal is the same message that a person sends. It names neither the complaint nor the listing, and has its own
-// time, because the partner must not get a proof of the institution's reporting id.
+// The withdrawal looks like one sent by a person: it mentions neither the complaint nor the
+// listing, and its timestamp differs from the complaint's. Otherwise it would reveal the
+// institution's pseudonymous reporter id to the partner.
 
 // turnLength is how long each node of the institution has to withdraw the holds before the next
 // node takes over. The nodes take turns, so that the partner gets each withdrawal only once. The
@@ -28,14 +30,14 @@ const turnLength = 3 * time.Second
 
 // complaintScan is the private state of followComplaints.
 type complaintScan struct {
-	size     uint64  // size of the ledger at the last scan
-	reporter risk.ID // the institution's reporter id at the last scan
-	nextScan time.Time
-	freed    map[risk.ID]*freedComplaint
+	size       uint64  // size of the ledger at the last scan
+	reporter   risk.ID // the institution's reporter id at the last scan
+	nextScan   time.Time
+	complaints map[risk.ID]*successfulComplaint
 }
 
-// freedComplaint is a complaint that has ended its listing.
-type freedComplaint struct {
+// successfulComplaint is a complaint that has ended its listing.
+type successfulComplaint struct {
 	*risk.Complaint
 	foundAt   time.Time
 	isHandled bool
@@ -45,7 +47,7 @@ type freedComplaint struct {
 func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) error {
 	hasOwnHolds, earliestAdded := s.schedule.takeOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
-	for _, c := range scan.freed {
+	for _, c := range scan.complaints {
 		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // e.g. a request older than the complaint arrived late
 			c.isHandled = false
 		}
@@ -54,7 +56,7 @@ func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) err
 		return nil
 	}
 	errs := []error{s.scanComplaints(ctx, scan)}
-	for _, c := range scan.freed {
+	for _, c := range scan.complaints {
 		if c.isHandled || c.Reporter == reporter && !s.isOwnTurn(c.foundAt) {
 			continue
 		}
@@ -71,10 +73,10 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 	if size == scan.size || start.Before(scan.nextScan) {
 		return nil
 	}
-	maps.DeleteFunc(scan.freed, func(_ risk.ID, c *freedComplaint) bool { return !hasFreedSubject(c.Complaint, now) })
+	maps.DeleteFunc(scan.complaints, func(_ risk.ID, c *successfulComplaint) bool { return !hasRecentlyEndedListing(c.Complaint, now) })
 	err := s.Complaints.Complaints(ctx, func(c *risk.Complaint) {
-		if hasFreedSubject(c, now) && scan.freed[c.ID] == nil {
-			scan.freed[c.ID] = &freedComplaint{Complaint: c, foundAt: start}
+		if hasRecentlyEndedListing(c, now) && scan.complaints[c.ID] == nil {
+			scan.complaints[c.ID] = &successfulComplaint{Complaint: c, foundAt: start}
 		}
 	})
 	if scan.nextScan = start.Add(20 * time.Since(start)); err == nil {
@@ -84,12 +86,12 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 }
 
 // isOwnTurn reports whether this node's turn has come, that is, whether the institution's nodes
-// with lower ids have had theirs. A node that seems to be down is not skipped. Nodes that start
-// together each consider the others to be down, and would otherwise all act at once.
+// with lower ids have had theirs. A node that seems to be down is not skipped. If it were, nodes
+// that start together would all act at once, because each considers the others to be down.
 func (s *Service) isOwnTurn(since time.Time) bool {
 	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
-	earlier := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
-	return time.Since(since) >= time.Duration(1+len(earlier))*turnLength
+	precedingNodes := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
+	return time.Since(since) >= time.Duration(1+len(precedingNodes))*turnLength
 }
 
 // WithdrawConcededHolds withdraws the holds of a lost complaint without waiting for this node's turn.
@@ -102,28 +104,28 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 		return nil, err
 	}
 	s.copySiblings(ctx)
-	found, err := s.handleComplaint(ctx, c)
+	affected, err := s.handleComplaint(ctx, c)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: found.conceded, Kept: found.kept, Unmatched: found.unmatched}, nil
+	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.kept, Unmatched: affected.unmatched}, nil
 }
 
 // handleComplaint withdraws the holds of a lost complaint, and creates inbox entries for all affected holds.
 func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (complaintHolds, error) {
-	found, err := s.findComplaintHolds(ctx, c)
+	affected, err := s.findComplaintHolds(ctx, c)
 	if err != nil {
-		return found, err
+		return affected, err
 	}
-	if slices.ContainsFunc(found.conceded, func(h *apiv1.Hold) bool { return !h.Withdrawn }) {
-		s.copyWithdrawals(ctx, found.conceded)
-		if err := s.withdrawConceded(&found); err != nil {
-			return found, err
+	if slices.ContainsFunc(affected.conceded, func(h *apiv1.Hold) bool { return !h.Withdrawn }) {
+		s.copyWithdrawals(ctx, affected.conceded)
+		if err := s.withdrawConceded(&affected); err != nil {
+			return affected, err
 		}
 	}
-	// If we crash here, the next start finds the withdrawn holds again, and makes the entries.
-	return found, errors.Join(s.putComplaintEntry("holds_conceded", c, found, found.conceded), s.putComplaintEntry("holds_kept", c, found, found.kept),
-		s.putComplaintEntry("holds_unmatched", c, found, found.unmatched), s.putComplaintEntry("holds_doubted", c, found, found.doubted))
+	// If we crash here, the next start finds the withdrawn holds again, and creates the entries.
+	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.kept),
+		s.putComplaintEntry("holds_unmatched", c, affected, affected.unmatched), s.putComplaintEntry("holds_doubted", c, affected, affected.doubted))
 }
 
 // copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
@@ -137,20 +139,20 @@ func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
 }
 
 // withdrawConceded withdraws the conceded holds. It reads each hold again, because it may have changed meanwhile.
-func (s *Service) withdrawConceded(found *complaintHolds) error {
+func (s *Service) withdrawConceded(affected *complaintHolds) error {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	var withdrawals []*apiv1.PartnerMessage
-	for _, h := range found.conceded {
-		list := s.box.Thread(h.Id, s.Institution()).Messages
-		hold := partner.HoldOf(list, s.Now().UnixMilli())
+	for _, h := range affected.conceded {
+		thread := s.box.Thread(h.Id, s.Institution()).Messages
+		hold := partner.HoldOf(thread, s.Now().UnixMilli())
 		switch {
 		case hold == nil || !hold.IsOpen() || hold.Withdrawn:
 		case hold.Longer != "":
-			found.kept = append(found.kept, hold.ViewFor(s.Institution()))
+			affected.kept = append(affected.kept, hold.ViewFor(s.Institution()))
 		default:
 			m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: hold.Holder, What: partner.Withdraw}
-			s.setTime(m, list)
+			s.setTime(m, thread)
 			withdrawals = append(withdrawals, m)
 		}
 	}
@@ -158,18 +160,18 @@ func (s *Service) withdrawConceded(found *complaintHolds) error {
 		return err
 	}
 	var withdrawn []*apiv1.Hold
-	for _, h := range found.conceded {
-		if now, err := s.findHold(h.Id); err == nil && now.Withdrawn {
-			withdrawn = append(withdrawn, now)
+	for _, h := range affected.conceded {
+		if current, err := s.findHold(h.Id); err == nil && current.Withdrawn {
+			withdrawn = append(withdrawn, current)
 		}
 	}
-	found.conceded = withdrawn
+	affected.conceded = withdrawn
 	return nil
 }
 
 // putComplaintEntry creates or updates the inbox entry about the holds that a complaint concerns.
 // If a person has closed the entry, it is reopened only if more holds are found.
-func (s *Service) putComplaintEntry(kind string, c *risk.Complaint, found complaintHolds, holds []*apiv1.Hold) error {
+func (s *Service) putComplaintEntry(kind string, c *risk.Complaint, affected complaintHolds, holds []*apiv1.Hold) error {
 	if len(holds) == 0 {
 		return nil
 	}
@@ -177,8 +179,8 @@ func (s *Service) putComplaintEntry(kind string, c *risk.Complaint, found compla
 		if len(holds) <= int(e.Count) {
 			return false
 		}
-		e.What, e.Complaint, e.Outcome, e.Code, e.Count = kind, c.ID.String(), c.State.String(), found.code, uint32(len(holds))
-		e.Kind, e.Token = risk.KindMerchant.String(), found.merchant
+		e.What, e.Complaint, e.Outcome, e.Code, e.Count = kind, c.ID.String(), c.State.String(), affected.code, uint32(len(holds))
+		e.Kind, e.Token = risk.KindMerchant.String(), affected.merchant
 		e.Amount, e.Currency = partner.Sum(holds)
 		return true
 	})

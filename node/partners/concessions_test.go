@@ -21,27 +21,27 @@ func (a fakeAnswers) answerAbout(order string) *apiv1.Decision {
 	return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: a[order]}}}
 }
 
-func (a fakeAnswers) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (found [][]*apiv1.Decision, err error) {
+func (a fakeAnswers) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (decisions [][]*apiv1.Decision, err error) {
 	for _, order := range orders {
-		found = append(found, []*apiv1.Decision{a.answerAbout(order)})
+		decisions = append(decisions, []*apiv1.Decision{a.answerAbout(order)})
 	}
-	return found, nil
+	return decisions, nil
 }
 
-func (a fakeAnswers) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
+func (a fakeAnswers) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
 	for order, tokens := range a {
 		if partner.SameMerchant(tokens, subject.Tokens) {
-			found = append(found, a.answerAbout(order))
+			decisions = append(decisions, a.answerAbout(order))
 		}
 	}
-	return found, nil
+	return decisions, nil
 }
 
-// The member has asked for holds under the token keys 1 and 2. Then a complaint ends the listing of merchant 1, which has
-// the code 9 and a token of key 2.
+// The member has requested holds with merchant tokens from key epochs 1 and 2. Then a complaint
+// ends the listing of merchant 1, which has risk code 9 and a token from epoch 2.
 func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
-	own, listed := risk.ID{7}, merchantToken(2, 1)
-	bothKeys := []*apiv1.AskedToken{listed, merchantToken(1, 1)}
+	ownID, listedToken := risk.ID{7}, merchantToken(2, 1)
+	bothKeys := []*apiv1.AskedToken{listedToken, merchantToken(1, 1)}
 	for name, c := range map[string]struct {
 		reporter  risk.ID
 		state     risk.ComplaintState
@@ -49,39 +49,39 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 		withdrawn []string
 		entries   []string
 	}{
-		"conceded": {own, risk.Conceded, nil, []string{"same-1"}, []string{"holds_conceded 1 500", "holds_kept 1 500", "holds_unmatched 2 1000"}},
-		"overturned, with stored answers": {own, risk.Overturned, fakeAnswers{"unnamed-5": {listed}, "another order": bothKeys},
+		"conceded": {ownID, risk.Conceded, nil, []string{"same-1"}, []string{"holds_conceded 1 500", "holds_kept 1 500", "holds_unmatched 2 1000"}},
+		"overturned, with stored answers": {ownID, risk.Overturned, fakeAnswers{"unnamed-5": {listedToken}, "another order": bothKeys},
 			[]string{"old-key-6", "same-1", "unnamed-5"}, []string{"holds_conceded 3 1500", "holds_kept 1 500"}},
 		"conceded by another institution": {risk.ID{8}, risk.Conceded, nil, nil, []string{"holds_doubted 3 1500"}},
-		"not answered":                    {own, risk.Lapsed, nil, nil, []string{"holds_doubted 3 1500"}},
-		"upheld":                          {own, risk.Upheld, nil, nil, nil},
+		"not answered":                    {ownID, risk.Lapsed, nil, nil, []string{"holds_doubted 3 1500"}},
+		"upheld":                          {ownID, risk.Upheld, nil, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			member := newTestMember(t)
-			ask := func(order string, code uint32, reference string, tokens ...*apiv1.AskedToken) {
+			requestHold := func(order string, code uint32, reference string, tokens ...*apiv1.AskedToken) {
 				req := &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 500, Currency: "CNY", Code: code, MerchantTokens: tokens, Reference: reference}
 				if reference != "" {
-					req.UntilMs = member.at.Add(500 * time.Hour).UnixMilli()
+					req.UntilMs = member.now.Add(500 * time.Hour).UnixMilli()
 				}
 				if _, err := member.AskHold(t.Context(), req); err != nil {
 					t.Fatal(err)
 				}
 			}
-			ask("same-1", 9, "", listed)
-			ask("other-code-2", 12, "", listed)
-			ask("other-merchant-3", 9, "", merchantToken(2, 2))
-			ask("court-4", 9, "court 7", listed)
-			ask("unnamed-5", 9, "")
-			ask("old-key-6", 9, "", merchantToken(1, 1))
-			member.at = member.at.Add(time.Minute)
-			complaint := &risk.Complaint{Reporter: c.reporter, State: c.state, Steps: []risk.ComplaintStep{{At: member.at.UnixMilli()}}}
-			member.at = member.at.Add(time.Minute)
-			ask("asked-afterwards-7", 9, "", listed)
+			requestHold("same-1", 9, "", listedToken)
+			requestHold("other-code-2", 12, "", listedToken)
+			requestHold("other-merchant-3", 9, "", merchantToken(2, 2))
+			requestHold("court-4", 9, "court 7", listedToken)
+			requestHold("unnamed-5", 9, "")
+			requestHold("old-key-6", 9, "", merchantToken(1, 1))
+			member.now = member.now.Add(time.Minute)
+			complaint := &risk.Complaint{Reporter: c.reporter, State: c.state, Steps: []risk.ComplaintStep{{At: member.now.UnixMilli()}}}
+			member.now = member.now.Add(time.Minute)
+			requestHold("asked-afterwards-7", 9, "", listedToken)
 
 			member.Dial = func(*risk.PutNode) (grpc.ClientConnInterface, error) { return nil, errors.New("the node is down") }
-			member.Answers, member.ReporterID = c.answers, func() risk.ID { return own }
+			member.Answers, member.ReporterID = c.answers, func() risk.ID { return ownID }
 			member.Listing = func(risk.ListingID) (*risk.ListingDetail, error) {
-				return &risk.ListingDetail{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listed.Token)}}, nil
+				return &risk.ListingDetail{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listedToken.Token)}}, nil
 			}
 			for range 2 { // as after a restart
 				if _, err := member.handleComplaint(t.Context(), complaint); err != nil {
@@ -92,8 +92,8 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 			for _, m := range member.box.Undelivered("member")["acquirer"] {
 				if m.What == partner.Withdraw {
 					withdrawn = append(withdrawn, member.box.Thread(m.About, "member").Messages[0].Orders[0])
-					if bare := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); bare.SizeVT() != len(m.Encoded) || m.AtMs == complaint.Since() {
-						t.Errorf("the partner can tell the withdrawal from one by a person: %v", m.PartnerMessage)
+					if plainWithdrawal := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); plainWithdrawal.SizeVT() != len(m.Encoded) || m.AtMs == complaint.Since() {
+						t.Errorf("the automatic withdrawal is distinguishable from a manual one: %v", m.PartnerMessage)
 					}
 				}
 			}

@@ -13,15 +13,15 @@ import (
 // answerLater advances the clock by a second, then answers a hold request.
 func (member *testMember) answerLater(threadID string, req *apiv1.AnswerHoldRequest) {
 	member.t.Helper()
-	member.at = member.at.Add(time.Second)
+	member.now = member.now.Add(time.Second)
 	req.Id = threadID
 	if _, err := member.answerHoldAsLi(req); err != nil {
 		member.t.Fatal(err)
 	}
 }
 
-// A person allows a court's request for a longer hold while another request is on its way. The other request must wait
-// for a person, too.
+// A person approves a court's request to extend a hold while a second such request is in flight.
+// The second request needs its own approval.
 func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
@@ -29,7 +29,7 @@ func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
 	newExtension := func(days int64) *apiv1.PartnerMessage {
-		member.at = member.at.Add(time.Second)
+		member.now = member.now.Add(time.Second)
 		m := member.newMessage(1, "acquirer", partner.Extend)
 		m.Reference, m.UntilMs = "court", m.AtMs+days*86_400_000
 		return m
@@ -39,7 +39,7 @@ func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow, Said: 4})
 	member.deliverAs("acquirer", member.signAs("acquirer", secondRequest))
 	if h, err := member.findHold(holdRequest.About); err != nil || h.ToDo != "" {
-		t.Errorf("to do: %s until %s, although no person has seen this request (%v)", h.GetToDo(), time.UnixMilli(h.GetWantedUntilMs()), err)
+		t.Errorf("got task %s until %s (%v), want none before a person has seen the request", h.GetToDo(), time.UnixMilli(h.GetWantedUntilMs()), err)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestWrongClockDoesNotEndWaitingHold(t *testing.T) {
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	for _, change := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
-		member.at = member.at.Add(change)
+		member.now = member.now.Add(change)
 		changedThreads, err := member.box.Tick(change < 0)
 		if err == nil {
 			err = member.updateEntries(changedThreads)
@@ -67,9 +67,9 @@ func TestCopyCannotReplaceAnotherHold(t *testing.T) {
 	holdRequest, other := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(1, "third", partner.Ask)
 	other.AtMs--
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	from, err := member.findNode(risk.ID{3}.String())
+	thirdNode, err := member.findNode(risk.ID{3}.String())
 	if err == nil {
-		err = member.saveCopies([]*apiv1.KeptMessage{{Signed: member.signAs("third", other)}}, from)
+		err = member.saveCopies([]*apiv1.KeptMessage{{Signed: member.signAs("third", other)}}, thirdNode)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -79,12 +79,12 @@ func TestCopyCannotReplaceAnotherHold(t *testing.T) {
 	}
 }
 
-func TestCursorOfNodeWithSameIDPrefixRestarts(t *testing.T) {
+func TestForeignCursorWithSameNodeBitsStartsOver(t *testing.T) {
 	member := newTestMember(t)
 	member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask)))
-	response, err := member.ListHolds(t.Context(), &apiv1.ListHoldsRequest{After: member.cursorFor(uint64(member.at.Add(time.Hour).UnixMilli()))})
+	response, err := member.ListHolds(t.Context(), &apiv1.ListHoldsRequest{After: member.cursorFor(uint64(member.now.Add(time.Hour).UnixMilli()))})
 	if err != nil || len(response.Holds) != 1 {
-		t.Errorf("%d holds, %v", len(response.GetHolds()), err)
+		t.Errorf("got %d holds, error %v; want 1 hold", len(response.GetHolds()), err)
 	}
 }
 
@@ -95,54 +95,54 @@ func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 	ownNode, _ := member.findNode(risk.ID{1}.String())
 	// requestTwice asks for a hold at this node, and copies a colleague's request for the same hold from
 	// another node. It returns the hold of this node, and the ids of all open requests for it.
-	requestTwice := func(about int, after time.Duration, isHeld bool) (*apiv1.Hold, []string) {
+	requestTwice := func(threadNumber int, delay time.Duration, isHeld bool) (*apiv1.Hold, []string) {
 		t.Helper()
-		order := []string{"A-1", "A-2"}[about%2]
+		order := []string{"A-1", "A-2"}[threadNumber%2]
 		ownRequest, err := member.AskHold(t.Context(), &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 500, Currency: "CNY", Code: 12})
 		if err != nil {
 			t.Fatal(err)
 		}
-		colleagueRequest := member.newMessage(about, "member", partner.Ask)
-		colleagueRequest.To, colleagueRequest.Orders, colleagueRequest.AtMs = "acquirer", []string{order}, colleagueRequest.AtMs+after.Milliseconds()
+		colleagueRequest := member.newMessage(threadNumber, "member", partner.Ask)
+		colleagueRequest.To, colleagueRequest.Orders, colleagueRequest.AtMs = "acquirer", []string{order}, colleagueRequest.AtMs+delay.Milliseconds()
 		copies := []*apiv1.KeptMessage{{Signed: member.signAs("member", colleagueRequest)}}
 		if isHeld {
-			m := member.newMessage(about, "acquirer", partner.Held)
+			m := member.newMessage(threadNumber, "acquirer", partner.Held)
 			m.AtMs, m.Amount, m.OrderAmount, m.PaidBy, m.UntilMs = colleagueRequest.AtMs+1, 500, 500, "member", colleagueRequest.AtMs+3_600_000
 			copies = append(copies, &apiv1.KeptMessage{Signed: member.signAs("acquirer", m)})
 		}
 		if err := errors.Join(member.saveCopies(copies, ownNode), member.resolveCopies(ownNode)); err != nil {
 			t.Fatal(err)
 		}
-		var open []string
+		var openIDs []string
 		for _, h := range member.findSameRequests(colleagueRequest) {
-			open = append(open, h.Id)
+			openIDs = append(openIDs, h.Id)
 		}
-		return ownRequest, open
+		return ownRequest, openIDs
 	}
-	if ownRequest, open := requestTwice(2, time.Second, false); len(open) != 1 || open[0] != ownRequest.Id {
-		t.Errorf("requests %q are open, want only the first one", open)
+	if ownRequest, openIDs := requestTwice(2, time.Second, false); len(openIDs) != 1 || openIDs[0] != ownRequest.Id {
+		t.Errorf("requests %q are open, want only the first one", openIDs)
 	}
-	ownRequest, open := requestTwice(3, time.Second, true)
-	if len(open) != 2 || open[1] != ownRequest.Id {
-		t.Fatalf("requests %q are open, want two, and the held one first", open)
+	ownRequest, openIDs := requestTwice(3, time.Second, true)
+	if len(openIDs) != 2 || openIDs[1] != ownRequest.Id {
+		t.Fatalf("requests %q are open, want two, and the held one first", openIDs)
 	}
-	// The colleague who has just asked gets the hold with the money, and the new request is withdrawn.
-	if h, err := member.keepOneRequest(member.box.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != open[0] {
-		t.Errorf("the colleague gets the hold %s (%v), want %s", h.GetId(), err, open[0])
+	// The later requester gets the hold that has frozen money, and the new request is withdrawn.
+	if h, err := member.keepOneRequest(member.box.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != openIDs[0] {
+		t.Errorf("the colleague gets the hold %s (%v), want %s", h.GetId(), err, openIDs[0])
 	}
 	if h, err := member.findHold(ownRequest.Id); err != nil || !h.Withdrawn {
 		t.Errorf("the second request is %s (%v), want withdrawn", h.GetState(), err)
 	}
 }
 
-// holdOrder holds the money of an order. newExtension returns a court's request to hold it for more days.
+// holdOrder sets up a granted hold. newExtension returns a court's request to extend that hold.
 func (member *testMember) holdOrder() (holdRequest *apiv1.PartnerMessage, newExtension func(days int64) *apiv1.PartnerMessage) {
 	holdRequest = member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	member.answerLater(holdRequest.About, heldAnswer("acquirer"))
 	return holdRequest, func(days int64) *apiv1.PartnerMessage {
-		member.at = member.at.Add(time.Second)
+		member.now = member.now.Add(time.Second)
 		m := member.newMessage(1, "acquirer", partner.Extend)
 		m.Reference, m.UntilMs = "court", m.AtMs+days*86_400_000
 		return m
@@ -192,9 +192,9 @@ func TestAcceptanceDoesNotExtendHold(t *testing.T) {
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	member.answerLater(holdRequest.About, heldAnswer("acquirer"))
-	longer := heldAnswer("acquirer")
-	longer.Id, longer.UntilMs = holdRequest.About, member.at.Add(70*time.Hour).UnixMilli()
-	if h, err := member.answerHoldAsLi(longer); err == nil {
+	longerHold := heldAnswer("acquirer")
+	longerHold.Id, longerHold.UntilMs = holdRequest.About, member.now.Add(70*time.Hour).UnixMilli()
+	if h, err := member.answerHoldAsLi(longerHold); err == nil {
 		t.Errorf("money is held until %s without the permission of a person", time.UnixMilli(h.HeldUntilMs))
 	}
 }
@@ -204,20 +204,20 @@ func TestAcceptanceDoesNotExtendHold(t *testing.T) {
 func TestRefusalByPersonOverridesAcceptance(t *testing.T) {
 	member := newTestMember(t)
 	member.setAcceptance("acquirer", 500)
-	member.at = member.at.Add(time.Second)
+	member.now = member.now.Add(time.Second)
 	holdRequest, refusal := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(1, "member", partner.Refused)
 	refusal.To, refusal.AtMs, refusal.Reason = "acquirer", holdRequest.AtMs+1000, "no_balance"
-	member.at = member.at.Add(4 * time.Second)
+	member.now = member.now.Add(4 * time.Second)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	own, err := member.findNode(risk.ID{1}.String())
+	ownNode, err := member.findNode(risk.ID{1}.String())
 	if err == nil {
-		err = member.saveCopies([]*apiv1.KeptMessage{{Signed: member.signAs("member", refusal)}}, own)
+		err = member.saveCopies([]*apiv1.KeptMessage{{Signed: member.signAs("member", refusal)}}, ownNode)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := member.listToDo(holdRequest); got[0] != "" {
-		t.Errorf("to do: %q", got)
+	if got := member.nextTasks(holdRequest); got[0] != "" {
+		t.Errorf("got tasks %q, want none", got)
 	}
 }
 
@@ -241,10 +241,10 @@ func TestRefundedMoneyIsNotHeldAgain(t *testing.T) {
 // Deliveries that failed while the clock was wrong are tried again when the clock is right.
 func TestWrongClockDoesNotDelayDelivery(t *testing.T) {
 	member := newTestMember(t)
-	rightTime := member.at
-	member.at = rightTime.Add(5 * time.Hour)
+	correctTime := member.now
+	member.now = correctTime.Add(5 * time.Hour)
 	member.failures.record("acquirer", member.Now(), errors.New("does not answer"))
-	if member.at = rightTime; !member.failures.isDue("acquirer", member.Now()) {
+	if member.now = correctTime; !member.failures.isDue("acquirer", member.Now()) {
 		t.Error("the next attempt is hours away")
 	}
 }

@@ -29,14 +29,14 @@ type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
 	readToEnd map[risk.ID]bool // nodes that were read to the end
-	// changed lists, by node, the copied holds and warnings that may have duplicates. They are
-	// examined only after all of that node's messages have been read, because a later page may
-	// contain more messages about them.
+	// changed contains, by node, the ids of copied holds and warnings that may have duplicates.
+	// They are examined only after all of that node's messages have been read, because a later page
+	// may contain more messages about them.
 	changed map[risk.ID][]string
 }
 
-// addOrTakeChanged adds the ids of holds and warnings that have changed at a node. If there are no ids to add, it
-// returns all ids that were added for the node, and removes them.
+// addOrTakeChanged appends added to c.changed[node]. If added is empty, it instead returns and
+// clears c.changed[node].
 func (c *copyProgress) addOrTakeChanged(node risk.ID, added ...string) (all []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,7 +58,8 @@ func (c *copyProgress) cursorOf(node risk.ID) uint64 {
 	return c.cursors[node]
 }
 
-// record records the cursor up to which a node was read. isComplete means that the node was read to the end.
+// record saves the cursor up to which a node was read. isComplete means that the node was read to
+// the end.
 func (c *copyProgress) record(node risk.ID, next uint64, isComplete bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +93,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 // copySiblings copies new messages from the institution's other nodes. Nodes that cannot be reached
 // are read later.
 func (s *Service) copySiblings(ctx context.Context) {
-	if err := s.copyFrom(ctx, func(record *risk.PutNode) bool { return record.Institution == s.Institution() }); err != nil {
+	if err := s.copyFrom(ctx, func(node *risk.PutNode) bool { return node.Institution == s.Institution() }); err != nil {
 		s.Log.Debug("holds and warnings of another node are not known yet", "error", err)
 	}
 }
@@ -105,13 +106,13 @@ func (s *Service) copyAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isSiblingDown := slices.ContainsFunc(nodes, func(record *risk.PutNode) bool {
-		return record.Institution == s.Institution() && !s.failures.nextAttempt(record.Node.String()).IsZero()
+	isSiblingDown := slices.ContainsFunc(nodes, func(node *risk.PutNode) bool {
+		return node.Institution == s.Institution() && !s.failures.nextAttempt(node.Node.String()).IsZero()
 	})
-	return ignoreUnreachable(s.copyFrom(ctx, func(record *risk.PutNode) bool {
+	return ignoreUnreachable(s.copyFrom(ctx, func(node *risk.PutNode) bool {
 		s.copies.mu.Lock()
 		defer s.copies.mu.Unlock()
-		return record.Institution == s.Institution() || isSiblingDown || !s.copies.readToEnd[record.Node]
+		return node.Institution == s.Institution() || isSiblingDown || !s.copies.readToEnd[node.Node]
 	}))
 }
 
@@ -133,12 +134,12 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.PutNode) boo
 	defer cancel()
 	var calls sync.WaitGroup
 	errs := make([]error, len(nodes))
-	for i, record := range nodes {
+	for i, node := range nodes {
 		// Skip a node that recently failed to answer, so that calls do not keep waiting for it.
-		if record.Node != s.ID && isWanted(record) && s.failures.isDue(record.Node.String(), s.Now()) {
+		if node.Node != s.ID && isWanted(node) && s.failures.isDue(node.Node.String(), s.Now()) {
 			calls.Go(func() {
-				if errs[i] = s.copyNode(ctx, record); !errors.Is(ctx.Err(), context.Canceled) {
-					s.failures.record(record.Node.String(), s.Now(), errs[i])
+				if errs[i] = s.copyNode(ctx, node); !errors.Is(ctx.Err(), context.Canceled) {
+					s.failures.record(node.Node.String(), s.Now(), errs[i])
 				}
 			})
 		}
@@ -186,11 +187,11 @@ func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
 func (s *Service) resolveCopies(from *risk.PutNode) error {
 	changed := s.copies.addOrTakeChanged(from.Node)
 	err := s.withdrawCopiedDuplicates(changed)
-	// A node of this institution may have signed receipts for these requests and then been lost
-	// before it permitted the holds that an acceptance covers.
+	// Another node of this institution may have received these requests, but failed before
+	// permitting them automatically.
 	if err == nil && from.Institution != s.Institution() {
 		s.deliveryLock.Lock()
-		err = s.allowAccepted(changed)
+		err = s.permitCoveredHolds(changed)
 		s.deliveryLock.Unlock()
 	}
 	if err != nil {
@@ -201,16 +202,16 @@ func (s *Service) resolveCopies(from *risk.PutNode) error {
 
 // saveCopies stores copied messages. It trusts the institution's own nodes, and verifies messages from partners'
 // nodes.
-func (s *Service) saveCopies(list []*apiv1.KeptMessage, from *risk.PutNode) error {
+func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.PutNode) error {
 	if from.Institution != s.Institution() {
 		if _, _, bytes, _ := s.box.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
 			return nil
 		}
-		list = slices.DeleteFunc(list, func(copied *apiv1.KeptMessage) bool {
+		copies = slices.DeleteFunc(copies, func(copied *apiv1.KeptMessage) bool {
 			return s.box.IsStored(copied) || !s.isValidCopy(copied, from.Institution)
 		})
 	}
-	changedThreads, err := s.box.Put(list...)
+	changedThreads, err := s.box.Put(copies...)
 	if len(changedThreads) > 0 {
 		s.copies.addOrTakeChanged(from.Node, changedThreads...)
 	}
@@ -222,12 +223,12 @@ func (s *Service) saveCopies(list []*apiv1.KeptMessage, from *risk.PutNode) erro
 // removes the receipt, so that the message is delivered again.
 func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
 	message, err := partner.Read(k.GetSigned().GetMessage())
-	if err != nil || k.SizeVT() > partner.MaxBytes+2*maxSignature || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
+	if err != nil || k.SizeVT() > partner.MaxBytes+2*maxSignatureBytes || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
 		!partner.HaveSameParties(message, &apiv1.PartnerMessage{From: from, To: s.Institution()}) {
 		return false
 	}
-	if known := s.box.Thread(message.About, s.Institution()).Messages; len(known) > 0 && !s.box.Has(sha256.Sum256(k.Signed.Message)) {
-		if first := known[0].PartnerMessage; !partner.HaveSameParties(first, message) || partner.IsOpening(first) && partner.IsOpening(message) {
+	if thread := s.box.Thread(message.About, s.Institution()).Messages; len(thread) > 0 && !s.box.Has(sha256.Sum256(k.Signed.Message)) {
+		if first := thread[0].PartnerMessage; !partner.HaveSameParties(first, message) || partner.IsOpening(first) && partner.IsOpening(message) {
 			return false // it would replace another hold or warning
 		}
 	}

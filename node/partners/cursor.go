@@ -1,9 +1,10 @@
 package partners
 
-// A cursor is the sequence number of a change to a hold or warning. Each node numbers its changes
-// independently, so a cursor is meaningless at any other node. Its low cursorNodeBits bits
-// therefore identify the node. If a client switches to another node of the institution, that node
-// notices the foreign cursor and starts from the beginning, so the client misses nothing.
+// A cursor is the sequence number of a change to a hold (a payout stop) or warning. Each node
+// numbers its changes independently, so a cursor is meaningless at any other node. Its low
+// cursorNodeBits bits therefore identify the node. If a client switches to another node of the
+// institution, that node notices the foreign cursor and starts from the beginning, so the client
+// misses nothing.
 const cursorNodeBits = 12
 
 // cursorNode returns the low bits of all cursors of this node.

@@ -20,11 +20,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A message about a hold (a stop on the payout of an order's money) or about a warning is pending
-// until a node of the partner has signed a receipt for it. The node that signed the message
-// delivers it at once. If there is no receipt after siblingDelay, the institution's other nodes
-// deliver it too, because the signing node may be gone. A node that receives a message twice stores
-// it once, but signs a receipt each time.
+// A message is pending until one of the partner's nodes has signed a receipt for it. The node that
+// signed the message delivers it at once. If there is no receipt after siblingDelay, the
+// institution's other nodes deliver it too, because the signing node may be gone. A node that
+// receives a message twice stores it once, but signs a receipt each time.
 
 const (
 	tickInterval       = time.Second
@@ -34,8 +33,8 @@ const (
 	maxMessagesPerCall = 100
 )
 
-// failedAttempts records why attempts failed, and when to try again. The target of an attempt is an institution, one of
-// its nodes, or a hold or warning whose messages are delivered.
+// failedAttempts records why attempts failed, and when to try again. A target is an institution's
+// name, a node id, or the id of a thread (the messages about one hold or warning).
 type failedAttempts struct {
 	mu       sync.Mutex
 	byTarget map[string]failedAttempt
@@ -80,7 +79,7 @@ func (attempts *failedAttempts) nextAttempt(target string) time.Time {
 	return attempts.byTarget[target].next
 }
 
-// record records the result of an attempt. After a success, err is nil.
+// record saves the result of an attempt. After a success, err is nil.
 func (attempts *failedAttempts) record(target string, now time.Time, err error) {
 	attempts.mu.Lock()
 	defer attempts.mu.Unlock()
@@ -116,15 +115,15 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 		return err
 	}
 	now, hasSkippedPartner := s.Now(), false
-	for to, list := range undelivered {
-		list = slices.DeleteFunc(list, func(m partner.Message) bool {
+	for to, pending := range undelivered {
+		pending = slices.DeleteFunc(pending, func(m partner.Message) bool {
 			if !s.failures.isDue(m.About, now) {
 				return true
 			}
 			signed := s.box.Signed(sha256.Sum256(m.Encoded))
 			return signed == nil || signed.Node != s.ID.String() && now.UnixMilli()-m.AtMs < siblingDelay.Milliseconds()
 		})
-		if len(list) == 0 || !s.failures.isDue(to, now) {
+		if len(pending) == 0 || !s.failures.isDue(to, now) {
 			continue
 		}
 		if _, busy := s.delivering.LoadOrStore(to, nil); busy {
@@ -132,7 +131,7 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 			continue
 		}
 		s.deliveries.Go(func() {
-			err := s.deliverTo(ctx, to, nodes, list)
+			err := s.deliverTo(ctx, to, nodes, pending)
 			if s.failures.record(to, s.Now(), err); err != nil && ctx.Err() == nil {
 				s.Log.Debug("holds and warnings wait for a partner", "institution", to, "error", err)
 			}
@@ -148,69 +147,69 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 
 // deliverTo tries the nodes of an institution one after the other, until all messages have a receipt. Nodes whose last
 // attempt has failed come last. It returns an error if no node has answered.
-func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.PutNode, list []partner.Message) error {
-	lastErr, answered := bilingual.Errorf("%s 目前在网络中没有节点", "%s has no node in the network now", to), false
+func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.PutNode, pending []partner.Message) error {
+	lastErr, hasAnswered := bilingual.Errorf("%s 目前在网络中没有节点", "%s has no node in the network now", to), false
 	partnerNodes := slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Institution != to })
 	slices.SortStableFunc(partnerNodes, func(a, b *risk.PutNode) int {
 		return s.failures.nextAttempt(a.Node.String()).Compare(s.failures.nextAttempt(b.Node.String()))
 	})
-	for _, record := range partnerNodes {
-		lastErr = s.deliverToNode(ctx, record, list)
-		answered = answered || lastErr == nil
-		s.failures.record(record.Node.String(), s.Now(), lastErr)
-		list = slices.DeleteFunc(list, func(m partner.Message) bool { return s.box.Receipt(sha256.Sum256(m.Encoded)) != nil })
-		if len(list) == 0 {
+	for _, node := range partnerNodes {
+		lastErr = s.deliverToNode(ctx, node, pending)
+		hasAnswered = hasAnswered || lastErr == nil
+		s.failures.record(node.Node.String(), s.Now(), lastErr)
+		pending = slices.DeleteFunc(pending, func(m partner.Message) bool { return s.box.Receipt(sha256.Sum256(m.Encoded)) != nil })
+		if len(pending) == 0 {
 			break
 		}
 	}
-	if answered {
+	if hasAnswered {
 		return nil
 	}
 	return lastErr
 }
 
-func (s *Service) deliverToNode(ctx context.Context, record *risk.PutNode, list []partner.Message) error {
-	conn, err := s.Dial(record)
+func (s *Service) deliverToNode(ctx context.Context, node *risk.PutNode, pending []partner.Message) error {
+	conn, err := s.Dial(node)
 	if err != nil {
 		return err
 	}
-	return s.deliverList(ctx, apiv1.NewPartnerNodesClient(conn), record, list)
+	return s.deliverInBatches(ctx, apiv1.NewPartnerNodesClient(conn), node, pending)
 }
 
-func (s *Service) deliverList(ctx context.Context, to apiv1.PartnerNodesClient, record *risk.PutNode, list []partner.Message) error {
-	for len(list) > 0 {
-		part := list[:min(len(list), maxMessagesPerCall)]
-		list = list[len(part):]
-		fullError, err := s.deliverPart(ctx, to, record, part)
+func (s *Service) deliverInBatches(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.PutNode, pending []partner.Message) error {
+	for len(pending) > 0 {
+		batch := pending[:min(len(pending), maxMessagesPerCall)]
+		pending = pending[len(batch):]
+		noRoomErr, err := s.deliverBatch(ctx, to, node, batch)
 		if err != nil {
 			return err
 		}
-		if fullError != nil {
-			list = s.postpone(list, part[0].What, fullError)
+		if noRoomErr != nil {
+			pending = s.postpone(pending, batch[0].What, noRoomErr)
 		}
 	}
 	return nil
 }
 
-// postpone defers the messages in list that are of the given kind, such as hold requests, because
-// the partner has no room for more of that kind yet. It returns the remaining messages.
-func (s *Service) postpone(list []partner.Message, kind string, reason error) (rest []partner.Message) {
-	for _, m := range list {
+// postpone defers the pending messages of one kind, such as hold requests, for which the partner
+// has no room. It returns the remaining messages.
+func (s *Service) postpone(pending []partner.Message, kind string, reason error) (remaining []partner.Message) {
+	for _, m := range pending {
 		if m.What == kind {
 			s.failures.record(m.About, s.Now(), reason)
 		} else {
-			rest = append(rest, m)
+			remaining = append(remaining, m)
 		}
 	}
-	return rest
+	return remaining
 }
 
-// deliverPart sends one batch of messages to a node. fullError is set if the messages are all new
-// holds, or all new warnings, and the node asked for every one of them to be sent again later. It
-// is the reason that the node gave.
-func (s *Service) deliverPart(ctx context.Context, to apiv1.PartnerNodesClient, record *risk.PutNode, list []partner.Message) (fullError, err error) {
+// deliverBatch sends one batch of messages to a node. noRoomErr is the node's reason for postponing
+// the whole batch. It is set only if the batch consists entirely of new holds, or entirely of new
+// warnings.
+func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.PutNode, pending []partner.Message) (noRoomErr, err error) {
 	req := &apiv1.DeliverMessagesRequest{}
-	for _, m := range list {
+	for _, m := range pending {
 		signed := s.box.Signed(sha256.Sum256(m.Encoded))
 		if signed == nil {
 			return nil, errors.New("a message was deleted before it was delivered")
@@ -227,28 +226,28 @@ func (s *Service) deliverPart(ctx context.Context, to apiv1.PartnerNodesClient, 
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 不支持止付请求和风险交易通知，请联系该机构升级",
-			"node %s of %s does not support holds and warnings; ask %s to update it", record.Name, record.Institution, record.Institution)
+			"node %s of %s does not support holds and warnings; ask %s to update it", node.Name, node.Institution, node.Institution)
 	case err != nil:
-		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 没有应答", "node %s of %s does not answer", record.Name, record.Institution)
+		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 没有应答", "node %s of %s does not answer", node.Name, node.Institution)
 	case len(response.Results) != len(req.Messages):
 		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 只签收了 %[4]d 条消息中的 %[3]d 条",
-			"node %s of %s has confirmed only %d of %d messages", record.Name, record.Institution, len(response.Results), len(req.Messages))
+			"node %s of %s has confirmed only %d of %d messages", node.Name, node.Institution, len(response.Results), len(req.Messages))
 	}
 	var confirmed []*apiv1.KeptMessage
-	postponed := 0
+	postponedCount := 0
 	for i, result := range response.Results {
-		err := s.verifyResult(result, req.Messages[i], record)
-		if s.failures.record(list[i].About, s.Now(), err); err == nil {
+		err := s.verifyResult(result, req.Messages[i], node)
+		if s.failures.record(pending[i].About, s.Now(), err); err == nil {
 			confirmed = append(confirmed, &apiv1.KeptMessage{Signed: req.Messages[i], Receipt: result.Receipt})
-		} else if result.Refused == "" && partner.IsOpening(list[i].PartnerMessage) && list[i].What == list[0].What {
-			fullError, postponed = err, postponed+1
+		} else if result.Refused == "" && partner.IsOpening(pending[i].PartnerMessage) && pending[i].What == pending[0].What {
+			noRoomErr, postponedCount = err, postponedCount+1
 		}
 	}
-	if postponed < len(list) {
-		fullError = nil
+	if postponedCount < len(pending) {
+		noRoomErr = nil
 	}
 	changedThreads, err := s.box.Put(confirmed...)
-	return fullError, errors.Join(err, s.updateEntries(changedThreads))
+	return noRoomErr, errors.Join(err, s.updateEntries(changedThreads))
 }
 
 // currentSignature returns one of this institution's messages with a signature that a partner can
@@ -261,12 +260,12 @@ func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMe
 	return s.sign(signed.Message)
 }
 
-func (s *Service) verifierOf(record *risk.PutNode) (ledger.Verifier, error) {
+func (s *Service) verifierOf(node *risk.PutNode) (ledger.Verifier, error) {
 	net, err := s.State.Network()
 	if err != nil || net == nil {
 		return nil, errors.Join(err, errors.New("this node knows no network yet"))
 	}
-	return ledger.NewVerifier(net.Origin, record.LogKey.Bytes[:])
+	return ledger.NewVerifier(net.Origin, node.LogKey.Bytes[:])
 }
 
 func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.SignedMessage, receiver *risk.PutNode) error {
@@ -281,7 +280,7 @@ func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.Si
 
 func (s *Service) verifyReceipt(r *apiv1.MessageReceipt, message []byte, receiver *risk.PutNode) error {
 	hash := sha256.Sum256(message)
-	if r.Node != receiver.Node.String() || !slices.Equal(r.Hash, hash[:]) || r.SizeVT() > maxSignature {
+	if r.Node != receiver.Node.String() || !slices.Equal(r.Hash, hash[:]) || r.SizeVT() > maxSignatureBytes {
 		return bilingual.Errorf("%[2]s 的节点 %[1]s 签收的消息不符", "node %s of %s has confirmed another message", receiver.Name, receiver.Institution)
 	}
 	key, err := s.verifierOf(receiver)

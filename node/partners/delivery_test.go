@@ -34,8 +34,8 @@ func (f *fullPartner) DeliverMessages(_ context.Context, req *apiv1.DeliverMessa
 	return response, nil
 }
 
-// If a partner cannot store more holds, a node sends it only the first part of the list, and not thousands of
-// requests. It still records the reason for each request.
+// If a partner cannot store more holds, the sender stops after the first batch of requests. It
+// still records for each request why it was not delivered.
 func TestFullPartnerGetsOnlyFirstRequests(t *testing.T) {
 	member, fullNode := newTestMember(t), &fullPartner{}
 	for i := range 3 * maxMessagesPerCall {
@@ -51,20 +51,20 @@ func TestFullPartnerGetsOnlyFirstRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := member.box.Undelivered("member")["acquirer"]
-	for _, record := range nodes {
-		if record.Institution == "acquirer" {
-			if err := member.deliverList(t.Context(), fullNode, record, list); err != nil {
+	pending := member.box.Undelivered("member")["acquirer"]
+	for _, node := range nodes {
+		if node.Institution == "acquirer" {
+			if err := member.deliverInBatches(t.Context(), fullNode, node, pending); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	if fullNode.holds != maxMessagesPerCall || fullNode.others != 1 {
-		t.Errorf("the partner got %d holds and %d warnings", fullNode.holds, fullNode.others)
+		t.Errorf("got %d holds and %d warnings, want one batch of holds and 1 warning", fullNode.holds, fullNode.others)
 	}
-	for _, m := range list {
+	for _, m := range pending {
 		if reason := member.failures.reasonFor(m.About, ""); reason == nil || !strings.Contains(reason.Error(), "2000 holds already wait") {
-			t.Fatalf("order %s waits because of %q", m.Orders[0], reason)
+			t.Fatalf("order %s: got reason %q, want the partner's reason", m.Orders[0], reason)
 		}
 	}
 }

@@ -1,25 +1,25 @@
-// Package partners exchanges holds and warnings with other institutions. A hold is money of an order that an
-// institution does not pay out yet because a partner has asked for that. A warning is about orders that look
-// fraudulent. Messages are signed with the node's log key, because the ledger links this key to the institution by
-// name. The ledger does not do so for reporting keys.
+// Package partners exchanges holds and warnings with other institutions. A hold stops the payout
+// for a purchase order at a partner's request. A warning flags orders that look fraudulent.
+// Messages are signed with the node's log key, because the ledger links that key to the
+// institution's name. Reporting keys are pseudonymous.
 //
 // - desk.go: signs and stores the institution's messages
-// - holds.go, warnings.go: the calls for people and programs of the institution
+// - holds.go, warnings.go: the API for the institution's staff and programs
 // - groups.go: asks for and answers several holds at once
 // - merchants.go: finds the merchant of an order
-// - complaintholds.go: finds the holds that the end of a complaint concerns
+// - complaintholds.go: finds the holds affected by the outcome of a complaint
 // - concessions.go: withdraws holds after a lost complaint
 // - orderholds.go: the holds on an order, for escrows
-// - schedule.go: the holds that can need attention without a new message
+// - schedule.go: tracks holds that may need attention as time passes
 // - duplicates.go: withdraws duplicate requests
-// - acceptances.go: allows holds that need no person
-// - records.go: how requests have ended, the limits for holds without a person, and messages for
+// - acceptances.go: permits holds automatically, within preset limits
+// - records.go: statistics on past requests, the limits for automatic holds, and messages for
 // auditors
 // - delivery.go: delivers messages to the partner's nodes
 // - incoming.go: accepts messages of partners
 // - copies.go: copies messages between the institution's nodes
-// - cursor.go: the cursors that programs get
-// - entries.go: makes entries of the inbox for holds and warnings that wait for a person
+// - cursor.go: converts cursors for API clients
+// - entries.go: creates inbox entries for holds and warnings that wait for a person
 // - groupentries.go: the entries for groups of holds, and for holds that end soon
 package partners
 
@@ -62,7 +62,7 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
-// Dependencies has the other parts of the node that a [Service] uses.
+// Dependencies contains the other parts of the node that a [Service] uses.
 type Dependencies struct {
 	State State
 	Inbox Inbox
@@ -105,7 +105,7 @@ type Service struct {
 	wakeSignal   chan struct{} // signals that there are messages to deliver
 	copies       copyProgress
 	// partnersToRecount holds the partners whose mistaken hold requests must be counted again; see
-	// updateNotTheirsEntries.
+	// updateMistakenRequestEntries.
 	partnersToRecount sync.Map
 	failures          failedAttempts
 	delivering        sync.Map // institutions with a delivery under way
@@ -115,8 +115,8 @@ type Service struct {
 
 // Open reads the messages in the node's data directory. For incarnation, see [messages.Open]. Partners refuse
 // messages from the future, so e.Now must return the network's time if this node's clock is wrong.
-func Open(e *env.Env, incarnation uint64, parts Dependencies) (*Service, error) {
-	s := &Service{Env: e, Dependencies: parts, wakeSignal: make(chan struct{}, 1)}
+func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
+	s := &Service{Env: e, Dependencies: deps, wakeSignal: make(chan struct{}, 1)}
 	var err error
 	if s.box, err = messages.Open(filepath.Join(e.Config.Data, "messages"), incarnation, e.Now); err != nil {
 		return nil, err
@@ -142,23 +142,23 @@ func (s *Service) Run(ctx context.Context) error {
 		s.repeat(ctx, nil, func() error {
 			changedThreads, err := s.box.Tick(s.IsClockConfirmed())
 			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
-			return errors.Join(err, s.updateEntries(changedThreads), s.updateNotTheirsEntries())
+			return errors.Join(err, s.updateEntries(changedThreads), s.updateMistakenRequestEntries())
 		})
 	})
 	s.deliveries.Go(func() {
-		scan := &complaintScan{freed: map[risk.ID]*freedComplaint{}}
+		scan := &complaintScan{complaints: map[risk.ID]*successfulComplaint{}}
 		s.repeat(ctx, nil, func() error { return s.followComplaints(ctx, scan) })
 	})
 	s.repeat(ctx, s.wakeSignal, func() error { return s.deliverWaiting(ctx) })
 	return nil
 }
 
-// repeat runs the function do every second and on each signal from wake, until the context ends.
-func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, do func() error) {
+// repeat runs task every second and on each signal from wake, until the context ends.
+func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() error) {
 	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
-		if err := do(); err != nil && ctx.Err() == nil {
+		if err := task(); err != nil && ctx.Err() == nil {
 			s.Log.Warn("cannot process holds and warnings now; the node tries again every second", "error", err)
 		}
 		select {
@@ -204,9 +204,9 @@ func (s *Service) partnerNames() ([]string, error) {
 		return nil, err
 	}
 	var names []string
-	for _, record := range nodes {
-		if record.Institution != s.Institution() {
-			names = append(names, record.Institution)
+	for _, putNode := range nodes {
+		if putNode.Institution != s.Institution() {
+			names = append(names, putNode.Institution)
 		}
 	}
 	slices.Sort(names)
@@ -219,8 +219,8 @@ func newThreadID() string {
 	return hex.EncodeToString(id)
 }
 
-// maskWords masks personal data in free text, such as phone numbers, before the message is signed.
-func maskWords(m *apiv1.PartnerMessage) {
+// maskFreeText masks personal data in free text, such as phone numbers, before the message is signed.
+func maskFreeText(m *apiv1.PartnerMessage) {
 	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.WholeNumber(strings.TrimSpace(m.Reference))
 }
 
@@ -232,10 +232,10 @@ func validateOrders(orders ...string) error {
 		if serving.IsMissingTransactionID(order) {
 			return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("请填写订单号", "order: is missing; give the number of the order"))
 		}
-		found := mask.Find(order)
-		if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
+		matches := mask.Find(order)
+		if len(matches) == 1 && matches[0].From == 0 && matches[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, matches[0].Kind) {
 			return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单号看起来是个人信息，不能发送给其他机构，请填写订单号",
-				"order: looks like a %s, which must not go to another institution; give the number of the order", found[0].Kind))
+				"order: looks like a %s, which must not go to another institution; give the number of the order", matches[0].Kind))
 		}
 	}
 	return nil
@@ -252,29 +252,29 @@ func validateRiskType(code uint32) error {
 
 // setTime sets the time of a message. The time is always later than that of the last message about
 // the same hold or warning.
-func (s *Service) setTime(m *apiv1.PartnerMessage, earlier []partner.Message) {
+func (s *Service) setTime(m *apiv1.PartnerMessage, thread []partner.Message) {
 	m.AtMs = s.Now().UnixMilli()
-	if len(earlier) > 0 {
-		m.AtMs = max(m.AtMs, earlier[len(earlier)-1].AtMs+1)
+	if len(thread) > 0 {
+		m.AtMs = max(m.AtMs, thread[len(thread)-1].AtMs+1)
 	}
 }
 
 // signAndStore signs and stores messages. If any message is invalid, it stores none. The messages
 // are delivered at once if the partner can be reached.
-func (s *Service) signAndStore(list ...*apiv1.PartnerMessage) error {
-	kept := make([]*apiv1.KeptMessage, len(list))
-	for i, m := range list {
+func (s *Service) signAndStore(outgoing ...*apiv1.PartnerMessage) error {
+	signedMessages := make([]*apiv1.KeptMessage, len(outgoing))
+	for i, m := range outgoing {
 		signed, err := s.encodeAndSign(m)
 		if err != nil {
 			return err
 		}
-		kept[i] = &apiv1.KeptMessage{Signed: signed}
+		signedMessages[i] = &apiv1.KeptMessage{Signed: signed}
 	}
-	changedThreads, err := s.box.Put(kept...)
+	changedThreads, err := s.box.Put(signedMessages...)
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if slices.ContainsFunc(list, func(m *apiv1.PartnerMessage) bool { return m.From != m.To }) {
+	if slices.ContainsFunc(outgoing, func(m *apiv1.PartnerMessage) bool { return m.From != m.To }) {
 		s.wakeDelivery()
 	}
 	if err := s.updateEntries(changedThreads); err != nil {
@@ -284,7 +284,7 @@ func (s *Service) signAndStore(list ...*apiv1.PartnerMessage) error {
 }
 
 func (s *Service) encodeAndSign(m *apiv1.PartnerMessage) (*apiv1.SignedMessage, error) {
-	maskWords(m)
+	maskFreeText(m)
 	if err := partner.Validate(m); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
@@ -333,9 +333,9 @@ func (s *Service) findNode(node string) (*risk.PutNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, record := range nodes {
-		if record.Node.String() == node {
-			return record, nil
+	for _, putNode := range nodes {
+		if putNode.Node.String() == node {
+			return putNode, nil
 		}
 	}
 	return nil, nil
@@ -357,14 +357,14 @@ func notFoundError(kind, id string) error {
 // WaitingTimes returns the age of the oldest hold request that this institution has not answered, and the age of its
 // oldest message without a receipt.
 func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
-	waitingSince := func(at int64) time.Duration {
-		if at == 0 {
+	age := func(sinceMillis int64) time.Duration {
+		if sinceMillis == 0 {
 			return 0
 		}
-		return max(0, s.Now().Sub(time.UnixMilli(at)))
+		return max(0, s.Now().Sub(time.UnixMilli(sinceMillis)))
 	}
 	oldestHold, oldestMessage := s.box.WaitingSince(s.Institution())
-	return waitingSince(oldestHold), waitingSince(oldestMessage)
+	return age(oldestHold), age(oldestMessage)
 }
 
 // Close closes the file of messages. The service may be nil.

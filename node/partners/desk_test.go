@@ -23,14 +23,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// testMember is the [Service] of the institution "member". Nodes of other institutions send it messages
-// about holds and warnings. A hold keeps the money of an order from being paid out.
+// testMember is the [Service] of the institution "member". Nodes of other institutions send it
+// messages about holds and warnings. A hold stops the payout for a purchase order.
 type testMember struct {
 	*Service
 	t     *testing.T
-	at    time.Time
+	now   time.Time
 	inbox *inbox.Box
-	keys  map[string]ed25519.PrivateKey // of the nodes, by institution
+	keys  map[string]ed25519.PrivateKey // node signing keys, by institution
 }
 
 type fakeState struct{ origin string }
@@ -39,7 +39,7 @@ func (n fakeState) Network() (*risk.Network, error) { return &risk.Network{Origi
 
 func newTestMember(t *testing.T) *testMember {
 	t.Helper()
-	member := &testMember{t: t, at: time.UnixMilli(1_750_000_000_000), keys: map[string]ed25519.PrivateKey{}}
+	member := &testMember{t: t, now: time.UnixMilli(1_750_000_000_000), keys: map[string]ed25519.PrivateKey{}}
 	var nodes []*risk.PutNode
 	for i, institution := range []string{"member", "acquirer", "third"} {
 		key := ed25519.NewKeyFromSeed([]byte{byte(i + 1), 31: 0})
@@ -47,9 +47,9 @@ func newTestMember(t *testing.T) *testMember {
 		nodes = append(nodes, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: institution + "-1", Institution: institution,
 			LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}})
 	}
-	now := func() time.Time { return member.at }
+	now := func() time.Time { return member.now }
 	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: nodes[0].Node, Identity: identity.Identity{Institution: "member"},
-		Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.PutNode, error) { return nodes, nil }, Caller: callerOf}
+		Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.PutNode, error) { return nodes, nil }, Caller: callerFromContext}
 	var err error
 	if member.inbox, err = inbox.Open(filepath.Join(e.Config.Data, "inbox"), now); err != nil {
 		t.Fatal(err)
@@ -73,13 +73,13 @@ func withCaller(ctx context.Context, caller identity.Identity) context.Context {
 	return context.WithValue(ctx, callerKey{}, caller)
 }
 
-func callerOf(ctx context.Context) identity.Identity {
+func callerFromContext(ctx context.Context) identity.Identity {
 	caller, _ := ctx.Value(callerKey{}).(identity.Identity)
 	return caller
 }
 
-func (member *testMember) newMessage(number int, from, kind string) *apiv1.PartnerMessage {
-	m := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", number), AtMs: member.at.UnixMilli(), From: from, To: "member", What: kind}
+func (member *testMember) newMessage(number int, sender, kind string) *apiv1.PartnerMessage {
+	m := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", number), AtMs: member.now.UnixMilli(), From: sender, To: "member", What: kind}
 	if kind == partner.Ask {
 		m.Orders, m.Amount, m.Currency, m.Code, m.Hours = []string{fmt.Sprint("A-", number)}, 500, "CNY", 12, 72
 	}
@@ -136,12 +136,12 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 	withdrawal.About, withdrawal.Amount = acceptance.About, acceptance.Amount
 	fromFuture := member.newMessage(9, "acquirer", partner.Ask)
 	fromFuture.AtMs += risk.MaxAheadMillis + 1
-	large := member.newMessage(9, "acquirer", partner.Ask)
-	large.By = strings.Repeat("x", partner.MaxBytes)
+	oversized := member.newMessage(9, "acquirer", partner.Ask)
+	oversized.By = strings.Repeat("x", partner.MaxBytes)
 	largeSignature := member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Ask))
 	largeSignature.Signature = append(largeSignature.Signature, []byte(strings.Repeat("— net.example/log AAAAAAAA\n", 100))...)
-	changed := member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Ask))
-	changed.Message[len(changed.Message)-1]--
+	tampered := member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Ask))
+	tampered.Message[len(tampered.Message)-1]--
 	for name, c := range map[string]struct {
 		sender  string
 		message *apiv1.SignedMessage
@@ -151,15 +151,15 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		"signed in the name of another institution": {"third", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
 		"signed by a node of another institution":   {"acquirer", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
 		"about a hold between other institutions":   {"third", member.signAs("third", member.newMessage(1, "third", partner.Withdraw)), "id: "},
-		"an acceptance for the sender itself":       {"acquirer", member.signAs("acquirer", acceptance), "to: "},
+		"acceptance set by the partner itself":      {"acquirer", member.signAs("acquirer", acceptance), "to: "},
 		"a withdrawal with the id of an acceptance": {"acquirer", member.signAs("acquirer", withdrawal), "id: "},
 		"a new hold with a used id": {"acquirer", member.signAs("acquirer", func() *apiv1.PartnerMessage {
 			m := member.newMessage(1, "acquirer", partner.Ask)
 			m.Orders = []string{"A-9"}
 			return m
 		}()), "id: "},
-		"changed after it was signed":        {"acquirer", changed, "signature: "},
-		"too large":                          {"acquirer", member.signAs("acquirer", large), "message: "},
+		"changed after it was signed":        {"acquirer", tampered, "signature: "},
+		"too large":                          {"acquirer", member.signAs("acquirer", oversized), "message: "},
 		"with a signature that is too large": {"acquirer", largeSignature, "signature: "},
 		"from the future":                    {"acquirer", member.signAs("acquirer", fromFuture), "later"},
 		"about an unknown hold":              {"acquirer", member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Withdraw)), "later"},
@@ -178,14 +178,14 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 // A partner sends requests until it reaches its limits. Requests of other partners must still be accepted.
 func TestPartnerCannotExceedItsLimits(t *testing.T) {
 	member := newTestMember(t)
-	count := map[string]int{}
-	sendRequests := func(from string, first, requests int) {
+	resultCounts := map[string]int{}
+	sendRequests := func(sender string, first, requests int) {
 		var list []*apiv1.SignedMessage
 		for i := range requests {
-			list = append(list, member.signAs(from, member.newMessage(first+i, from, partner.Ask)))
+			list = append(list, member.signAs(sender, member.newMessage(first+i, sender, partner.Ask)))
 		}
-		for _, result := range member.deliverAs(from, list...) {
-			count[from+" "+result]++
+		for _, result := range member.deliverAs(sender, list...) {
+			resultCounts[sender+" "+result]++
 		}
 	}
 	for first := 0; first < maxUnanswered+200; first += maxMessagesPerCall {
@@ -197,26 +197,26 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 	if got := member.deliverAs("acquirer", member.signAs("acquirer", warning)); got[0] != "accepted" {
 		t.Errorf("a warning is not accepted after too many holds: %s", got)
 	}
-	if count["acquirer accepted"] != maxUnanswered || count["acquirer later"] != 200 || count["third accepted"] != 1 {
-		t.Errorf("the answers are %v", count)
+	if resultCounts["acquirer accepted"] != maxUnanswered || resultCounts["acquirer later"] != 200 || resultCounts["third accepted"] != 1 {
+		t.Errorf("got unexpected result counts %v", resultCounts)
 	}
 	for i := range partner.MaxMessages + 10 {
 		m := member.newMessage(1, "acquirer", partner.Extend)
 		m.AtMs, m.Reference, m.UntilMs = m.AtMs+int64(i), "court 7", m.AtMs+int64(1000+i)
-		count[member.deliverAs("acquirer", member.signAs("acquirer", m))[0]]++
+		resultCounts[member.deliverAs("acquirer", member.signAs("acquirer", m))[0]]++
 	}
-	if count["accepted"] != partner.MaxMessages-1 || len(member.box.Thread(fmt.Sprintf("%032x", 1), "member").Messages) != partner.MaxMessages {
-		t.Errorf("%d messages about one hold are accepted", count["accepted"])
+	if resultCounts["accepted"] != partner.MaxMessages-1 || len(member.box.Thread(fmt.Sprintf("%032x", 1), "member").Messages) != partner.MaxMessages {
+		t.Errorf("%d messages about one hold are accepted", resultCounts["accepted"])
 	}
 	if got := member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Withdraw))); got[0] != "accepted" {
 		t.Errorf("a hold with the maximum number of messages cannot be withdrawn: %s", got)
 	}
 
 	fullDelivery := &delivery{Service: member.Service, from: "acquirer", newThreads: map[string]bool{}, partnerBytes: messages.MaxBytes / 2, allBytes: messages.MaxBytes / 2}
-	if err := fullDelivery.validateSpace(member.newMessage(5_000, "acquirer", partner.Ask)); err == nil {
+	if err := fullDelivery.validateStorable(member.newMessage(5_000, "acquirer", partner.Ask)); err == nil {
 		t.Error("a partner that uses half of the space can begin a new hold")
 	}
-	if err := fullDelivery.validateSpace(member.newMessage(2, "acquirer", partner.Withdraw)); err != nil {
+	if err := fullDelivery.validateStorable(member.newMessage(2, "acquirer", partner.Withdraw)); err != nil {
 		t.Errorf("a partner that uses half of the space cannot end a hold: %v", err)
 	}
 }
@@ -226,7 +226,7 @@ func (member *testMember) answerHoldAsLi(req *apiv1.AnswerHoldRequest) (*apiv1.H
 }
 
 // Two employees of the partner request a hold on the same order, each at a different node.
-func TestNoMoreThanOrderAmountIsHeld(t *testing.T) {
+func TestHeldTotalCannotExceedOrderAmount(t *testing.T) {
 	member := newTestMember(t)
 	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "acquirer", partner.Ask)
 	second.Orders, second.Words = first.Orders, "the rest, too"
@@ -242,7 +242,7 @@ func TestNoMoreThanOrderAmountIsHeld(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := hold(second, 201); err == nil || !strings.Contains(err.Error(), "amount: 4.00 CNY of order A-1 are already held") {
-		t.Errorf("6.01 of 6.00 CNY are held: %v", err)
+		t.Errorf("holding 6.01 CNY of a 6.00 CNY order: got %v, want an amount error", err)
 	}
 	if err := hold(second, 200); err != nil {
 		t.Error(err)
@@ -250,13 +250,13 @@ func TestNoMoreThanOrderAmountIsHeld(t *testing.T) {
 }
 
 // Each request for a longer hold needs its own answer, even if it cites the same court order as the last one.
-func TestEachRequestForLongerHoldIsAnswered(t *testing.T) {
+func TestEachExtensionRequestNeedsAnswer(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	answerLater := func(answer string) *apiv1.Hold {
 		t.Helper()
-		member.at = member.at.Add(time.Minute)
+		member.now = member.now.Add(time.Minute)
 		h, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: answer, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
 		if err != nil {
 			t.Fatal(err)
@@ -266,9 +266,9 @@ func TestEachRequestForLongerHoldIsAnswered(t *testing.T) {
 	answerLater(partner.Allow)
 	answerLater(partner.Held)
 	for day := 4; day < 7; day++ {
-		member.at = member.at.Add(time.Minute)
+		member.now = member.now.Add(time.Minute)
 		extension := member.newMessage(1, "acquirer", partner.Extend)
-		extension.Reference, extension.UntilMs = "court 7", member.at.AddDate(0, 0, day).UnixMilli()
+		extension.Reference, extension.UntilMs = "court 7", member.now.AddDate(0, 0, day).UnixMilli()
 		if got := member.deliverAs("acquirer", member.signAs("acquirer", extension)); got[0] != "accepted" {
 			t.Fatal(got)
 		}
@@ -281,18 +281,18 @@ func TestEachRequestForLongerHoldIsAnswered(t *testing.T) {
 	}
 }
 
-// A program that got no answer sends the same request for a longer hold again. The person's permission must stay
-// valid.
-func TestRepeatedRequestForLongerHoldChangesNothing(t *testing.T) {
+// A client that got no response resends a request to extend a hold. The duplicate must not be
+// stored, because it would need a new approval.
+func TestRepeatedExtensionRequestIsIgnored(t *testing.T) {
 	member := newTestMember(t)
-	holdRequest := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 1), AtMs: member.at.UnixMilli(), From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72}
-	held := member.newMessage(1, "acquirer", partner.Held)
-	held.AtMs, held.Amount, held.OrderAmount, held.PaidBy, held.UntilMs = holdRequest.AtMs+1, 500, 500, "member", holdRequest.AtMs+1000
-	if _, err := member.box.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", held)}); err != nil {
+	holdRequest := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 1), AtMs: member.now.UnixMilli(), From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72}
+	heldMessage := member.newMessage(1, "acquirer", partner.Held)
+	heldMessage.AtMs, heldMessage.Amount, heldMessage.OrderAmount, heldMessage.PaidBy, heldMessage.UntilMs = holdRequest.AtMs+1, 500, 500, "member", holdRequest.AtMs+1000
+	if _, err := member.box.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", heldMessage)}); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err := member.ChangeHold(withCaller(t.Context(), identity.Identity{Institution: "member"}), &apiv1.ChangeHoldRequest{Id: holdRequest.About, Change: partner.Extend, Reference: " 13812345678 ", UntilMs: member.at.AddDate(0, 0, 9).UnixMilli()}); err != nil {
+		if _, err := member.ChangeHold(withCaller(t.Context(), identity.Identity{Institution: "member"}), &apiv1.ChangeHoldRequest{Id: holdRequest.About, Change: partner.Extend, Reference: " 13812345678 ", UntilMs: member.now.AddDate(0, 0, 9).UnixMilli()}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -304,13 +304,13 @@ func TestRepeatedRequestForLongerHoldChangesNothing(t *testing.T) {
 // A node with a new disk copies messages from partners, if it cannot get them from its own institution.
 func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 	member := newTestMember(t)
-	from, err := member.findNode(risk.ID{2}.String())
+	sender, err := member.findNode(risk.ID{2}.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	ownAsk := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 2), AtMs: member.at.UnixMilli() - 1, From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-2"}, Amount: 1, Currency: "CNY", Code: 12, Hours: 72}
+	ownRequest := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 2), AtMs: member.now.UnixMilli() - 1, From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-2"}, Amount: 1, Currency: "CNY", Code: 12, Hours: 72}
 	noOrder, forged, fromFuture := member.newMessage(3, "acquirer", partner.Ask), member.newMessage(4, "member", partner.Ask), member.newMessage(5, "acquirer", partner.Ask)
-	noOrder.Orders, forged.To, fromFuture.AtMs = nil, "acquirer", member.at.AddDate(1, 0, 0).UnixMilli()
+	noOrder.Orders, forged.To, fromFuture.AtMs = nil, "acquirer", member.now.AddDate(1, 0, 0).UnixMilli()
 	// A former node signed this message, and the partner signed a receipt for it.
 	fromFormerNode := member.newMessage(7, "member", partner.Ask)
 	fromFormerNode.To = "acquirer"
@@ -321,28 +321,28 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 		t.Fatal(err)
 	}
 	hash := sha256.Sum256(signedByFormerNode.Message)
-	receipt := &apiv1.MessageReceipt{Hash: hash[:], Node: from.Node.String(), AtMs: 1}
+	receipt := &apiv1.MessageReceipt{Hash: hash[:], Node: sender.Node.String(), AtMs: 1}
 	if receipt.Signature, err = ledger.SignReceipt(hash, 1, signer); err != nil {
 		t.Fatal(err)
 	}
 	if err := member.saveCopies([]*apiv1.KeptMessage{
 		{Signed: signedByFormerNode, Receipt: receipt},
 		{Signed: member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask))},
-		{Signed: member.signAs("member", ownAsk), Receipt: &apiv1.MessageReceipt{Node: from.Node.String()}}, // invalid
+		{Signed: member.signAs("member", ownRequest), Receipt: &apiv1.MessageReceipt{Node: sender.Node.String()}}, // invalid
 		{},
 		{Signed: member.signAs("acquirer", noOrder)},
 		{Signed: member.signAs("acquirer", forged)},
 		{Signed: member.signAs("acquirer", fromFuture)},
 		{Signed: member.signAs("third", member.newMessage(6, "third", partner.Ask))},
-	}, from); err != nil {
+	}, sender); err != nil {
 		t.Fatal(err)
 	}
 	list, _, _ := member.box.Copy(0, 10, "", "")
 	if len(list) != 3 || len(member.box.Undelivered("member")["acquirer"]) != 1 {
-		t.Errorf("%d messages are stored: %v", len(list), list)
+		t.Errorf("got %d stored messages, want 3, one of them undelivered: %v", len(list), list)
 	}
 
-	// The partner can copy all three messages from this node, and verify those of this institution.
+	// The partner can copy all three messages from this node, and can verify their signatures.
 	response, err := member.CopyMessages(withCaller(t.Context(), identity.Identity{Institution: "acquirer"}), &apiv1.CopyMessagesRequest{})
 	if err != nil || len(response.Messages) != 3 {
 		t.Fatalf("%v, %v", response, err)
@@ -366,32 +366,32 @@ func TestRequestGetsEntryAfterCrash(t *testing.T) {
 	}
 	list, _ := member.inbox.After(0, 10, nil)
 	if len(list) != 1 || list[0].What != "hold_asked" {
-		t.Errorf("the inbox has %v", list)
+		t.Errorf("got entries %v, want one hold_asked", list)
 	}
 }
 
-func TestHoldsCanBeListedNewestFirst(t *testing.T) {
+func TestListHoldsNewestFirst(t *testing.T) {
 	member := newTestMember(t)
 	for i := range 5 {
 		member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(i+1, "acquirer", partner.Ask)))
 	}
-	req, read := &apiv1.ListHoldsRequest{NewestFirst: true, Limit: 2}, []string{}
+	req, orders := &apiv1.ListHoldsRequest{NewestFirst: true, Limit: 2}, []string{}
 	for hasMore := true; hasMore; {
 		response, err := member.ListHolds(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, h := range response.Holds {
-			read, req.After = append(read, h.Order), h.Cursor
+			orders, req.After = append(orders, h.Order), h.Cursor
 		}
 		hasMore = response.More
 	}
-	if got := fmt.Sprint(read); got != "[A-5 A-4 A-3 A-2 A-1]" {
-		t.Errorf("read %s", got)
+	if got := fmt.Sprint(orders); got != "[A-5 A-4 A-3 A-2 A-1]" {
+		t.Errorf("got orders %s, want A-5 to A-1", got)
 	}
 }
 
-func TestPersonalDataIsRefusedAsOrder(t *testing.T) {
+func TestOrderNumberWithPersonalDataIsRefused(t *testing.T) {
 	member := newTestMember(t)
 	for order, wantRefused := range map[string]bool{"13800138000": true, "li@example.com": true, "11010519491231002X": true, "4200002817202612": false, "A-13800138000": false} {
 		_, err := member.AskHold(t.Context(), &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 1, Currency: "CNY", Code: 12})
@@ -406,7 +406,7 @@ func TestMissingOrderIsRefused(t *testing.T) {
 	for _, order := range []string{"", "null", "0", "000000000000", "N/A"} {
 		_, err := member.AskHold(t.Context(), &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 1, Currency: "CNY", Code: 12})
 		if err == nil || !strings.Contains(err.Error(), "order: is missing; give the number of the order") {
-			t.Errorf("a hold of the order %q: %v", order, err)
+			t.Errorf("order %q: got %v, want a missing-order error", order, err)
 		}
 	}
 }

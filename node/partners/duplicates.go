@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// An institution must not request the same hold twice. Duplicates can arise if two colleagues use
-// two nodes that have not yet copied each other's request, or if someone asks again at another node
-// because the first node has stopped. The nodes find duplicates when they copy messages from each
-// other, and withdraw all but the oldest request.
+// An institution must not request the same hold (a stop on the payout for a purchase order) twice.
+// Duplicates can arise if two colleagues use two nodes that have not yet copied each other's
+// request, or if someone asks again at another node because the first node has stopped. The nodes
+// find duplicates when they copy messages from each other, and withdraw all but the oldest request.
 //
 // If the partner already holds money for one of the requests, it will hold none for the others, so
 // nothing is withdrawn during copying. In that case, a duplicate is withdrawn only by the node that
@@ -29,33 +29,32 @@ func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 }
 
 // findSameRequests returns the open requests for the same hold as m. Requests for which money is
-// held come first; otherwise the order is oldest first.
-func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.HoldState) {
-	for _, t := range s.requestsAbout(m) {
+// held come first, and ties are sorted oldest first.
+func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (openRequests []*partner.HoldState) {
+	for _, t := range s.requestsForSameOrder(m) {
 		if h := partner.HoldOf(t.Messages, s.Now().UnixMilli()); isSameRequest(t.Messages[0].PartnerMessage, m) && h.IsOpen() && !h.Withdrawn {
-			open = append(open, h)
+			openRequests = append(openRequests, h)
 		}
 	}
-	slices.SortFunc(open, func(a, b *partner.HoldState) int {
+	slices.SortFunc(openRequests, func(a, b *partner.HoldState) int {
 		return cmp.Or(cmp.Compare(min(b.Held, 1), min(a.Held, 1)), cmp.Compare(a.AskedAtMs, b.AskedAtMs), cmp.Compare(a.Id, b.Id))
 	})
-	return open
+	return openRequests
 }
 
-// requestsAbout returns the hold requests that the institution has sent to m's receiver about m's
-// order.
-func (s *Service) requestsAbout(m *apiv1.PartnerMessage) []messages.Thread {
+// requestsForSameOrder returns the hold requests with the same sender, receiver and order as m.
+func (s *Service) requestsForSameOrder(m *apiv1.PartnerMessage) []messages.Thread {
 	return s.box.ThreadsOfOrder(m.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == m.From && first.To == m.To
 	})
 }
 
 // validateNoOpenRequest rejects the request m while another request about the same order awaits an
-// answer. If money is already held for the order, m may ask for more money, but must not cite a
-// reference (a police or court document). A reference asks for a longer hold, and should be used to
-// extend the existing hold instead. If m has already been sent, only older requests are considered.
+// answer. If money is already held for the order, m may ask for more, but must not cite a police or
+// court document (m.Reference). Such a document must be used to extend the existing hold. If m has
+// already been sent, only older requests are considered.
 func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
-	for _, t := range s.requestsAbout(m) {
+	for _, t := range s.requestsForSameOrder(m) {
 		first, h := t.Messages[0], partner.HoldOf(t.Messages, s.Now().UnixMilli())
 		isNewer := m.About != "" && cmp.Or(cmp.Compare(first.AtMs, m.AtMs), cmp.Compare(first.About, m.About)) >= 0
 		switch {
@@ -98,11 +97,11 @@ func (s *Service) withdrawCopiedDuplicates(changedThreads []string) error {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	for _, threadID := range changedThreads {
-		list := s.box.Thread(threadID, s.Institution()).Messages
-		if len(list) == 0 || list[0].What != partner.Ask || list[0].From != s.Institution() {
+		thread := s.box.Thread(threadID, s.Institution()).Messages
+		if len(thread) == 0 || thread[0].What != partner.Ask || thread[0].From != s.Institution() {
 			continue
 		}
-		if err := s.withdrawDuplicates(list[0].PartnerMessage); err != nil {
+		if err := s.withdrawDuplicates(thread[0].PartnerMessage); err != nil {
 			return err
 		}
 	}
@@ -125,8 +124,8 @@ func (s *Service) withdrawDuplicates(m *apiv1.PartnerMessage) error {
 }
 
 func (s *Service) withdraw(threadID string) error {
-	list := s.box.Thread(threadID, s.Institution()).Messages
-	m := &apiv1.PartnerMessage{About: threadID, From: s.Institution(), To: list[0].To, What: partner.Withdraw}
-	s.setTime(m, list)
+	thread := s.box.Thread(threadID, s.Institution()).Messages
+	m := &apiv1.PartnerMessage{About: threadID, From: s.Institution(), To: thread[0].To, What: partner.Withdraw}
+	s.setTime(m, thread)
 	return s.signAndStore(m)
 }

@@ -20,7 +20,7 @@ func endedLongAgo(h *apiv1.Hold, now int64) bool {
 	return h.EndedAtMs != 0 && now-max(h.EndedAtMs, h.ReturnedAtMs) > maxEndedAge.Milliseconds()
 }
 
-// updateEntries makes or changes the inbox entries of holds and warnings that have changed.
+// updateEntries creates or updates the inbox entries of holds and warnings that have changed.
 func (s *Service) updateEntries(changedThreads []string) error {
 	s.entryLock.Lock()
 	defer s.entryLock.Unlock()
@@ -31,11 +31,11 @@ func (s *Service) updateEntries(changedThreads []string) error {
 		now := s.Now().UnixMilli()
 		if h := partner.HoldOf(t.Messages, now); h != nil {
 			errs = append(errs, s.updateHoldEntries(t, h))
-			for _, related := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
-				other := partner.HoldOf(related.Messages, now)
+			for _, relatedThread := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
+				other := partner.HoldOf(relatedThread.Messages, now)
 				groups[other.Group] = true
-				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // other may have left its group; see wasHeldBefore
-					errs = append(errs, s.updateHoldEntries(related, other))
+				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // money held for h can exclude other from its group; see wasHeldBefore
+					errs = append(errs, s.updateHoldEntries(relatedThread, other))
 				}
 			}
 		} else if partner.WarningOf(t.Messages, now) != nil {
@@ -60,22 +60,22 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) err
 	return errors.Join(err, s.updateEndingEntry(hold.Id, []*apiv1.Hold{hold}, 0))
 }
 
-// updateOpenEntries permits the holds that an acceptance covers, and updates the entries of all
-// open holds and warnings. This completes the work of a process that was killed just after storing
-// a message.
+// updateOpenEntries permits the holds within the limits for automatic approval, and updates the
+// entries of all open holds and warnings. This completes the work of a process that was killed just
+// after storing a message.
 func (s *Service) updateOpenEntries() error {
-	var open []string
+	var openIDs []string
 	now := s.Now().UnixMilli()
 	for _, t := range s.box.ThreadsAfter(0, s.Institution(), partner.IsOpening) {
 		if h := partner.HoldOf(t.Messages, now); h != nil && h.IsOpen() {
-			open = append(open, t.About)
+			openIDs = append(openIDs, t.About)
 		} else if h != nil {
 			s.schedule.record(h.ViewFor(s.Institution()), now)
 		} else if w := partner.WarningOf(t.Messages, now); w != nil && w.EndedAtMs == 0 {
-			open = append(open, t.About)
+			openIDs = append(openIDs, t.About)
 		}
 	}
-	return errors.Join(s.allowAccepted(open), s.updateEntries(open))
+	return errors.Join(s.permitCoveredHolds(openIDs), s.updateEntries(openIDs))
 }
 
 // holdEntryKind returns the kind of inbox entry that a hold needs, or "" if nobody has to act.
@@ -83,13 +83,13 @@ func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	switch {
 	case hold.Received && hold.State == partner.Asked && waitsForPerson:
 		kind = "hold_asked"
-	case hold.Received && (hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend) && hold.AllowedBy != byAcceptance: // a settlement system holds the money without a person
+	case hold.Received && (hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend) && hold.AllowedBy != byAcceptance: // automatically permitted holds need no entry
 		kind = "hold_allowed"
 	case hold.Received && waitsForPerson:
 		kind = "hold_longer"
 	case hold.Received && hold.ToDo == partner.ToRelease:
 		kind = "hold_withdrawn"
-	case hold.Received || hold.State == partner.Asked: // no person of this institution has to do anything
+	case hold.Received || hold.State == partner.Asked: // nobody here has to act
 	case hold.EndedAtMs != 0 && hold.Held != 0:
 		kind = "hold_ended"
 	case hold.State == partner.Lapsed && !hold.Withdrawn:
@@ -100,8 +100,8 @@ func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	return kind
 }
 
-// dueOf returns the deadline of a hold's inbox entry of the given kind, or 0 if it has none.
-func dueOf(hold *apiv1.Hold, kind string) int64 {
+// entryDeadline returns the deadline of a hold's inbox entry of the given kind, or 0 if it has none.
+func entryDeadline(hold *apiv1.Hold, kind string) int64 {
 	switch {
 	case kind == "hold_asked", kind == "hold_allowed" && hold.Held == 0:
 		return hold.AnswerByMs
@@ -130,19 +130,19 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 			return false
 		}
 		hasNewState, amount := e.What != kind || e.Outcome != hold.State, cmp.Or(hold.Held, hold.Amount)
-		changed := !hold.Received && (hold.Longer != partner.Asked && e.Longer != hold.Longer || e.Amount != amount)
-		needsAction := hasNewState || changed || e.State == inbox.StateDone && partner.WaitsForAnswer(e) // closed by the answer to an earlier question
+		hasChangedDetails := !hold.Received && (hold.Longer != partner.Asked && e.Longer != hold.Longer || e.Amount != amount)
+		needsAction := hasNewState || hasChangedDetails || e.State == inbox.StateDone && partner.WaitsForAnswer(e) // reopen an entry that an earlier answer closed
 		e.What, e.Outcome, e.Partner, e.Hold, e.Order, e.Code = kind, hold.State, hold.Partner, hold.Id, hold.Order, hold.Code
-		e.Amount, e.Currency, e.DueMs, e.Longer = amount, hold.Currency, dueOf(hold, kind), hold.Longer
+		e.Amount, e.Currency, e.DueMs, e.Longer = amount, hold.Currency, entryDeadline(hold, kind), hold.Longer
 		e.Reason = hold.Reason
 		return needsAction
 	})
 }
 
-// updateNotTheirsEntries maintains one inbox entry for each partner that has requested holds on
-// orders that are "not theirs": orders that do not exist, or that the partner's customers did not
-// pay.
-func (s *Service) updateNotTheirsEntries() error {
+// updateMistakenRequestEntries maintains one inbox entry for each partner that has requested holds
+// by mistake. Such a request is "not theirs": the order does not exist, or was not paid by the
+// partner's customer.
+func (s *Service) updateMistakenRequestEntries() error {
 	var errs []error
 	for name := range s.partnersToRecount.Range {
 		s.partnersToRecount.Delete(name)

@@ -18,14 +18,15 @@ func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.
 	return slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !isWanted(h) })
 }
 
-// updateGroupEntries makes or changes the entry of a group, and the entry about the end of its holds.
+// updateGroupEntries creates or updates a group's inbox entry, and the entry that warns of its
+// holds ending soon.
 func (s *Service) updateGroupEntries(group string) error {
-	all := s.holdsOfGroup(group)
-	holds := selectHolds(all, isInGroupEntry)
-	kind, concerned := groupEntryKind(holds)
+	allHolds := s.holdsOfGroup(group)
+	holds := selectHolds(allHolds, isInGroupEntry)
+	kind, relevantHolds := groupEntryKind(holds)
 	id, now := "holds-"+group, s.Now().UnixMilli()
-	endingErr := s.updateEndingEntry(group, holds, len(all))
-	isOld := !slices.ContainsFunc(concerned, func(h *apiv1.Hold) bool { return !endedLongAgo(h, now) })
+	endingErr := s.updateEndingEntry(group, holds, len(allHolds))
+	isOld := !slices.ContainsFunc(relevantHolds, func(h *apiv1.Hold) bool { return !endedLongAgo(h, now) })
 	if s.Inbox.Get(id) == nil && (kind == "" || isOld) {
 		return endingErr
 	}
@@ -35,30 +36,30 @@ func (s *Service) updateGroupEntries(group string) error {
 			e.Outcome, e.Reason = commonState(holds)
 			return false
 		}
-		formerKind, formerCount, formerOutcome := e.What, e.Count, e.Outcome
-		describeHolds(e, kind, concerned, len(all))
-		for _, h := range concerned {
-			if due := dueOf(h, kind); due != 0 {
+		previousKind, previousCount, previousOutcome := e.What, e.Count, e.Outcome
+		describeHolds(e, kind, relevantHolds, len(allHolds))
+		for _, h := range relevantHolds {
+			if due := entryDeadline(h, kind); due != 0 {
 				e.DueMs = min(cmp.Or(e.DueMs, due), due)
 			}
 		}
-		hasNewOutcome := !concerned[0].Received && e.Outcome != formerOutcome
-		return formerKind != kind || e.Count > formerCount || hasNewOutcome || e.State == inbox.StateDone && partner.WaitsForAnswer(e)
+		hasNewOutcome := !relevantHolds[0].Received && e.Outcome != previousOutcome
+		return previousKind != kind || e.Count > previousCount || hasNewOutcome || e.State == inbox.StateDone && partner.WaitsForAnswer(e)
 	}))
 }
 
 // groupEntryKind returns the kind of inbox entry that a group needs, and the holds that the entry
-// is about. The kind is empty if nobody has to act. The institution that holds the money is shown
-// its most urgent task. The institution that requested the holds is told when all have been
-// answered, and when all have ended.
-func groupEntryKind(holds []*apiv1.Hold) (kind string, concerned []*apiv1.Hold) {
+// is about. The kind is empty if nobody has to act. The institution that received the requests sees
+// its most urgent task. The requester is notified when all holds have been answered, and again when
+// all have ended.
+func groupEntryKind(holds []*apiv1.Hold) (kind string, relevantHolds []*apiv1.Hold) {
 	if len(holds) == 0 {
 		return "", nil
 	}
 	if holds[0].Received {
 		for _, kind := range []string{"hold_asked", "hold_allowed", "hold_withdrawn"} {
-			if concerned := selectHolds(holds, func(h *apiv1.Hold) bool { return holdEntryKind(h, h.ToDo == partner.ToLookUp) == kind }); len(concerned) > 0 {
-				return kind, concerned
+			if relevantHolds := selectHolds(holds, func(h *apiv1.Hold) bool { return holdEntryKind(h, h.ToDo == partner.ToLookUp) == kind }); len(relevantHolds) > 0 {
+				return kind, relevantHolds
 			}
 		}
 		return "", nil
@@ -75,8 +76,8 @@ func groupEntryKind(holds []*apiv1.Hold) (kind string, concerned []*apiv1.Hold) 
 		{"hold_lapsed", func(h *apiv1.Hold) bool { return h.State == partner.Lapsed && !h.Withdrawn }},
 		{"hold_answered", func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	} {
-		if concerned := selectHolds(holds, step.matches); len(concerned) > 0 {
-			return step.kind, concerned
+		if relevantHolds := selectHolds(holds, step.matches); len(relevantHolds) > 0 {
+			return step.kind, relevantHolds
 		}
 	}
 	return "", nil
@@ -115,29 +116,29 @@ func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupS
 	}
 }
 
-// updateEndingEntry creates the inbox entry that warns of holds ending soon, and closes it when no such hold is left.
-// about is the id of the hold or group.
-func (s *Service) updateEndingEntry(about string, holds []*apiv1.Hold, groupSize int) error {
-	id, now := "ending-"+about, s.Now().UnixMilli()
+// updateEndingEntry creates the inbox entry that warns of holds ending soon, and closes it when no
+// such hold is left.
+func (s *Service) updateEndingEntry(holdOrGroupID string, holds []*apiv1.Hold, groupSize int) error {
+	id, now := "ending-"+holdOrGroupID, s.Now().UnixMilli()
 	// The holds of a group were placed one after another, so they end at slightly different times.
 	// Once the notice for one hold is due, include all of them, so that the entry is not reopened
 	// for each order.
-	ending := selectHolds(holds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) != 0 })
-	if !slices.ContainsFunc(ending, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) <= now }) {
-		ending = nil
+	endingHolds := selectHolds(holds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) != 0 })
+	if !slices.ContainsFunc(endingHolds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) <= now }) {
+		endingHolds = nil
 	}
-	if len(ending) == 0 && s.Inbox.Get(id) == nil {
+	if len(endingHolds) == 0 && s.Inbox.Get(id) == nil {
 		return nil
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
-		if len(ending) == 0 {
+		if len(endingHolds) == 0 {
 			e.State, e.DueMs, e.HoursLeft = inbox.StateDone, 0, 0
 			e.Outcome, e.Reason = commonState(holds)
 			return false
 		}
 		isFirstNotice := e.DueMs == 0
-		describeHolds(e, "hold_ending", ending, groupSize)
-		e.DueMs = slices.MinFunc(ending, func(a, b *apiv1.Hold) int { return cmp.Compare(a.HeldUntilMs, b.HeldUntilMs) }).HeldUntilMs
+		describeHolds(e, "hold_ending", endingHolds, groupSize)
+		e.DueMs = slices.MinFunc(endingHolds, func(a, b *apiv1.Hold) int { return cmp.Compare(a.HeldUntilMs, b.HeldUntilMs) }).HeldUntilMs
 		return isFirstNotice
 	})
 }

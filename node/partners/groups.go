@@ -16,7 +16,7 @@ import (
 
 // AskHolds requests several holds at once. If any request is invalid, none is sent.
 func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*apiv1.AskHoldsResponse, error) {
-	requests, err := s.readRequests(ctx, req)
+	requests, err := s.parseHoldRequests(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*ap
 	return &apiv1.AskHoldsResponse{Holds: holds}, nil
 }
 
-func (s *Service) readRequests(ctx context.Context, req *apiv1.AskHoldsRequest) (requests []*apiv1.PartnerMessage, err error) {
+func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequest) (requests []*apiv1.PartnerMessage, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
@@ -47,7 +47,7 @@ func (s *Service) readRequests(ctx context.Context, req *apiv1.AskHoldsRequest) 
 	}
 	seen := map[[2]string]bool{}
 	for _, holdRequest := range req.Holds {
-		m, err := s.readRequest(ctx, holdRequest)
+		m, err := s.parseHoldRequest(ctx, holdRequest)
 		if err != nil {
 			return nil, err
 		}
@@ -60,16 +60,16 @@ func (s *Service) readRequests(ctx context.Context, req *apiv1.AskHoldsRequest) 
 	return requests, nil
 }
 
-// requestHolds sends requests for holds. If requests[i] repeats an open request, it is not sent, and open[i] is the
-// existing hold. Otherwise open[i] is nil.
-func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (open []*apiv1.Hold, err error) {
+// requestHolds sends requests for holds. If requests[i] repeats an open request, it is not sent,
+// and existing[i] is that request's hold. Otherwise existing[i] is nil.
+func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (existing []*apiv1.Hold, err error) {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
-	open = make([]*apiv1.Hold, len(requests))
+	existing = make([]*apiv1.Hold, len(requests))
 	var newRequests []*apiv1.PartnerMessage
 	for i, m := range requests {
 		if duplicates := s.findSameRequests(m); len(duplicates) > 0 {
-			if open[i], err = s.findHold(duplicates[0].Id); err != nil {
+			if existing[i], err = s.findHold(duplicates[0].Id); err != nil {
 				return nil, err
 			}
 			continue
@@ -82,7 +82,7 @@ func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (open []*apiv1.
 		newRequests = append(newRequests, m)
 	}
 	formGroups(newRequests)
-	return open, s.signAndStore(newRequests...)
+	return existing, s.signAndStore(newRequests...)
 }
 
 // formGroups puts requests with the same partner, merchant and terms into one group, if there are several of them.
@@ -106,8 +106,8 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 }
 
 // wasHeldBefore reports whether money of the order was held for another request from the same
-// partner. If so, the institution that holds the money treats request as outside its group until it
-// is answered. Otherwise one answer to a group could prolong many holds without anyone noticing.
+// partner. If so, request is excluded from its group until money is held for it. Without this rule,
+// one answer to a group could prolong many holds without anyone noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
 	for _, t := range s.box.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About
@@ -154,7 +154,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 	for i, h := range holds {
 		t := s.box.Thread(h.Id, s.Institution())
 		hold, m := partner.HoldOf(t.Messages, s.Now().UnixMilli()), &apiv1.PartnerMessage{What: req.Answer, Reason: req.Reason, Words: req.Words}
-		s.setAddress(ctx, m, hold)
+		s.addressMessage(ctx, m, hold)
 		s.setTime(m, t.Messages)
 		if err := s.validateHoldMessage(hold, m, len(t.Messages)); err != nil {
 			return nil, withStatus(err)

@@ -36,7 +36,7 @@ func (member *testMember) wantEntries(want ...string) {
 	member.t.Helper()
 	changed, err := member.box.Tick(true)
 	if err == nil {
-		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.at.UnixMilli())...))
+		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.now.UnixMilli())...))
 	}
 	list, _ := member.inbox.After(0, inbox.MaxEntries, []string{inbox.StateNew})
 	var got []string
@@ -44,7 +44,7 @@ func (member *testMember) wantEntries(want ...string) {
 		got = append(got, fmt.Sprint(e.What, " ", e.Count, " ", e.Amount))
 	}
 	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
-		member.t.Fatalf("the inbox has %q, want %q (%v)", got, want, err)
+		member.t.Fatalf("got entries %q, want %q (%v)", got, want, err)
 	}
 }
 
@@ -57,12 +57,12 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 	member := newTestMember(t)
 	group, ids := member.receiveGroup("g", 0, 1, 2)
 	member.wantEntries("hold_asked 2 1000")
-	_, more := member.receiveGroup("g", 0, 3)
+	_, moreIDs := member.receiveGroup("g", 0, 3)
 	if _, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow, Count: 2, Amount: 1000}); err == nil {
-		t.Fatal("an order is allowed that the person has not seen")
+		t.Fatal("got no error for approving a group that has grown meanwhile")
 	}
 	if _, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Refused}); err == nil {
-		t.Fatal("a group is refused without a reason")
+		t.Fatal("got no error for a refusal without a reason")
 	}
 	member.wantEntries("hold_asked 3 1500")
 	for range 2 {
@@ -74,18 +74,18 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 	member.answerLater(ids[0], heldAnswer("acquirer"))
 	member.answerLater(ids[1], heldAnswer("acquirer"))
 	member.wantEntries("hold_allowed 1 500")
-	member.answerLater(more[0], &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "already_settled"})
-	member.at = member.at.Add(47 * time.Hour)
+	member.answerLater(moreIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "already_settled"})
+	member.now = member.now.Add(47 * time.Hour)
 	member.wantEntries()
 
-	member.at = member.at.Add(2 * time.Hour)
+	member.now = member.now.Add(2 * time.Hour)
 	member.wantEntries("hold_ending 2 1000")
 	if first, err := member.findHold(ids[0]); err != nil || member.inbox.Get("ending-"+group).DueMs != first.HeldUntilMs {
 		t.Errorf("the deadline is not the end of the first hold (%v)", err)
 	}
 	member.answerLater(ids[0], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.wantEntries("hold_ending 1 500")
-	member.at = member.at.Add(24 * time.Hour)
+	member.now = member.now.Add(24 * time.Hour)
 	member.wantEntries()
 }
 
@@ -95,38 +95,38 @@ func TestGroupDoesNotProlongHolds(t *testing.T) {
 	_, first := member.receiveGroup("first", 0, 1, 2)
 	member.answerLater(first[0], heldAnswer("acquirer"))
 	member.answerLater(first[1], heldAnswer("acquirer"))
-	member.at = member.at.Add(25 * time.Hour)
+	member.now = member.now.Add(25 * time.Hour)
 
 	member.setAcceptance("acquirer", 500)
-	group, again := member.receiveGroup("second", 100, 1, 2, 3)
+	group, secondIDs := member.receiveGroup("second", 100, 1, 2, 3)
 	member.wantEntries("hold_asked 0 500", "hold_asked 0 500")
 	if n, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow}); n != 1 || err != nil {
 		t.Fatal(n, err)
 	}
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: again[0], Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}); err == nil {
+	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: secondIDs[0], Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}); err == nil {
 		t.Error("money is held again without a decision about this order")
 	}
 
 	// The same money is recorded as returned only once.
-	member.answerLater(again[0], &apiv1.AnswerHoldRequest{Answer: partner.Allow})
-	member.answerLater(again[0], heldAnswer("acquirer"))
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first[0], Answer: partner.Returned}); err == nil || !strings.Contains(err.Error(), again[0]) {
+	member.answerLater(secondIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerLater(secondIDs[0], heldAnswer("acquirer"))
+	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first[0], Answer: partner.Returned}); err == nil || !strings.Contains(err.Error(), secondIDs[0]) {
 		t.Errorf("money that is held again is recorded as returned: %v", err)
 	}
 	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	if record := member.partnerRecord("acquirer").Received; record.Right != 1 || record.Expired != 1 {
-		t.Errorf("the record is %v", record)
+		t.Errorf("got record %v, want Right 1 and Expired 1", record)
 	}
 }
 
-func TestWrongRequestAmongManySendsNothing(t *testing.T) {
+func TestAskHoldsSendsNothingIfOneRequestIsInvalid(t *testing.T) {
 	member := newTestMember(t)
 	request := func(order string, amount int64, tokens ...*apiv1.AskedToken) *apiv1.AskHoldRequest {
 		return &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: amount, Currency: "CNY", Code: 9, MerchantTokens: tokens}
 	}
-	for name, wrong := range map[string]*apiv1.AskHoldRequest{"no amount": request("A-2", 0), "the same order": request("A-1", 7), "a short token": request("A-2", 5, &apiv1.AskedToken{Token: []byte{1}})} {
-		_, err := member.AskHolds(t.Context(), &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{request("A-1", 5), wrong}})
+	for name, invalid := range map[string]*apiv1.AskHoldRequest{"no amount": request("A-2", 0), "the same order": request("A-1", 7), "a short token": request("A-2", 5, &apiv1.AskedToken{Token: []byte{1}})} {
+		_, err := member.AskHolds(t.Context(), &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{request("A-1", 5), invalid}})
 		if sent := member.box.Undelivered("member"); err == nil || len(sent) > 0 {
 			t.Errorf("%s: %v, sent %v", name, err, sent)
 		}

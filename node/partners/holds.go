@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// AskHold asks a partner to hold the money of an order, that is, not to pay it out yet. This call and the
-// other calls about holds are for people and the settlement system of the institution.
+// AskHold asks a partner to hold (not yet pay out) the money for a purchase order. The hold API is
+// used by the institution's staff and its settlement system.
 func (s *Service) AskHold(ctx context.Context, req *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
 	response, err := s.AskHolds(ctx, &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{req}})
 	if err != nil {
@@ -29,8 +29,8 @@ func (s *Service) AskHold(ctx context.Context, req *apiv1.AskHoldRequest) (*apiv
 	return response.Holds[0], nil
 }
 
-// readRequest validates a request for a hold, and returns its message.
-func (s *Service) readRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m *apiv1.PartnerMessage, err error) {
+// parseHoldRequest validates a request for a hold, and returns its message.
+func (s *Service) parseHoldRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m *apiv1.PartnerMessage, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
@@ -39,8 +39,8 @@ func (s *Service) readRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m
 	}
 	m = partner.NewHoldRequest(req)
 	m.From = s.Institution()
-	maskWords(m) // before any comparison, because stored messages are masked
-	m.MerchantTokens, err = s.namedMerchant(ctx, req)
+	maskFreeText(m) // before any comparison, because stored messages are masked
+	m.MerchantTokens, err = s.requestedMerchant(ctx, req)
 	return m, err
 }
 
@@ -93,7 +93,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 	if hold == nil {
 		return nil, notFoundError("hold", id)
 	}
-	s.setAddress(ctx, message, hold)
+	s.addressMessage(ctx, message, hold)
 	if err := s.normalizePayer(message, hold); err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 		message.UntilMs = hold.DefaultEnd(message.AtMs)
 	}
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
-	maskWords(message) // before any comparison, because stored messages are masked
+	maskFreeText(message) // before any comparison, because stored messages are masked
 	if isRepeated(hold, t.Messages, message) {
 		return s.viewHold(t), nil
 	}
@@ -120,8 +120,10 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 	return nil, s.signAndStore(message)
 }
 
-// setAddress sets the sender and the receiver of a message about a hold.
-func (s *Service) setAddress(ctx context.Context, m *apiv1.PartnerMessage, h *partner.HoldState) {
+// addressMessage sets the hold id, sender and receiver of a message. For a refusal or permission,
+// it also sets the end time that the answer refers to. A permission is addressed to this
+// institution itself.
+func (s *Service) addressMessage(ctx context.Context, m *apiv1.PartnerMessage, h *partner.HoldState) {
 	m.About, m.From, m.To = h.Id, s.Institution(), h.Holder
 	if h.Holder == s.Institution() {
 		m.To = h.Asker
@@ -137,8 +139,8 @@ func (s *Service) setAddress(ctx context.Context, m *apiv1.PartnerMessage, h *pa
 	}
 }
 
-// normalizePayer corrects the spelling of the payer's institution, and refuses an unknown name. Otherwise a
-// typing error would look like a customer of another institution.
+// normalizePayer corrects the spelling of the payer's institution, and refuses an unknown name.
+// Otherwise a typo would make the payer look like another institution's customer.
 func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.HoldState) error {
 	if m.What != partner.Held || m.PaidBy == "" {
 		return nil
@@ -184,12 +186,12 @@ func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.Pa
 // returns an error if the same money is held or was returned under another request, because the
 // money would then be counted twice.
 func (s *Service) validateLateReturn(h *partner.HoldState) error {
-	rest := h.OrderAmount() - h.Held
+	remaining := h.OrderAmount() - h.Held
 	for _, other := range s.otherRequests(h) {
 		if other.Partner != h.Asker || other.Held == 0 || partner.WentToMerchant(other) {
 			continue
 		}
-		if rest -= other.Held; rest < 0 {
+		if remaining -= other.Held; remaining < 0 {
 			return bilingual.Errorf("订单 %s 的该笔资金已为另一请求（%s）止付或已退回付款人，请在该请求中登记",
 				"id: this money of order %s is held or was returned for another request; record it only there: %s", h.Order, other.Id)
 		}
@@ -265,15 +267,15 @@ func isRepeated(h *partner.HoldState, list []partner.Message, m *apiv1.PartnerMe
 	return !h.WantsLonger() && repeatsLast(list, m)
 }
 
-// repeatsLast reports whether a message repeats the last message of the same sender. A message without a note also
-// counts as a repeat of one with a note.
+// repeatsLast reports whether a message repeats the last message of the same sender. An empty
+// m.Words matches any text.
 func repeatsLast(list []partner.Message, m *apiv1.PartnerMessage) bool {
-	for _, earlier := range slices.Backward(list) {
-		if earlier.From != m.From {
+	for _, previous := range slices.Backward(list) {
+		if previous.From != m.From {
 			continue
 		}
-		return earlier.What == m.What && earlier.Amount == m.Amount && earlier.Reason == m.Reason && earlier.Reference == m.Reference && earlier.Code == m.Code && earlier.PaidBy == m.PaidBy && earlier.OrderAmount == m.OrderAmount && (m.Words == "" || earlier.Words == m.Words) &&
-			(m.What != partner.Extend || earlier.UntilMs == m.UntilMs)
+		return previous.What == m.What && previous.Amount == m.Amount && previous.Reason == m.Reason && previous.Reference == m.Reference && previous.Code == m.Code && previous.PaidBy == m.PaidBy && previous.OrderAmount == m.OrderAmount && (m.Words == "" || previous.Words == m.Words) &&
+			(m.What != partner.Extend || previous.UntilMs == m.UntilMs)
 	}
 	return false
 }
@@ -300,18 +302,18 @@ func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
 }
 
 const (
-	maxPerAnswer = 1_000
+	maxPerResponse = 1_000
 	// MaxWait is the maximum time that a call waits for a new message.
 	MaxWait = 30 * time.Second
 )
 
-// limitOf returns the maximum number of holds or warnings in a response. limit is the number that
+// responseLimit returns the maximum number of holds or warnings in a response. limit is the number that
 // the caller asked for, or zero.
-func limitOf(limit uint32) int {
+func responseLimit(limit uint32) int {
 	if limit == 0 {
-		return maxPerAnswer
+		return maxPerResponse
 	}
-	return int(min(limit, maxPerAnswer))
+	return int(min(limit, maxPerResponse))
 }
 
 func validateDirection(direction string) error {
@@ -321,10 +323,10 @@ func validateDirection(direction string) error {
 	return nil
 }
 
-func validateStates(states, known []string) error {
+func validateStates(states, validStates []string) error {
 	for _, state := range states {
-		if !slices.Contains(known, state) {
-			return bilingual.Errorf("状态 %q 有误，可填写：%s", "states: %q must be one of %s", state, strings.Join(known, ", "))
+		if !slices.Contains(validStates, state) {
+			return bilingual.Errorf("状态 %q 有误，可填写：%s", "states: %q must be one of %s", state, strings.Join(validStates, ", "))
 		}
 	}
 	return nil
@@ -335,28 +337,28 @@ func (s *Service) ListHolds(ctx context.Context, req *apiv1.ListHoldsRequest) (*
 		return nil, withInvalidArgument(err)
 	}
 	var response *apiv1.ListHoldsResponse
-	var ofComplaint map[string]bool
+	var complaintHoldIDs map[string]bool
 	if req.Complaint != "" {
 		var err error
-		if ofComplaint, err = s.holdIDsOfComplaint(ctx, req.Complaint); err != nil {
+		if complaintHoldIDs, err = s.holdIDsOfComplaint(ctx, req.Complaint); err != nil {
 			return nil, err
 		}
 	}
 	err := s.waitFor(ctx, req.WaitMs, func() bool {
-		response = s.listHolds(req, ofComplaint)
+		response = s.listHolds(req, complaintHoldIDs)
 		return len(response.Holds) > 0 || req.NewestFirst
 	})
 	return response, err
 }
 
-// listHolds returns the holds that match a request. If the request filters by complaint, ofComplaint contains the ids
-// of that complaint's holds.
-func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]bool) *apiv1.ListHoldsResponse {
-	own, limit := s.Institution(), limitOf(req.Limit)
+// listHolds returns the holds that match a request. If the request filters by complaint,
+// complaintHoldIDs contains the ids of that complaint's holds.
+func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[string]bool) *apiv1.ListHoldsResponse {
+	ownName, limit := s.Institution(), responseLimit(req.Limit)
 	response := &apiv1.ListHoldsResponse{}
 	for _, t := range s.threads(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
-		return first.What == partner.Ask && (req.Id == "" || first.About == req.Id) && (req.Order == "" || first.Orders[0] == req.Order) && matchesPartner(first, own, req.Partner, req.Direction) &&
-			(req.Group == "" || first.Group != "") && (req.Complaint == "" || ofComplaint[first.About])
+		return first.What == partner.Ask && (req.Id == "" || first.About == req.Id) && (req.Order == "" || first.Orders[0] == req.Order) && matchesPartner(first, ownName, req.Partner, req.Direction) &&
+			(req.Group == "" || first.Group != "") && (req.Complaint == "" || complaintHoldIDs[first.About])
 	}) {
 		h := s.viewHold(t)
 		if len(req.States) > 0 && !slices.Contains(req.States, h.State) || req.ToDo && h.ToDo == "" || req.Group != "" && h.Group != req.Group {
@@ -372,8 +374,8 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]
 }
 
 // threads returns the threads that changed after cursor. A thread consists of all messages about
-// one hold or warning. If newestFirst is set, the order is reversed and threads returns those that
-// changed before cursor.
+// one hold or warning. If newestFirst is set, it instead returns the threads that changed before
+// cursor, newest first.
 func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
 	position := s.positionOf(cursor)
 	if !newestFirst {
@@ -385,9 +387,9 @@ func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *
 }
 
 // matchesPartner reports whether a thread's first message was exchanged with partner in the given
-// direction. An empty partner or direction matches any. own is the name of this institution.
-func matchesPartner(first *apiv1.PartnerMessage, own, partner, direction string) bool {
-	partnerName, isReceived := first.To, first.To == own
+// direction. An empty partner or direction matches any. ownName is the name of this institution.
+func matchesPartner(first *apiv1.PartnerMessage, ownName, partner, direction string) bool {
+	partnerName, isReceived := first.To, first.To == ownName
 	if isReceived {
 		partnerName = first.From
 	}

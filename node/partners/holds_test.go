@@ -31,7 +31,7 @@ func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
 
 // A person can answer from a page that is out of date, because a colleague has answered or the partner has
 // changed its request.
-func TestAnswerToOldStateIsRefused(t *testing.T) {
+func TestStaleAnswerIsRefused(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
@@ -54,8 +54,8 @@ func TestAnswerToOldStateIsRefused(t *testing.T) {
 	}
 }
 
-// A person can correct a mistaken refusal, including that of a longer hold. A permission given before the refusal is
-// no longer valid.
+// A person can correct a mistaken refusal, including the refusal of an extension. A permission
+// given before the refusal is no longer valid.
 func TestPersonCanCorrectRefusal(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
@@ -91,7 +91,7 @@ func TestPersonCanCorrectRefusal(t *testing.T) {
 	}
 }
 
-func TestRepeatedAnswerWithoutWordsKeepsWords(t *testing.T) {
+func TestRepeatedAnswerKeepsEarlierNote(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
@@ -103,26 +103,26 @@ func TestRepeatedAnswerWithoutWordsKeepsWords(t *testing.T) {
 	}
 }
 
-func TestSecondRequestReplacesNothing(t *testing.T) {
+func TestSecondRequestDoesNotReplaceOpenOne(t *testing.T) {
 	member := newTestMember(t)
-	ask := func(change func(*apiv1.AskHoldRequest)) (*apiv1.Hold, error) {
+	requestHold := func(change func(*apiv1.AskHoldRequest)) (*apiv1.Hold, error) {
 		req := &apiv1.AskHoldRequest{Partner: "acquirer", Order: "A-1", Amount: 500, Currency: "CNY", Code: 12, Words: "call 13800138000"}
 		change(req)
 		return member.AskHold(t.Context(), req)
 	}
-	first, err := ask(func(*apiv1.AskHoldRequest) {})
+	first, err := requestHold(func(*apiv1.AskHoldRequest) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if repeated, err := ask(func(*apiv1.AskHoldRequest) {}); err != nil || repeated.Id != first.Id {
+	if repeated, err := requestHold(func(*apiv1.AskHoldRequest) {}); err != nil || repeated.Id != first.Id {
 		t.Errorf("%v, %v", repeated, err)
 	}
 	for field, change := range map[string]func(*apiv1.AskHoldRequest){
 		"amount": func(req *apiv1.AskHoldRequest) { req.Amount++ }, "hours": func(req *apiv1.AskHoldRequest) { req.Hours = 5 }, "words": func(req *apiv1.AskHoldRequest) { req.Words = "another" },
-		"reference": func(req *apiv1.AskHoldRequest) { req.Reference, req.UntilMs = "court 7", member.at.UnixMilli()+1e9 },
+		"reference": func(req *apiv1.AskHoldRequest) { req.Reference, req.UntilMs = "court 7", member.now.UnixMilli()+1e9 },
 	} {
-		if _, err := ask(change); err == nil || !strings.Contains(err.Error(), "withdraw it first") {
-			t.Errorf("another %s: %v", field, err)
+		if _, err := requestHold(change); err == nil || !strings.Contains(err.Error(), "withdraw it first") {
+			t.Errorf("different %s: got %v, want a request to withdraw first", field, err)
 		}
 	}
 }
@@ -131,25 +131,25 @@ func TestWaitingTimesAreMeasured(t *testing.T) {
 	member := newTestMember(t)
 	wantTimes := func(asked, undelivered time.Duration) {
 		t.Helper()
-		if a, u := member.WaitingTimes(); a != asked || u != undelivered {
-			t.Errorf("%s and %s, want %s and %s", a, u, asked, undelivered)
+		if gotAsked, gotUndelivered := member.WaitingTimes(); gotAsked != asked || gotUndelivered != undelivered {
+			t.Errorf("%s and %s, want %s and %s", gotAsked, gotUndelivered, asked, undelivered)
 		}
 	}
 	wantTimes(0, 0)
 	first := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", first))
-	member.at = member.at.Add(time.Hour)
+	member.now = member.now.Add(time.Hour)
 	member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(2, "acquirer", partner.Ask)))
 	wantTimes(time.Hour, 0)
 	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first.About, Answer: partner.Refused, Reason: "no_balance"}); err != nil {
 		t.Fatal(err)
 	}
-	member.at = member.at.Add(time.Minute)
+	member.now = member.now.Add(time.Minute)
 	wantTimes(time.Minute, time.Minute)
 }
 
 // Each request by police or a court for a longer hold gets a new inbox entry, even if an earlier one was answered.
-func TestEachRequestForLongerHoldGetsEntry(t *testing.T) {
+func TestEachExtensionRequestGetsEntry(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
@@ -157,7 +157,7 @@ func TestEachRequestForLongerHoldGetsEntry(t *testing.T) {
 		t.Helper()
 		e := member.inbox.Get("hold-" + holdRequest.About)
 		if got := e.GetWhat() + " " + e.GetState(); got != want {
-			t.Errorf("the inbox has %q, want %q", got, want)
+			t.Errorf("got entry %q, want %q", got, want)
 		}
 	}
 	answer := func(req *apiv1.AnswerHoldRequest) {
@@ -199,11 +199,11 @@ func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
 	wantEntryState := func(want string) {
 		t.Helper()
 		if e := member.inbox.Get("hold-" + holdRequest.About); e.GetState() != want {
-			t.Errorf("the inbox has %v, want %s", e, want)
+			t.Errorf("got entry %v, want state %s", e, want)
 		}
 	}
 	wantEntryState("new")
-	member.at = member.at.Add(partner.AnswerWithin)
+	member.now = member.now.Add(partner.AnswerWithin)
 	changedThreads, err := member.box.Tick(true)
 	if err == nil {
 		err = member.updateEntries(changedThreads)
@@ -234,10 +234,10 @@ func TestCursorOfAnotherNodeRestartsFromBeginning(t *testing.T) {
 	for _, newestFirst := range []bool{false, true} {
 		first, next := listAfter(0, newestFirst)
 		if last, _ := listAfter(next, newestFirst); len(last) != 1 || slices.Contains(first, last[0]) {
-			t.Errorf("after %q come %q", first, last)
+			t.Errorf("got pages %q and %q, want one new order on the second", first, last)
 		}
-		if again, _ := listAfter(next+1, newestFirst); !slices.Equal(again, first) {
-			t.Errorf("after a cursor of another node come %q, want %q", again, first)
+		if restarted, _ := listAfter(next+1, newestFirst); !slices.Equal(restarted, first) {
+			t.Errorf("with another node's cursor: got %q, want %q", restarted, first)
 		}
 	}
 }

@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	// maxUnanswered is the maximum number of unanswered holds from one partner. The same limit
-	// applies separately to the partner's warnings. Each hold or warning takes up an inbox entry,
-	// and the limit is a tenth of the inbox's capacity.
+	// maxUnanswered is the maximum number of unanswered hold requests (requests to stop a payout)
+	// from one partner. The same limit applies separately to the partner's warnings. Each hold or
+	// warning takes up an inbox entry, and the limit is a tenth of the inbox's capacity.
 	maxUnanswered = 2_000
-	// maxSignature is the maximum size of a signature or receipt in bytes.
-	maxSignature = 1 << 10
+	// maxSignatureBytes is the maximum size of a signature or receipt in bytes.
+	maxSignatureBytes = 1 << 10
 )
 
 // tryLaterError is a temporary reason for not accepting a message. The sender should try again
@@ -34,15 +34,15 @@ type tryLaterError struct{ error }
 
 func tryLater(format string, args ...any) error { return tryLaterError{fmt.Errorf(format, args...)} }
 
-// delivery has the state of one call of DeliverMessages by a partner's node.
+// delivery is the state of one DeliverMessages call from a partner's node.
 type delivery struct {
 	*Service
 	from                          string
 	newThreads                    map[string]bool // ids of the holds and warnings that begin with this call
-	orders                        map[string]bool // orders for which this call asks for a hold
+	orders                        map[string]bool // purchase orders with a hold request in this call
 	permissions                   []*apiv1.KeptMessage
 	holds, warnings, partnerBytes int // the partner's unanswered holds and warnings, and its stored bytes
-	allBytes                      int // bytes of all partners
+	allBytes                      int // stored bytes of all partners
 }
 
 // DeliverMessages stores messages of another institution, and returns signed receipts.
@@ -59,7 +59,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.box.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
-	var threadIDs []string // includes repeated messages, in case a crash interrupted their handling
+	var threadIDs []string // includes the threads of repeated messages, in case a crash interrupted their handling
 	for _, signed := range req.Messages {
 		result := &apiv1.DeliveredMessage{}
 		m, receipt, err := call.accept(signed)
@@ -79,7 +79,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	if err == nil {
 		slices.Sort(threadIDs)
 		threadIDs = slices.Compact(threadIDs)
-		err = errors.Join(s.allowAccepted(threadIDs), s.updateEntries(threadIDs))
+		err = errors.Join(s.permitCoveredHolds(threadIDs), s.updateEntries(threadIDs))
 	}
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -100,7 +100,7 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 	}
 	message, err := d.verify(signed)
 	if err == nil {
-		err = d.validateSpace(message)
+		err = d.validateStorable(message)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -108,15 +108,15 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 	d.partnerBytes, d.allBytes = d.partnerBytes+signed.SizeVT(), d.allBytes+signed.SizeVT()
 	receipt, err := d.signReceipt(hash)
 	if err == nil {
-		err = d.allowWithoutPerson(message, signed.Message)
+		err = d.prepareAutomaticPermission(message, signed.Message)
 	}
 	return message, receipt, err
 }
 
-// validateSpace returns an error if m cannot be stored. A partner may begin new holds and warnings
+// validateStorable returns an error if m cannot be stored. A partner may begin new holds and warnings
 // only while its messages take up less space than remains free. That way, there is always some
 // space left for other partners.
-func (d *delivery) validateSpace(m *apiv1.PartnerMessage) error {
+func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.box.Thread(m.About, d.Institution()).Messages
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
@@ -139,15 +139,15 @@ func (d *delivery) validateSpace(m *apiv1.PartnerMessage) error {
 	case d.partnerBytes >= messages.MaxBytes-d.allBytes:
 		return tryLater("there is no space for more holds and warnings of %s", d.from)
 	}
-	waiting, kind := &d.holds, "holds"
+	unanswered, kind := &d.holds, "holds"
 	if m.What == partner.Warn {
-		waiting, kind = &d.warnings, "warnings"
+		unanswered, kind = &d.warnings, "warnings"
 	}
-	if *waiting >= maxUnanswered {
-		return tryLater("%d %s of %s already wait for an answer here; call this institution", *waiting, kind, d.from)
+	if *unanswered >= maxUnanswered {
+		return tryLater("%d %s of %s already wait for an answer here; call this institution", *unanswered, kind, d.from)
 	}
 	d.newThreads[m.About] = true
-	*waiting++
+	*unanswered++
 	return nil
 }
 
@@ -173,8 +173,8 @@ func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessag
 	if err != nil {
 		return nil, nil, err
 	}
-	if signed.SizeVT()-len(signed.Message) > maxSignature {
-		return nil, nil, fmt.Errorf("signature: has more than %d bytes", maxSignature)
+	if signed.SizeVT()-len(signed.Message) > maxSignatureBytes {
+		return nil, nil, fmt.Errorf("signature: has more than %d bytes", maxSignatureBytes)
 	}
 	signer, err := s.findNode(signed.Node)
 	if err != nil {

@@ -21,8 +21,9 @@ type Answers interface {
 	NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) ([]*apiv1.Decision, error)
 }
 
-// namedMerchant returns the tokens of the merchant that a request names, or nil if it names none.
-func (s *Service) namedMerchant(ctx context.Context, req *apiv1.AskHoldRequest) ([]*apiv1.AskedToken, error) {
+// requestedMerchant returns the tokens of the merchant specified in a request, or nil if there is
+// none.
+func (s *Service) requestedMerchant(ctx context.Context, req *apiv1.AskHoldRequest) ([]*apiv1.AskedToken, error) {
 	if req.Merchant == "" {
 		return partner.MerchantTokens(req.MerchantTokens), nil
 	}
@@ -32,20 +33,20 @@ func (s *Service) namedMerchant(ctx context.Context, req *apiv1.AskHoldRequest) 
 	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
 		return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("merchant: %w; send merchant_tokens", err))
 	}
-	asked, err := s.Tokenize(risk.KindMerchant, req.Merchant)
+	lookups, err := s.Tokenize(risk.KindMerchant, req.Merchant)
 	if err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
 	var tokens []*apiv1.AskedToken
-	for _, a := range asked {
-		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	for _, lookup := range lookups {
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
 	return partner.MerchantTokens(tokens), nil
 }
 
-// addStoredMerchants fills in the merchant of each request that names none, using the stored
-// answers to payment checks. Holds are urgent, so if the answers cannot be read, the request is
-// sent without a merchant.
+// addStoredMerchants fills in the merchant of each request that lacks one, using the stored answers
+// to payment checks. Holds are urgent, so if the answers cannot be read, the request is sent
+// without a merchant.
 func (s *Service) addStoredMerchants(ctx context.Context, requests ...*apiv1.PartnerMessage) {
 	requests = slices.DeleteFunc(slices.Clone(requests), func(m *apiv1.PartnerMessage) bool { return len(m.MerchantTokens) > 0 })
 	orders := make([]string, len(requests))
@@ -67,19 +68,20 @@ func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv
 	if s.Answers == nil || len(orders) == 0 {
 		return merchants, nil
 	}
-	siblings, err := s.answeringSiblings()
+	siblings, err := s.reachableSiblings()
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.Answers.AnswersAbout(ctx, siblings, orders)
-	for i := range found {
-		merchants[i] = partner.MerchantOfOrder(found[i])
+	decisions, err := s.Answers.AnswersAbout(ctx, siblings, orders)
+	for i := range decisions {
+		merchants[i] = partner.MerchantOfOrder(decisions[i])
 	}
 	return merchants, err
 }
 
-// answeringSiblings returns the institution's other nodes, without those whose last call has failed.
-func (s *Service) answeringSiblings() ([]*risk.PutNode, error) {
+// reachableSiblings returns the institution's other nodes, except any that failed to answer the
+// last call.
+func (s *Service) reachableSiblings() ([]*risk.PutNode, error) {
 	siblings, err := s.Siblings()
 	return slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
 }
@@ -101,7 +103,7 @@ func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedTok
 	}) {
 		return merchant, nil
 	}
-	siblings, err := s.answeringSiblings()
+	siblings, err := s.reachableSiblings()
 	if err != nil {
 		return nil, err
 	}

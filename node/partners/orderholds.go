@@ -7,18 +7,19 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Escrows use the following methods, because an order in an escrow can also be under a hold.
+// A hold stops the payout for a purchase order at a partner's request. The escrow service uses
+// these methods, because an order in escrow can also be under a hold.
 
 func (s *Service) isReceivedHold(first *apiv1.PartnerMessage) bool {
 	return first.What == partner.Ask && first.To == s.Institution()
 }
 
-// ReceivedHolds returns the holds that partners have asked for on an order.
-func (s *Service) ReceivedHolds(order string) (list []*apiv1.Hold) {
+// ReceivedHolds returns the holds that partners have requested for an order.
+func (s *Service) ReceivedHolds(order string) (holds []*apiv1.Hold) {
 	for _, t := range s.box.ThreadsOfOrder(order, s.Institution(), s.isReceivedHold) {
-		list = append(list, s.viewHold(t))
+		holds = append(holds, s.viewHold(t))
 	}
-	return list
+	return holds
 }
 
 // OrdersWithChangedHolds returns the orders whose received holds have changed after a position, and the position for

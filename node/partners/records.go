@@ -39,18 +39,18 @@ func (s *Service) partnerRecord(name string) *apiv1.Partner {
 // partnerRecords returns the records of the partners with these names, and of all other partners in stored messages. If
 // onlyPartner is not empty, it reads only the messages of that partner.
 func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Partner {
-	found := map[string]*apiv1.Partner{}
+	byName := map[string]*apiv1.Partner{}
 	findOrAdd := func(name string) *apiv1.Partner {
-		if found[name] == nil {
-			found[name] = &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{}, Sent: &apiv1.PartnerRecord{},
+		if byName[name] == nil {
+			byName[name] = &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{}, Sent: &apiv1.PartnerRecord{},
 				Departure: inbox.DepartureOf(s.Inbox.Get(inbox.PartnerEntryID(name)))}
 		}
-		return found[name]
+		return byName[name]
 	}
 	for _, name := range names {
 		findOrAdd(name)
 	}
-	record := func(name string, received bool) *apiv1.PartnerRecord {
+	statsFor := func(name string, received bool) *apiv1.PartnerRecord {
 		if received {
 			return findOrAdd(name).Received
 		}
@@ -62,10 +62,10 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 		switch last := t.Messages[len(t.Messages)-1]; t.Messages[0].What {
 		case partner.Ask:
 			h := s.viewHold(t)
-			partner.CountHold(record(h.Partner, h.Received), h)
+			partner.CountHold(statsFor(h.Partner, h.Received), h)
 		case partner.Warn:
 			w := s.viewWarning(t)
-			partner.CountWarning(record(w.Partner, w.Received), w)
+			partner.CountWarning(statsFor(w.Partner, w.Received), w)
 		case partner.Accept:
 			if last.Amount > 0 {
 				p := findOrAdd(last.Partner)
@@ -73,13 +73,13 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 			}
 		}
 	}
-	out := make([]*apiv1.Partner, 0, len(found))
-	for _, p := range found {
+	records := make([]*apiv1.Partner, 0, len(byName))
+	for _, p := range byName {
 		slices.SortFunc(p.Acceptances, func(a, b *apiv1.Acceptance) int { return cmp.Compare(a.Currency, b.Currency) })
-		out = append(out, p)
+		records = append(records, p)
 	}
-	slices.SortFunc(out, func(a, b *apiv1.Partner) int { return cmp.Compare(a.Institution, b.Institution) })
-	return out
+	slices.SortFunc(records, func(a, b *apiv1.Partner) int { return cmp.Compare(a.Institution, b.Institution) })
+	return records
 }
 
 func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error) {

@@ -8,8 +8,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdSchedule tracks the holds that can need attention without a new message, so that the node need not read all
-// holds every second. It is only in memory. The node fills it from the stored messages when it starts.
+// holdSchedule tracks the holds (payout stops) that may need attention as time passes, so that the
+// node need not read all holds every second. It is only in memory. The node fills it from the
+// stored messages when it starts.
 type holdSchedule struct {
 	mu         sync.Mutex
 	endNotices map[string]int64 // by hold id: when to announce the hold's end, in Unix ms
@@ -19,34 +20,34 @@ type holdSchedule struct {
 	earliestAdded int64
 }
 
-// record records the present state of a hold.
-func (p *holdSchedule) record(h *apiv1.Hold, now int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.endNotices == nil {
-		p.endNotices, p.ownHolds = map[string]int64{}, map[string]int64{}
+// record updates the schedule with the current state of a hold.
+func (s *holdSchedule) record(h *apiv1.Hold, now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.endNotices == nil {
+		s.endNotices, s.ownHolds = map[string]int64{}, map[string]int64{}
 	}
-	delete(p.endNotices, h.Id)
-	if at := partner.EndNoticeAt(h); at > now {
-		p.endNotices[h.Id] = at
+	delete(s.endNotices, h.Id)
+	if noticeAt := partner.EndNoticeAt(h); noticeAt > now {
+		s.endNotices[h.Id] = noticeAt
 	}
 	if h.Received || endedLongAgo(h, now) {
 		return
 	}
-	if _, isKnown := p.ownHolds[h.Id]; !isKnown && (p.earliestAdded == 0 || h.AskedAtMs < p.earliestAdded) {
-		p.earliestAdded = h.AskedAtMs
+	if _, isKnown := s.ownHolds[h.Id]; !isKnown && (s.earliestAdded == 0 || h.AskedAtMs < s.earliestAdded) {
+		s.earliestAdded = h.AskedAtMs
 	}
-	p.ownHolds[h.Id] = h.EndedAtMs
+	s.ownHolds[h.Id] = h.EndedAtMs
 }
 
 // takeDueNotices removes and returns the ids of the holds whose end notice is due.
-func (p *holdSchedule) takeDueNotices(now int64) (ids []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for id, at := range p.endNotices {
-		if at <= now {
+func (s *holdSchedule) takeDueNotices(now int64) (ids []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, noticeAt := range s.endNotices {
+		if noticeAt <= now {
 			ids = append(ids, id)
-			delete(p.endNotices, id)
+			delete(s.endNotices, id)
 		}
 	}
 	return ids
@@ -54,10 +55,10 @@ func (p *holdSchedule) takeDueNotices(now int64) (ids []string) {
 
 // takeOwnHolds reports whether the institution has asked for holds that are open or ended recently. It also returns
 // earliestAdded, and resets it.
-func (p *holdSchedule) takeOwnHolds(now int64) (hasOwnHolds bool, earliestAdded int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	maps.DeleteFunc(p.ownHolds, func(_ string, end int64) bool { return end != 0 && now-end > maxEndedAge.Milliseconds() })
-	earliestAdded, p.earliestAdded = p.earliestAdded, 0
-	return len(p.ownHolds) > 0, earliestAdded
+func (s *holdSchedule) takeOwnHolds(now int64) (hasOwnHolds bool, earliestAdded int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.ownHolds, func(_ string, end int64) bool { return end != 0 && now-end > maxEndedAge.Milliseconds() })
+	earliestAdded, s.earliestAdded = s.earliestAdded, 0
+	return len(s.ownHolds) > 0, earliestAdded
 }

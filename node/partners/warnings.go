@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// SendWarning warns a partner about orders that look fraudulent. This call and the other calls about
-// warnings are for people and programs of the institution.
+// SendWarning warns a partner about orders that look fraudulent. The warning API is used by the
+// institution's staff and programs.
 func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
@@ -30,7 +30,7 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	s.copySiblings(ctx)
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
-	maskWords(m)
+	maskFreeText(m)
 	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && first.Words == m.Words && slices.Equal(first.Orders, m.Orders)
 	}) {
@@ -108,7 +108,7 @@ func (s *Service) ListWarnings(ctx context.Context, req *apiv1.ListWarningsReque
 			if len(req.States) > 0 && !slices.Contains(req.States, w.State) {
 				continue
 			}
-			if response.More = len(response.Warnings) == limitOf(req.Limit); response.More {
+			if response.More = len(response.Warnings) == responseLimit(req.Limit); response.More {
 				break
 			}
 			response.Warnings = append(response.Warnings, w)
@@ -133,7 +133,8 @@ func (s *Service) WatchWarnings(req *apiv1.ListWarningsRequest, stream grpc.Serv
 	}
 }
 
-// waitFor calls find once and after each change, until find returns true or waitMS milliseconds are over.
+// waitFor calls find once and after each change, until find returns true or waitMS milliseconds
+// have passed.
 func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found bool)) error {
 	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(waitMS)*time.Millisecond, MaxWait))
 	defer cancel()

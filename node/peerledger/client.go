@@ -154,8 +154,8 @@ func (l *SignedLedger) Compare(ctx context.Context, localHead risk.Head, localHa
 	}
 }
 
-// compareRoot returns ifConsistent if the longer ledger had the given root at the given size, and
-// Forked otherwise.
+// compareRoot returns ifConsistent if the first size leaves of the longer ledger hash to root.
+// Otherwise it returns Forked.
 func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, ifConsistent Relation) (Relation, error) {
 	if size == 0 {
 		return ifConsistent, nil // an empty ledger is a prefix of every ledger

@@ -1,5 +1,5 @@
 // Package permits serves queries about permits. A permit allows an acquirer to offer a product,
-// such as App payment, to its merchants.
+// such as in-app payment, to its merchants.
 package permits
 
 import (
@@ -70,8 +70,8 @@ func (s *Service) ListPermits(_ context.Context, req *apiv1.ListPermitsRequest) 
 		return nil, unknownProductError(products, req.Product)
 	}
 	code := req.Acquirer
-	if registered, _ := s.acquirers.Acquirer(code); registered != "" {
-		code = registered
+	if registeredCode, _ := s.acquirers.Acquirer(code); registeredCode != "" {
+		code = registeredCode
 	}
 	resp, now := &apiv1.ListPermitsResponse{}, s.currentTime()
 	for _, entry := range products.All() {
@@ -114,8 +114,8 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 	if subject == nil || subject.Kind != risk.KindMerchant.String() || subject.Unread != "" {
 		return nil, status.Error(codes.InvalidArgument, "subject: must be one merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
 	}
-	// Look up the listings first. That waits for req.MinSize, so the permit is then read from fresh
-	// state too.
+	// Look up the listings first. That call waits until the ledger reaches req.MinSize, so the
+	// permit read below is equally fresh.
 	advice, size, err := s.checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 	if err := s.authorizeExport(stream.Context()); err != nil {
 		return err
 	}
-	if err := wire.KnownFieldsOnly(req); err != nil { // with a filter ignored, the caller could undo too much
+	if err := wire.KnownFieldsOnly(req); err != nil { // callers undo the returned changes, so no filter may be ignored
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
 	reporter, err := env.ParseReporter(req.Reporter)
@@ -73,7 +73,7 @@ type changeReader struct {
 	req          *apiv1.ListChangesRequest
 	reporter     risk.ID
 	hub          risk.ID
-	sources      []risk.Origin      // source lists used by the first relevant command
+	sources      []risk.Origin      // the imported lists from which the first relevant command took its listings
 	skippedCount uint64             // changes skipped because of req.OneSource
 	authorByLeaf map[uint64]risk.ID // cache for endCause
 	undoPreview
@@ -124,7 +124,8 @@ func (reader *changeReader) readLeaf(index uint64) (*risk.Leaf, error) {
 	return risk.DecodeLeaf(raw)
 }
 
-// readCommand returns the message for the command at a leaf, or nil if the command is irrelevant.
+// readCommand returns the response for the command at a leaf, or nil if there is nothing to report
+// about it.
 func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesResponse, error) {
 	leaf, err := reader.readLeaf(index)
 	if err != nil || leaf.Refusal != risk.Accepted {
@@ -237,8 +238,8 @@ func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status,
 func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *risk.Listing) error {
 	now := max(reader.Now().UnixMilli(), reader.checker.Load().Time)
 	state, contentItem := listing.StateAt(now), listing.Rev
-	if effectiveItem := listing.ContentItem(); effectiveItem != (risk.ItemID{}) {
-		contentItem = effectiveItem
+	if item := listing.ContentItem(); item != (risk.ItemID{}) {
+		contentItem = item
 	}
 	change.State, change.WordsLeaf = state.String(), contentItem.Leaf
 	if listing.Case != nil && len(listing.Case.Members) > 0 {

@@ -80,7 +80,7 @@ func TestListChangesOfOneSource(t *testing.T) {
 	} {
 		got, err := service.listChanges(&apiv1.ListChangesRequest{Reporter: member.ID.String(), From: from, OneSource: c.oneSource})
 		if err != nil || !slices.Equal(got.lines, c.want) || got.skipped != c.skipped {
-			t.Errorf("one source %v: %q, %d left out, %v; want %q, %d", c.oneSource, got.lines, got.skipped, err, c.want, c.skipped)
+			t.Errorf("OneSource %v: got %q, %d skipped, %v; want %q, %d", c.oneSource, got.lines, got.skipped, err, c.want, c.skipped)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// CompareReports takes blacklist reports that a client is about to submit, and finds the existing
-// listings that already have the same content.
+// CompareReports finds the existing blacklist listings that have the same content as the reports in
+// req. Clients call it before submitting the reports.
 func (s *Service) CompareReports(_ context.Context, req *apiv1.CompareReportsRequest) (*apiv1.CompareReportsResponse, error) {
 	comparison, err := risk.DecodeComparison(req.Comparison)
 	if err != nil {

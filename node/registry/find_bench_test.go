@@ -7,9 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkFindPage measures the cost of one page over 200,000 listings, with filters that match
-// none, few or all. It shows how long a search competes with checks for CPU, and how fast a client
-// can read the whole list.
+// BenchmarkFindPage measures the cost of one page over 200,000 listings, with filters that match no
+// listings, a few, or all of them. It shows how long a search competes with checks for CPU, and how
+// fast a client can read the whole list.
 func BenchmarkFindPage(b *testing.B) {
 	const listingCount = 200_000
 	service := newTestService(b)

@@ -79,7 +79,7 @@ func (service *testService) findAll(req *apiv1.FindListingsRequest, maxReads int
 			service.t.Fatal(err)
 		}
 		if int(page.Read) > maxReads+4 || pages > 10_000 {
-			service.t.Fatalf("page %d has read %d records; %d are allowed", pages, page.Read, maxReads)
+			service.t.Fatalf("page %d: got %d records read, want at most about %d", pages, page.Read, maxReads)
 		}
 		for _, l := range page.Listings {
 			ids = append(ids, l.Id)
@@ -112,24 +112,24 @@ func TestFindListingsAppliesFilter(t *testing.T) {
 		req  *apiv1.FindListingsRequest
 		want []string
 	}{
-		"no filter":          {&apiv1.FindListingsRequest{}, inForce},
-		"ended listings too": {&apiv1.FindListingsRequest{Ended: true}, allIDs},
-		"reporter":           {&apiv1.FindListingsRequest{Reporter: service.Members[1].ID.String()}, otherIDs},
-		"kind":               {&apiv1.FindListingsRequest{Kind: "wallet"}, ids[2:3]},
-		"code":               {&apiv1.FindListingsRequest{Code: &code}, ids[1:2]},
-		"code 0":             {&apiv1.FindListingsRequest{Code: &zero}, nil},
-		"list":               {&apiv1.FindListingsRequest{List: "watch"}, ids[3:4]},
-		"ends before":        {&apiv1.FindListingsRequest{EndsBeforeMs: service.At.AddDate(0, 0, 4).UnixMilli()}, ids[4:5]},
-		"ended before":       {&apiv1.FindListingsRequest{EndsBeforeMs: secondReportAt + 1, Ended: true}, ids[8:]},
-		"changed since":      {&apiv1.FindListingsRequest{ChangedSinceMs: secondReportAt, Ended: true}, append(slices.Clone(ids[7:]), otherIDs...)},
-		"changed before":     {&apiv1.FindListingsRequest{ChangedSinceMs: firstReportAt, Ended: true}, allIDs},
-		"suspended":          {&apiv1.FindListingsRequest{States: []string{"suspended"}}, ids[7:8]},
-		"pending_second":     {&apiv1.FindListingsRequest{States: []string{"pending_second"}}, ids[5:6]},
-		"two states":         {&apiv1.FindListingsRequest{States: []string{"suspended", "withdrawn"}}, ids[7:]},
-		"active":             {&apiv1.FindListingsRequest{States: []string{"active"}}, append(slices.Clone(ids[:5]), ids[6], otherIDs[0], otherIDs[1])},
-		"token key":          {&apiv1.FindListingsRequest{Epoch: 1}, inForce},
-		"another token key":  {&apiv1.FindListingsRequest{Epoch: 2}, nil},
-		"reporter and code":  {&apiv1.FindListingsRequest{Reporter: service.Members[1].ID.String(), Code: &code}, nil},
+		"no filter":                      {&apiv1.FindListingsRequest{}, inForce},
+		"ended listings too":             {&apiv1.FindListingsRequest{Ended: true}, allIDs},
+		"reporter":                       {&apiv1.FindListingsRequest{Reporter: service.Members[1].ID.String()}, otherIDs},
+		"kind":                           {&apiv1.FindListingsRequest{Kind: "wallet"}, ids[2:3]},
+		"code":                           {&apiv1.FindListingsRequest{Code: &code}, ids[1:2]},
+		"code 0":                         {&apiv1.FindListingsRequest{Code: &zero}, nil},
+		"list":                           {&apiv1.FindListingsRequest{List: "watch"}, ids[3:4]},
+		"ends before":                    {&apiv1.FindListingsRequest{EndsBeforeMs: service.At.AddDate(0, 0, 4).UnixMilli()}, ids[4:5]},
+		"ended before":                   {&apiv1.FindListingsRequest{EndsBeforeMs: secondReportAt + 1, Ended: true}, ids[8:]},
+		"changed since":                  {&apiv1.FindListingsRequest{ChangedSinceMs: secondReportAt, Ended: true}, append(slices.Clone(ids[7:]), otherIDs...)},
+		"changed since the first report": {&apiv1.FindListingsRequest{ChangedSinceMs: firstReportAt, Ended: true}, allIDs},
+		"suspended":                      {&apiv1.FindListingsRequest{States: []string{"suspended"}}, ids[7:8]},
+		"pending_second":                 {&apiv1.FindListingsRequest{States: []string{"pending_second"}}, ids[5:6]},
+		"two states":                     {&apiv1.FindListingsRequest{States: []string{"suspended", "withdrawn"}}, ids[7:]},
+		"active":                         {&apiv1.FindListingsRequest{States: []string{"active"}}, append(slices.Clone(ids[:5]), ids[6], otherIDs[0], otherIDs[1])},
+		"token key":                      {&apiv1.FindListingsRequest{Epoch: 1}, inForce},
+		"another token key":              {&apiv1.FindListingsRequest{Epoch: 2}, nil},
+		"reporter and code":              {&apiv1.FindListingsRequest{Reporter: service.Members[1].ID.String(), Code: &code}, nil},
 	} {
 		want := slices.Sorted(slices.Values(c.want))
 		for _, limit := range []uint32{0, 1} {
@@ -206,14 +206,14 @@ func TestPageReadsLimitedNumberOfRecords(t *testing.T) {
 	ids := service.reportListings(service.Members[0], listings...)
 	code := uint32(2)
 	for name, req := range map[string]*apiv1.FindListingsRequest{
-		"by the key":    {Code: &code},
-		"by the record": {ChangedSinceMs: service.At.AddDate(1, 0, 0).UnixMilli()},
-		"by the state":  {States: []string{"pending_second"}},
-		"all":           {},
+		"filter on key":    {Code: &code},
+		"filter on record": {ChangedSinceMs: service.At.AddDate(1, 0, 0).UnixMilli()},
+		"filter on state":  {States: []string{"pending_second"}},
+		"all":              {},
 	} {
 		pages := 1
 		found := service.findAll(req, 40, func() { pages++ })
-		want := map[string][]string{"by the key": ids[499:], "all": ids}[name]
+		want := map[string][]string{"filter on key": ids[499:], "all": ids}[name]
 		if pages < 500/40 || len(found) != len(want) {
 			t.Errorf("%s: got %d listings on %d pages, want %d", name, len(found), pages, len(want))
 		}

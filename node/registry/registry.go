@@ -111,18 +111,18 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		var standings []*risk.ListingDetail
+		var details []*risk.ListingDetail
 		for i := range records {
-			standings = append(standings, &records[i])
+			details = append(details, &records[i])
 		}
-		weight := view.Policy().Weigh(now, standings)
-		for _, standing := range standings {
-			message := wire.Listing(standing, now)
-			message.State = weight.StateOf(standing, now).String()
-			if message.Why, err = reader.ChangeReason(view.Version, &standing.Listing); err != nil {
+		weight := view.Policy().Weigh(now, details)
+		for _, detail := range details {
+			message := wire.Listing(detail, now)
+			message.State = weight.StateOf(detail, now).String()
+			if message.Why, err = reader.ChangeReason(view.Version, &detail.Listing); err != nil {
 				return nil, env.InternalError(err)
 			}
-			if message.Findings, err = readFindings(reader, view.Version, standing.Listing.ID); err != nil {
+			if message.Findings, err = readFindings(reader, view.Version, detail.Listing.ID); err != nil {
 				return nil, env.InternalError(err)
 			}
 			response.Listings = append(response.Listings, message)
@@ -181,13 +181,13 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 	timeout := time.NewTimer(exportTimeout)
 	defer timeout.Stop()
 	isExported := func(l *risk.Listing) bool { return isWanted(l) && (includeEnded || l.ActiveAt(now)) }
-	return s.store.Export(ctx, isExported, func(standing *risk.ListingDetail) error {
-		if !includeEnded && !standing.ActiveAt(now) { // not in effect yet
+	return s.store.Export(ctx, isExported, func(detail *risk.ListingDetail) error {
+		if !includeEnded && !detail.ActiveAt(now) { // not in effect yet
 			return nil
 		}
 		timeout.Reset(exportTimeout)
 		select {
-		case out <- wire.Listing(standing, now):
+		case out <- wire.Listing(detail, now):
 			return nil
 		case <-timeout.C:
 			return status.Errorf(codes.DeadlineExceeded, "export: the client has read nothing for %s; write the export to a file first", exportTimeout)
@@ -260,12 +260,12 @@ func (s *Service) Policy(context.Context, *apiv1.PolicyRequest) (*apiv1.PolicyRe
 
 // Lives returns the maximum lifetime of a listing for each risk code.
 func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesResponse, error) {
-	lives, err := s.store.MaxLifetimes()
+	lifetimes, err := s.store.MaxLifetimes()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	response := &apiv1.LivesResponse{OtherDays: uint32(risk.MaxListingMillis / (24 * time.Hour).Milliseconds())}
-	for _, l := range lives.Longest {
+	for _, l := range lifetimes.Longest {
 		response.Lives = append(response.Lives, &apiv1.Life{Code: uint32(l.Code), Days: uint32(l.Days)})
 	}
 	return response, nil

@@ -14,7 +14,7 @@ type undoPreview struct {
 	otherReporter risk.ID                 // another reporter with changes in the range, if any
 	olderListings map[risk.ListingID]bool // created before the range but changed within it
 
-	reputation, reputationAfterUndo risk.Reputation // the reporter's
+	reputation, reputationAfterUndo risk.Reputation // the reporter's track record
 }
 
 // repeatedListings returns the listings that a command re-reported unchanged. It includes only

@@ -92,7 +92,7 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 	return changed
 }
 
-// reminder rate limits the alarm about an expiring certificate.
+// reminder rate-limits the alarm about an expiring certificate.
 type reminder struct{ lastAlarm time.Time }
 
 func (r *reminder) remind(k *Keeper) {

@@ -17,9 +17,9 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Open connections survive a certificate change. If one node was missed during a CA rotation,
-// nobody would notice until a restart forced a new handshake. So after loading new certificates, a
-// node tests a fresh connection to every other node.
+// Open connections survive a certificate change. If a CA rotation left out one node, nobody would
+// notice until a restart forced a new handshake. So after loading new certificates, a node tests a
+// fresh connection to every other node.
 
 const (
 	checkInterval      = 5 * time.Second // between rounds
@@ -83,9 +83,9 @@ func (pc *peerChecks) checkAll(ctx context.Context) {
 	var group errgroup.Group
 	group.SetLimit(maxConcurrentDials)
 	refused := map[nodeAddress]refusal{}
-	for _, record := range nodes {
-		address := nodeAddress{record.Institution, record.Name, record.API}
-		if record.Node == pc.ID || pc.accepted[address] {
+	for _, node := range nodes {
+		address := nodeAddress{node.Institution, node.Name, node.API}
+		if node.Node == pc.ID || pc.accepted[address] {
 			continue
 		}
 		group.Go(func() error {

@@ -1,6 +1,6 @@
 // Package statemachine adapts package store to package consensus, so that neither imports the
-// other. It applies Raft log entries to the store, and sends and receives snapshots, which are
-// called images in both packages.
+// other. It applies Raft log entries to the store, and sends and receives snapshots. Both packages
+// call a snapshot an image.
 package statemachine
 
 import (

@@ -30,7 +30,7 @@ type Rechecker struct {
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
 	exceptions        *check.Exceptions
-	newestExceptionAt int64 // when a stopping exception for an IP range or domain last changed
+	newestExceptionAt int64 // last change to an exception that stops payments for an IP range or domain
 }
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
@@ -59,7 +59,7 @@ func (r *Rechecker) PaymentKey(decision *apiv1.Decision) uint64 {
 // query was partly unreadable, or the stored decision lacks tokens or facts that a check needs now.
 func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Query, bool) {
 	readFacts(decision, &r.facts)
-	if !restoreQuery(decision, &r.facts, &r.query) || !isFullyRead(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {
+	if !restoreQuery(decision, &r.facts, &r.query) || !wasQueryReadable(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {
 		return nil, nil, false
 	}
 	r.query.Institution = decision.Institution
@@ -76,7 +76,7 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	if programs := r.query.Programs(); programs != r.programs {
 		r.programs, r.missingFactRules = programs, map[uint32][]*rules.RulesWithMissingFacts{}
 	}
-	affected, ok := r.missingFactRules[version]
+	affectedRules, ok := r.missingFactRules[version]
 	if !ok {
 		countedFacts := r.lookupCountedFacts(version)
 		if countedFacts == nil {
@@ -84,12 +84,12 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 		}
 		for _, program := range r.programs {
 			if program != nil {
-				affected = append(affected, program.FindRulesWithMissingFacts(countedFacts))
+				affectedRules = append(affectedRules, program.FindRulesWithMissingFacts(countedFacts))
 			}
 		}
-		r.missingFactRules[version] = affected
+		r.missingFactRules[version] = affectedRules
 	}
-	return slices.ContainsFunc(affected, func(b *rules.RulesWithMissingFacts) bool { return b.MayHaveStopped(r.query.Facts()) })
+	return slices.ContainsFunc(affectedRules, func(missing *rules.RulesWithMissingFacts) bool { return missing.MayHaveStopped(r.query.Facts()) })
 }
 
 // mayHaveNewException reports whether an exception (a local override) added after the answer might
@@ -121,8 +121,8 @@ func (s *Service) lookupCountedFacts(version uint32) *rules.NeededFacts {
 	return program.NeededFacts()
 }
 
-// isFullyRead reports whether all fields of the original query were readable.
-func isFullyRead(answer *apiv1.CheckResponse) bool {
+// wasQueryReadable reports whether all fields of the original query were readable.
+func wasQueryReadable(answer *apiv1.CheckResponse) bool {
 	return !slices.ContainsFunc(answer.GetReasons(), func(reason *apiv1.Reason) bool {
 		return reason.Rule == risk.ReasonInput && parseAdvice(reason.Advice) > risk.Observe
 	})

@@ -66,11 +66,11 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	if len(recentAnswers) >= MaxAnswersPerDay {
 		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the limit; ask again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
-	secret, err := s.loadCrowdSecret()
+	secret, err := s.loadNoiseSecret()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	crowd, asker := Anonymizer{Secret: secret}, answers.Asker{Institution: s.Institution()}
+	anonymizer, asker := Anonymizer{Secret: secret}, answers.Asker{Institution: s.Institution()}
 	record := &apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
 	if tryReq := call.Try; tryReq != nil {
 		hash := sha256.Sum256(slices.Concat(tryReq.Source, tryReq.Policy)) // only one of the two is set
@@ -78,13 +78,13 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		if record.Answer.Trial, err = s.tryRules(ctx, asker, tryReq); err != nil {
 			return nil, err
 		}
-		crowd.AnonymizeTrial(record.Answer.Trial, tryReq.FromMs)
+		anonymizer.AnonymizeTrial(record.Answer.Trial, tryReq.FromMs)
 	} else {
 		record.FromMs, record.ToMs = call.Hits.FromMs, call.Hits.ToMs
 		if record.Answer.Hits, err = s.countHits(ctx, asker, call.Hits); err != nil {
 			return nil, err
 		}
-		crowd.AnonymizeHits(record.Answer.Hits, call.Hits.FromMs)
+		anonymizer.AnonymizeHits(record.Answer.Hits, call.Hits.FromMs)
 	}
 	if !archive.RecordQuestion(record) {
 		return nil, status.Error(codes.FailedPrecondition, "cannot record the question now, so it does not answer; see its log")
@@ -92,9 +92,9 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	return record.Answer, nil
 }
 
-// loadCrowdSecret returns the secret that seeds the noise in [Anonymizer], creating it on first use. If
+// loadNoiseSecret returns the secret that seeds the noise in [Anonymizer], creating it on first use. If
 // we crash before it reaches the disk, the next question creates a new secret.
-func (s *Service) loadCrowdSecret() ([]byte, error) {
+func (s *Service) loadNoiseSecret() ([]byte, error) {
 	path := filepath.Join(s.Config.Data, "decisions", "secret")
 	secret, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(secret) != sha256.Size {
@@ -127,11 +127,11 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		if err != nil {
 			return nil, answers.LookupError(err)
 		}
-		daily, err := archive.DailyAnswers(ctx, 0, limit)
+		dailyAnswers, err := archive.DailyAnswers(ctx, 0, limit)
 		if err != nil {
 			return nil, answers.LookupError(err)
 		}
-		resp.Questions = append(questions, daily...)
+		resp.Questions = append(questions, dailyAnswers...)
 	}
 	if !req.ThisNode && s.Caller(ctx).Role != identity.RoleNode {
 		siblings, err := s.Siblings()

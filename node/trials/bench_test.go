@@ -79,7 +79,7 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 		b.Fatal(err)
 	}
 	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
-	var turn decisions.RequestState
+	var requestState decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
 	for i := range answerCount {
 		if i%10_000 == 0 {
@@ -98,9 +98,9 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 			b.Fatal(err)
 		}
 		answer, buffer := &apiv1.CheckResponse{Advice: "allow", RulesVersion: 1, RulesHash: make([]byte, 32), Root: make([]byte, 32), Size: 7}, decisions.IDText{}
-		turn.Begin(time.Now())
-		recorder.AssignID(&turn, answer, &buffer)
-		recorder.Record(&turn, caller, q, answer, false)
+		requestState.Begin(time.Now())
+		recorder.AssignID(&requestState, answer, &buffer)
+		recorder.Record(&requestState, caller, q, answer, false)
 	}
 	return decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, nil)
 }

@@ -11,9 +11,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// This file limits what another institution can learn from a payment count, by hiding each payee in
-// a crowd. The requester chooses the rules to count, so it could target a single merchant, or ask
-// twice with rules that differ in one payment. There are three defenses.
+// This file limits what another institution can learn about individual payees from a payment count.
+// The requester chooses the rules to count, so it could target a single merchant, or ask twice with
+// rules that differ in one payment. There are three defenses.
 //
 // First, small counts are reported as "few", even if they are zero. Otherwise a rule that matches
 // only one payment would reveal whether that payment was made.
@@ -31,8 +31,8 @@ const (
 	minPayees   = 5
 	// roundTo is the unit to which counts are rounded.
 	roundTo = 10
-	// maxRows is the maximum number of rows in a list that show a count. The rest are reported as
-	// "few".
+	// maxRows is the maximum number of rows with a numeric count in one breakdown. The remaining
+	// rows are reported as "few".
 	maxRows = 30
 	// MaxAnswersPerDay is the maximum number of questions from the hub that a node answers in 24 hours.
 	MaxAnswersPerDay = 48
@@ -44,30 +44,30 @@ type Anonymizer struct{ Secret []byte }
 
 // AnonymizeTrial removes the examples from result and blurs all its counts. fromMillis is the start of the
 // requested period.
-func (c Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) {
+func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) {
 	result.Examples = nil
-	c.blurReach(result.Reach, fromMillis)
-	c.blurCount(result.Passing)
-	c.blurChange(result.Stopped)
-	c.blurChange(result.Released)
-	c.blurTallies(&result.Blind)
-	c.blurCount(result.Unknown)
+	a.blurReach(result.Reach, fromMillis)
+	a.blurCount(result.Passing)
+	a.blurChange(result.Stopped)
+	a.blurChange(result.Released)
+	a.blurTallies(&result.Blind)
+	a.blurCount(result.Unknown)
 }
 
 // AnonymizeHits blurs all counts in result. fromMillis is the start of the requested period.
-func (c Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
-	c.blurReach(result.Reach, fromMillis)
+func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
+	a.blurReach(result.Reach, fromMillis)
 	for _, rule := range result.Rules {
-		c.blurTally(rule.Live)
-		c.blurTally(rule.Shadow)
-		c.blurTallies(&rule.ByAdvice)
+		a.blurTally(rule.Live)
+		a.blurTally(rule.Shadow)
+		a.blurTallies(&rule.ByAdvice)
 	}
 }
 
 // blurReach anonymizes a Reach, which describes the payments that a result covers. It hides node
 // names and the exact time of the oldest payment.
-func (c Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
-	c.blurCount(reach.Payments)
+func (a Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
+	a.blurCount(reach.Payments)
 	reach.LeftOut = reach.LeftOut / roundTo * roundTo
 	if reach.Cut == "" {
 		reach.FromMs = fromMillis
@@ -80,28 +80,28 @@ func (c Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
 
 const minuteMillis = 60_000
 
-func (c Anonymizer) blurChange(change *apiv1.Change) {
-	c.blurTally(change.All)
-	for _, list := range []*[]*apiv1.Tally{&change.ByAdvice, &change.ByRule, &change.ByChannel, &change.ByAmount} {
-		c.blurTallies(list)
+func (a Anonymizer) blurChange(change *apiv1.Change) {
+	a.blurTally(change.All)
+	for _, tallies := range []*[]*apiv1.Tally{&change.ByAdvice, &change.ByRule, &change.ByChannel, &change.ByAmount} {
+		a.blurTallies(tallies)
 	}
 }
 
-// blurTallies blurs the rows of a list. Only the largest maxRows rows keep their counts.
-func (c Anonymizer) blurTallies(list *[]*apiv1.Tally) {
-	for _, t := range *list {
-		c.blurTally(t)
+// blurTallies blurs the rows of a breakdown. Only the largest maxRows rows keep their counts.
+func (a Anonymizer) blurTallies(tallies *[]*apiv1.Tally) {
+	for _, t := range *tallies {
+		a.blurTally(t)
 	}
-	slices.SortStableFunc(*list, func(a, b *apiv1.Tally) int { return cmp.Compare(b.All.GetPayments(), a.All.GetPayments()) })
-	for _, t := range (*list)[min(len(*list), maxRows):] {
+	slices.SortStableFunc(*tallies, func(x, y *apiv1.Tally) int { return cmp.Compare(y.All.GetPayments(), x.All.GetPayments()) })
+	for _, t := range (*tallies)[min(len(*tallies), maxRows):] {
 		*t = apiv1.Tally{Name: t.Name, All: &apiv1.Count{Few: 1}}
 	}
 }
 
-func (c Anonymizer) blurTally(t *apiv1.Tally) {
-	c.blurCount(t.All)
+func (a Anonymizer) blurTally(t *apiv1.Tally) {
+	a.blurCount(t.All)
 	for _, count := range outcomeCounts(t) {
-		if c.blurCount(count); count != nil && t.All.Few > 0 {
+		if a.blurCount(count); count != nil && t.All.Few > 0 {
 			count.Payments, count.Few = 0, 1
 		}
 	}
@@ -109,19 +109,19 @@ func (c Anonymizer) blurTally(t *apiv1.Tally) {
 
 // blurCount adds noise to a count and rounds it. It reports the count as "few" instead if there are
 // too few payments or payees, or if one payee accounts for most payments.
-func (c Anonymizer) blurCount(count *apiv1.Count) {
+func (a Anonymizer) blurCount(count *apiv1.Count) {
 	if count == nil {
 		return
 	}
-	payees, largest := 0, uint32(0)
+	payees, largestPayeeCount := 0, uint32(0)
 	for _, payments := range count.Payees {
-		if largest = max(largest, payments); payments > 0 {
+		if largestPayeeCount = max(largestPayeeCount, payments); payments > 0 {
 			payees++
 		}
 	}
 	reported := int64(0)
-	if count.Payments >= minPayments && payees >= minPayees && uint64(largest) <= count.Payments/2 {
-		reported = int64(math.Round((float64(count.Payments)+float64(largest)*c.noise(count))/roundTo)) * roundTo
+	if count.Payments >= minPayments && payees >= minPayees && uint64(largestPayeeCount) <= count.Payments/2 {
+		reported = int64(math.Round((float64(count.Payments)+float64(largestPayeeCount)*a.noise(count))/roundTo)) * roundTo
 	}
 	count.Payees, count.Sum, count.Payments, count.Few = nil, 0, uint64(max(0, reported)), 0
 	if reported < minPayments {
@@ -131,8 +131,8 @@ func (c Anonymizer) blurCount(count *apiv1.Count) {
 
 // noise returns a Laplace-distributed value with scale 1. The value is deterministic for a given
 // set of payments.
-func (c Anonymizer) noise(count *apiv1.Count) float64 {
-	mac := hmac.New(sha256.New, c.Secret)
+func (a Anonymizer) noise(count *apiv1.Count) float64 {
+	mac := hmac.New(sha256.New, a.Secret)
 	_ = binary.Write(mac, binary.BigEndian, []uint64{count.Payments, count.Sum}) // writing to a hash never fails
 	randomBits := binary.BigEndian.Uint64(mac.Sum(nil))
 	magnitude := -math.Log((float64(randomBits>>12) + 1) / (1 << 52))
@@ -147,10 +147,10 @@ func (c Anonymizer) noise(count *apiv1.Count) float64 {
 func StripTrial(result *apiv1.TrialResult) {
 	stripCount(result.Reach.Payments)
 	stripCount(result.Passing)
-	for _, c := range []*apiv1.Change{result.Stopped, result.Released} {
-		stripTally(c.All)
-		for _, list := range []*[]*apiv1.Tally{&c.ByAdvice, &c.ByRule, &c.ByChannel, &c.ByAmount} {
-			stripTallies(list)
+	for _, change := range []*apiv1.Change{result.Stopped, result.Released} {
+		stripTally(change.All)
+		for _, tallies := range []*[]*apiv1.Tally{&change.ByAdvice, &change.ByRule, &change.ByChannel, &change.ByAmount} {
+			stripTallies(tallies)
 		}
 	}
 	stripTallies(&result.Blind)
@@ -167,9 +167,9 @@ func StripHits(result *apiv1.HitsResult) {
 	}
 }
 
-func stripTallies(list *[]*apiv1.Tally) {
-	*list = slices.DeleteFunc(*list, func(t *apiv1.Tally) bool { return t.All.GetPayments() == 0 && t.All.GetFew() == 0 })
-	for _, t := range *list {
+func stripTallies(tallies *[]*apiv1.Tally) {
+	*tallies = slices.DeleteFunc(*tallies, func(t *apiv1.Tally) bool { return t.All.GetPayments() == 0 && t.All.GetFew() == 0 })
+	for _, t := range *tallies {
 		stripTally(t)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-var crowd = Anonymizer{Secret: []byte("of one institution")}
+var testAnonymizer = Anonymizer{Secret: []byte("of one institution")}
 
 // newCount returns a count whose payments are spread evenly over the payees.
 func newCount(payments, payees int) *apiv1.Count {
@@ -34,7 +34,7 @@ func TestSmallCountIsReportedAsFew(t *testing.T) {
 		"1,000 payments to four payees": {newCount(1000, 4), true},
 		"1,000 payments to 100 payees":  {newCount(1000, 100), false},
 	} {
-		crowd.blurCount(c.count)
+		testAnonymizer.blurCount(c.count)
 		if isFew := c.count.Few == 1 && c.count.Payments == 0; isFew != c.wantFew {
 			t.Errorf("%s: got unexpected count %v", name, c.count)
 		}
@@ -43,7 +43,7 @@ func TestSmallCountIsReportedAsFew(t *testing.T) {
 	for i := range 2000 {
 		addPayment(dominated, uint64(i), 7)
 	}
-	if crowd.blurCount(dominated); dominated.Few != 1 {
+	if testAnonymizer.blurCount(dominated); dominated.Few != 1 {
 		t.Errorf("count dominated by one payee: got %v, want few", dominated)
 	}
 }
@@ -52,8 +52,8 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 	reported := map[uint64]int{}
 	for n := 2_000; n < 2_400; n++ {
 		a, b := newCount(n, 100), newCount(n, 100)
-		crowd.blurCount(a)
-		crowd.blurCount(b)
+		testAnonymizer.blurCount(a)
+		testAnonymizer.blurCount(b)
 		if !proto.Equal(a, b) {
 			t.Fatalf("%d payments: got %v and %v, want equal results", n, a, b)
 		}
@@ -68,7 +68,7 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 	if otherCount := newCount(2_000, 100); true {
 		Anonymizer{Secret: []byte("of another")}.blurCount(otherCount)
 		ourCount := newCount(2_000, 100)
-		if crowd.blurCount(ourCount); otherCount.Payments == ourCount.Payments {
+		if testAnonymizer.blurCount(ourCount); otherCount.Payments == ourCount.Payments {
 			t.Error("two institutions add the same noise to a count, so each could remove it from the other's count")
 		}
 	}
@@ -78,8 +78,8 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 // must often come out lower than the count without.
 func TestDifferenceOfCountsHidesPayee(t *testing.T) {
 	lowerCount := 0
-	const tries = 1_000
-	for i := range tries {
+	const attempts = 1_000
+	for i := range attempts {
 		c := Anonymizer{Secret: fmt.Append(nil, i)}
 		withoutPayee, withPayee := newCount(2_000, 100), newCount(2_000, 100)
 		for k := range 20 { // as many payments as each of the other payees
@@ -91,12 +91,12 @@ func TestDifferenceOfCountsHidesPayee(t *testing.T) {
 			lowerCount++
 		}
 	}
-	if lowerCount < tries/5 || lowerCount > tries/2 {
-		t.Errorf("the count with the extra payee was lower in %d of %d cases, want 20%% to 50%%", lowerCount, tries)
+	if lowerCount < attempts/5 || lowerCount > attempts/2 {
+		t.Errorf("the count with the extra payee was lower in %d of %d cases, want 20%% to 50%%", lowerCount, attempts)
 	}
 }
 
-func TestTrialForHubHasOnlyCounts(t *testing.T) {
+func TestAnonymizedTrialContainsOnlyCounts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		trial := New(compileRules(t, "odd deny payment.amount == 1000"), compileRules(t, "large deny payment.amount >= 500000", "secret deny payment.mcc == \"7995\""), 5, withoutCounters(t))
 		for i := range rapid.IntRange(0, 300).Draw(rt, "payments") {
@@ -106,13 +106,13 @@ func TestTrialForHubHasOnlyCounts(t *testing.T) {
 		}
 		result := trial.Result()
 		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}}
-		crowd.AnonymizeTrial(result, 0)
+		testAnonymizer.AnonymizeTrial(result, 0)
 		if text := prototext.Format(result); strings.Contains(text, "secret-") || strings.Contains(text, "payees") || strings.Contains(text, "sum") {
 			rt.Fatal(text)
 		}
 		for _, c := range []*apiv1.Change{result.Stopped, result.Released} {
-			for _, list := range [][]*apiv1.Tally{{c.All}, c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
-				for _, tally := range list {
+			for _, tallies := range [][]*apiv1.Tally{{c.All}, c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
+				for _, tally := range tallies {
 					for _, n := range append(outcomeCounts(tally), tally.All) {
 						if n != nil && (n.Payments < minPayments) != (n.Few == 1) {
 							rt.Fatalf("%s: %v", tally.Name, n)

@@ -46,7 +46,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if len(recentAnswers) >= maxDailyAnswers {
 		return nil, status.Errorf(codes.ResourceExhausted, "has sent its refusals to the hub %d times in 24 hours, which is the limit", maxDailyAnswers)
 	}
-	secret, err := s.loadCrowdSecret()
+	secret, err := s.loadNoiseSecret()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
@@ -54,7 +54,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if err != nil {
 		return nil, err
 	}
-	keepRefusals(result, s.currentRowFilter())
+	filterRefusals(result, s.currentRowFilter())
 	s.addEmptyRows(result)
 	Anonymizer{Secret: secret}.blurRefusals(result)
 	if !archive.RecordDailyAnswer(&apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: caller.Name, FromMs: result.Reach.FromMs, ToMs: result.Reach.ToMs, Answer: &apiv1.MembersAnswer{Refusals: result}}) {
@@ -63,8 +63,9 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	return result, nil
 }
 
-// addEmptyRows adds a zero row for each active rule that could refuse payments but has not. This
-// keeps the hub from distinguishing "none" from "few".
+// addEmptyRows adds a zero row for each active rule that could refuse payments but has not.
+// Anonymization reports any small count as "few", and a missing row would reveal that the count is
+// zero.
 func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 	program := s.checker.Load().Program
 	if program == nil {
@@ -81,18 +82,18 @@ func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 	}
 }
 
-// blurRefusals blurs all counts in result. It drops the row of each risk code whose listings caused
-// few refusals. A code without refusals has no row, so keeping the row would reveal that there was
-// at least one.
-func (c Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
-	c.blurReach(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
+// blurRefusals blurs all counts in result. It drops a risk code's row if the count is reported as
+// "few". Codes without refusals have no row, so keeping the row would reveal that the count is not
+// zero.
+func (a Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
+	a.blurReach(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
 	for _, row := range result.Refusals {
-		if c.blurCount(row.Payments); row.Payments.Few > 0 {
+		if a.blurCount(row.Payments); row.Payments.Few > 0 {
 			row.Fraud, row.Good = nil, nil
 		}
-		c.blurOutcomes(row)
+		a.blurOutcomes(row)
 	}
-	keepRefusals(result, func(row *apiv1.Refusals) bool { return row.Rule != "" || row.Payments.Few == 0 })
+	filterRefusals(result, func(row *apiv1.Refusals) bool { return row.Rule != "" || row.Payments.Few == 0 })
 }
 
 // blurOutcomes blurs a row's counts of fraudulent and legitimate payments. It removes both counts
@@ -100,17 +101,17 @@ func (c Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 //
 // A large count also becomes "few" if one payee dominates it. Both counts are then removed too,
 // because the hub reads "few" as at most 19 and would compute a wrong fraud rate.
-func (c Anonymizer) blurOutcomes(row *apiv1.Refusals) {
-	hasNumber := false
+func (a Anonymizer) blurOutcomes(row *apiv1.Refusals) {
+	hasNumericCount := false
 	for _, outcomeCount := range []*apiv1.Count{row.Fraud, row.Good} {
 		trueCount := outcomeCount.GetPayments()
-		if c.blurCount(outcomeCount); outcomeCount.GetFew() > 0 && trueCount >= minPayments {
-			hasNumber = false
+		if a.blurCount(outcomeCount); outcomeCount.GetFew() > 0 && trueCount >= minPayments {
+			hasNumericCount = false
 			break
 		}
-		hasNumber = hasNumber || outcomeCount.GetPayments() > 0
+		hasNumericCount = hasNumericCount || outcomeCount.GetPayments() > 0
 	}
-	if !hasNumber {
+	if !hasNumericCount {
 		row.Fraud, row.Good = nil, nil
 	}
 }

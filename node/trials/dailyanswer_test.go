@@ -46,9 +46,9 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MaxAnswersPerDay); len(questions) > 0 || err != nil {
 		t.Error("the daily answers count as answers to questions:", questions, err)
 	}
-	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
-	if err != nil || len(list.Questions) != maxDailyAnswers || list.Questions[0].Answer.Refusals == nil {
-		t.Error("want the daily answers in the list of questions, got", list, err)
+	resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
+	if err != nil || len(resp.Questions) != maxDailyAnswers || resp.Questions[0].Answer.Refusals == nil {
+		t.Error("want the daily answers in the list of questions, got", resp, err)
 	}
 	node.now = node.now.Add(61 * 24 * time.Hour)
 	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "more than 90 days ago") {
@@ -62,13 +62,13 @@ func TestSmallOutcomeCountsAreHiddenFromHub(t *testing.T) {
 		payments, fraud, good *apiv1.Count
 		wantRows, wantKnown   int // wantKnown: payments with a known outcome, in hundreds
 	}{
-		"few refusals":                   {newCount(19, 19), nil, nil, 0, 0},
-		"nothing known":                  {newCount(1000, 100), newCount(0, 1), newCount(3, 3), 1, 0},
-		"many frauds, few good payments": {newCount(1000, 100), newCount(400, 100), newCount(3, 3), 1, 4},
-		"many good payments of one shop": {newCount(1000, 100), newCount(400, 100), singlePayeeCount, 1, 0},
+		"few refusals":                         {newCount(19, 19), nil, nil, 0, 0},
+		"too few known outcomes":               {newCount(1000, 100), newCount(0, 1), newCount(3, 3), 1, 0},
+		"many frauds, few good payments":       {newCount(1000, 100), newCount(400, 100), newCount(3, 3), 1, 4},
+		"good payments dominated by one payee": {newCount(1000, 100), newCount(400, 100), singlePayeeCount, 1, 0},
 	} {
 		r := &apiv1.RefusalsResult{Reach: &apiv1.Reach{}, Refusals: []*apiv1.Refusals{{Code: 12, Payments: c.payments, Fraud: c.fraud, Good: c.good}}}
-		crowd.blurRefusals(r)
+		testAnonymizer.blurRefusals(r)
 		if len(r.Refusals) != c.wantRows {
 			t.Errorf("%s: got unexpected rows %v", name, r.Refusals)
 		} else if c.wantRows > 0 && int(r.Refusals[0].WithKnownOutcome()+50)/100 != c.wantKnown {

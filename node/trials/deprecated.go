@@ -26,13 +26,13 @@ func PlainHits(result *apiv1.HitsResult) { StripHits(result) }
 func PlainTrial(result *apiv1.TrialResult) { StripTrial(result) }
 
 // Deprecated: Use [Anonymizer.AnonymizeHits].
-func (c Anonymizer) Hits(result *apiv1.HitsResult, fromMillis int64) {
-	c.AnonymizeHits(result, fromMillis)
+func (a Anonymizer) Hits(result *apiv1.HitsResult, fromMillis int64) {
+	a.AnonymizeHits(result, fromMillis)
 }
 
 // Deprecated: Use [Anonymizer.AnonymizeTrial].
-func (c Anonymizer) Trial(result *apiv1.TrialResult, fromMillis int64) {
-	c.AnonymizeTrial(result, fromMillis)
+func (a Anonymizer) Trial(result *apiv1.TrialResult, fromMillis int64) {
+	a.AnonymizeTrial(result, fromMillis)
 }
 
 // Deprecated: Use [Hits.Add].

@@ -61,10 +61,10 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 			drawSubjectFacts(t, &original.ByRole[s.Role])
 			drawSubjectFacts(t, &original.ByKind[s.Kind])
 		}
-		answer, buffer, turn := &apiv1.CheckResponse{Advice: "deny"}, decisions.IDText{}, decisions.RequestState{}
-		turn.Begin(time.Now())
-		recorder.AssignID(&turn, answer, &buffer)
-		recorder.Record(&turn, &identity.Identity{Institution: "acme"}, q, answer, false)
+		answer, buffer, requestState := &apiv1.CheckResponse{Advice: "deny"}, decisions.IDText{}, decisions.RequestState{}
+		requestState.Begin(time.Now())
+		recorder.AssignID(&requestState, answer, &buffer)
+		recorder.Record(&requestState, &identity.Identity{Institution: "acme"}, q, answer, false)
 		id, _ := decisions.ParseID(answer.DecisionId)
 		d, err := archive.Get(context.Background(), id, "acme")
 		if err != nil {

@@ -30,9 +30,9 @@ type countedRule struct {
 	mode rules.Mode
 }
 
-// NewHits returns a counter for the rules of program. Given an earlier rule set version, unchanged
-// returns the rules that had the same condition then as now. An answer given under that version
-// counts only for those rules.
+// NewHits returns a counter for the rules of program. unchanged(version) returns the IDs of the
+// rules whose condition is the same in that earlier version as in program. Answers given under an
+// earlier version count only for unchanged rules.
 func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *Hits {
 	h := &Hits{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {

@@ -25,7 +25,7 @@ func newPaymentGenerator(seed uint64) *paymentGenerator {
 	return &paymentGenerator{random: rand.New(rand.NewPCG(seed, 26))}
 }
 
-// pick returns words[0] with the given probability, and otherwise a random word.
+// pick returns words[0] with the given probability in percent, and otherwise a random word.
 func (g *paymentGenerator) pick(percent int, words ...string) string {
 	if g.random.IntN(100) < percent {
 		return words[0]
@@ -75,19 +75,19 @@ func (g *paymentGenerator) riskyPayment() *apiv1.Decision {
 		return d
 	}
 	subject := g.pick(0, "payee", "payer", "phone", "ip", "wallet", "agent", "terminal")
-	listed := &apiv1.Facts{Listed: true, Suspect: true, Level: 1 + uint32(g.random.IntN(3)), Reporters: 2, Origins: 1 + uint32(g.random.IntN(2))}
+	listedFacts := &apiv1.Facts{Listed: true, Suspect: true, Level: 1 + uint32(g.random.IntN(3)), Reporters: 2, Origins: 1 + uint32(g.random.IntN(2))}
 	switch g.random.IntN(5) {
 	case 0:
-		listed = &apiv1.Facts{Listed: true, Victim: true}
+		listedFacts = &apiv1.Facts{Listed: true, Victim: true}
 	case 1:
-		listed.Hint = true
+		listedFacts.Hint = true
 	case 2:
-		listed.Watch = true
+		listedFacts.Watch = true
 	default:
-		listed.Black, listed.Codes = true, []uint32{[]uint32{2, 4, 9, 11, 17, 31, 42, 46}[g.random.IntN(8)]}
+		listedFacts.Black, listedFacts.Codes = true, []uint32{[]uint32{2, 4, 9, 11, 17, 31, 42, 46}[g.random.IntN(8)]}
 	}
 	for _, name := range []string{subject, "any"} {
-		facts := proto.Clone(listed).(*apiv1.Facts)
+		facts := proto.Clone(listedFacts).(*apiv1.Facts)
 		facts.About = name
 		d.Facts = append(d.Facts, facts)
 	}

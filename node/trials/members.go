@@ -64,8 +64,8 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 }
 
 // addMember adds a member's answer to result. A member with hardly any payments, such as an
-// auditor, is counted as a quiet member, and its counts are left out. They would only add a
-// meaningless "few" to every row.
+// auditor, only increments Quiet. Its counts are all anonymized as "few", which would add nothing
+// useful.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
 	reach := answerReach(answer)
 	for _, missing := range reach.GetMissing() {
@@ -76,7 +76,7 @@ func addMember(result, answer *apiv1.MembersAnswer, name string) {
 		answerReach(result).Missing = append(answerReach(result).Missing, reach.GetMissing()...)
 		return
 	}
-	joinAnswers(result, answer)
+	mergeAnswers(result, answer)
 }
 
 func answerReach(a *apiv1.MembersAnswer) *apiv1.Reach {
@@ -86,7 +86,7 @@ func answerReach(a *apiv1.MembersAnswer) *apiv1.Reach {
 	return a.GetTrial().GetReach()
 }
 
-func joinAnswers(dst, src *apiv1.MembersAnswer) {
+func mergeAnswers(dst, src *apiv1.MembersAnswer) {
 	if dst.Hits != nil && src.Hits != nil {
 		MergeHits(dst.Hits, src.Hits)
 	}
@@ -96,22 +96,22 @@ func joinAnswers(dst, src *apiv1.MembersAnswer) {
 }
 
 // nodesByMember returns the nodes of all other institutions, grouped by institution.
-func (s *Service) nodesByMember() (list [][]*risk.PutNode, err error) {
+func (s *Service) nodesByMember() (groups [][]*risk.PutNode, err error) {
 	allNodes, err := s.Nodes()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	for _, record := range allNodes {
-		if record.Institution == s.Institution() {
+	for _, node := range allNodes {
+		if node.Institution == s.Institution() {
 			continue
 		}
-		i := slices.IndexFunc(list, func(nodes []*risk.PutNode) bool { return nodes[0].Institution == record.Institution })
+		i := slices.IndexFunc(groups, func(nodes []*risk.PutNode) bool { return nodes[0].Institution == node.Institution })
 		if i < 0 {
-			i, list = len(list), append(list, nil)
+			i, groups = len(groups), append(groups, nil)
 		}
-		list[i] = append(list[i], record)
+		groups[i] = append(groups[i], node)
 	}
-	return list, nil
+	return groups, nil
 }
 
 func (s *Service) addSiblingQuestions(ctx context.Context, siblings []*risk.PutNode, limit int, result *apiv1.ListQuestionsResponse) {

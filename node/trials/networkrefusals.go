@@ -56,9 +56,9 @@ const (
 	networkInterval = 10 * time.Minute
 	// maxUpdateWait is how long networkSum waits for an update to finish.
 	maxUpdateWait = 10 * time.Second
-	// maxQuestionProof is the size limit for a stored question. Questions that include a large rule
+	// maxSavedQuestionBytes is the size limit for a stored question. Questions that include a large rule
 	// set exceed it and are not stored.
-	maxQuestionProof = 256 << 10
+	maxSavedQuestionBytes = 256 << 10
 )
 
 // OpenNetwork opens the records of the members' refusal counts, which are empty except on hub
@@ -74,7 +74,7 @@ func (s *Service) OpenNetwork(records *shared.Store, inbox Inbox) (err error) {
 // saveQuestion stores a question signed by the hub. Hub nodes later present it to members as proof
 // that they act for the hub.
 func (s *Service) saveQuestion(question *apiv1.HubQuestion) error {
-	if s.network == nil || len(question.Call) > maxQuestionProof {
+	if s.network == nil || len(question.Call) > maxSavedQuestionBytes {
 		return nil
 	}
 	data, err := question.MarshalVT()
@@ -243,14 +243,14 @@ func (s *Service) sumMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
 				membersByCode[row.Code]++
 			}
 		}
-		joinRefusals(sum, memberResult)
+		mergeRefusals(sum, memberResult)
 	}
 	for _, row := range sum.Refusals {
-		if row.Rule == "" { // members without this row had few refusals or none
+		if row.Rule == "" { // count each member without this row as having reported "few"
 			row.Payments.Few += sum.Reach.Institutions - membersByCode[row.Code]
 		}
 	}
-	keepRefusals(sum, s.currentRowFilter())
+	filterRefusals(sum, s.currentRowFilter())
 	stripRefusals(sum)
 	return sum
 }
@@ -261,12 +261,12 @@ const refusesGoodKind = "rule_refuses_good_customers"
 // updateEntries creates an inbox entry for each rule that mostly refuses legitimate customers, and
 // closes the entries that no longer apply.
 func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
-	prefix, flagged := strings.ReplaceAll(refusesGoodKind, "_", "-")+"-", map[string]bool{}
+	prefix, flaggedIDs := strings.ReplaceAll(refusesGoodKind, "_", "-")+"-", map[string]bool{}
 	for _, row := range sum.Refusals {
 		if row.Rule == "" || !row.IsMostlyWrong() {
 			continue
 		}
-		flagged[prefix+row.Rule] = true
+		flaggedIDs[prefix+row.Rule] = true
 		if err := s.network.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (needsAction bool) {
 			needsAction = e.What == "" || e.Outcome == endedOutcome
 			e.What, e.Rules, e.Refusals, e.Outcome = refusesGoodKind, []string{row.Rule}, row, ""
@@ -277,7 +277,7 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 	}
 	entries, _ := s.network.inbox.After(0, maxEntries, nil)
 	for _, e := range entries {
-		if e.What != refusesGoodKind || e.Outcome == endedOutcome || flagged[e.Id] {
+		if e.What != refusesGoodKind || e.Outcome == endedOutcome || flaggedIDs[e.Id] {
 			continue
 		}
 		if err := s.network.inbox.Put(e.Id, func(entry *apiv1.InboxEntry) bool {
@@ -297,8 +297,8 @@ const (
 	maxEntries = 1 << 20
 )
 
-// askMember tries an institution's nodes in turn until a call succeeds. It gives up early on errors
-// that every node would return. On failure it returns the first error.
+// askMember tries an institution's nodes in turn until a call succeeds. It gives up early if the
+// other nodes would return the same error. On failure it returns the first error.
 func askMember[Out any](ctx context.Context, s *Service, nodes []*risk.PutNode, call func(apiv1.TrialsClient) (Out, error)) (answer Out, err error) {
 	for _, node := range nodes {
 		conn, nodeErr := s.Dial(node)

@@ -15,8 +15,8 @@ const MaxPayments = 1 << 20
 // times counts once.
 type payments struct {
 	// positions maps a payment's key to its index in entries. To save memory, payments that need no
-	// details get no entry. For those, the map holds a negative number instead: the bitwise
-	// complement of their payeeGroup.
+	// details get no entry. For such a payment, the map holds ^payeeGroup instead, which is
+	// negative.
 	positions map[uint64]int32
 	entries   []payment
 	// keysByDecision maps decision IDs to payment keys, for payments whose transaction ID collides
@@ -29,17 +29,17 @@ type payments struct {
 }
 
 type payment struct {
-	key                       uint64
-	payee                     uint8       // see payeeGroup
-	activeAdvice, triedAdvice risk.Advice // strictest advice under the active and the candidate rule set
-	activeRules               uint32      // index in combinations, for the active rule set
-	triedRules                uint32      // index in combinations, for the candidate rule set
-	channel                   uint8       // index in channelNames
-	amount                    uint8       // index in amountBands
-	authorization             outcome
-	finding                   outcome // the latest chargeback or investigation result
-	isExample                 bool
-	isUnknown                 bool // the answer's listings cannot be reconstructed
+	key                           uint64
+	payee                         uint8       // see payeeGroup
+	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
+	activeRules                   uint32      // index in combinations, for the active rule set
+	candidateRules                uint32      // index in combinations, for the candidate rule set
+	channel                       uint8       // index in channelNames
+	amount                        uint8       // index in amountBands
+	authorization                 outcome
+	finding                       outcome // the latest chargeback or investigation result
+	isExample                     bool
+	isUnknown                     bool // the answer's listings cannot be reconstructed
 }
 
 // outcome is a result that the institution has reported for a payment, such as approved or charged_back.
@@ -106,7 +106,8 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 
 func (p *payments) isFull() bool { return len(p.positions) >= MaxPayments }
 
-// addRules returns the index of the union of an existing combination and extra.
+// addRules adds the rule indexes in extra to the set p.combinations[combination], and returns the
+// index of the resulting set.
 func (p *payments) addRules(combination uint32, extra []uint16) uint32 {
 	if len(extra) == 0 {
 		return combination

@@ -16,8 +16,7 @@ import (
 //
 // A recorded answer contains only the total weight, so the individual listings must be read from
 // the current state. They may have changed since the answer was given. As a safeguard, they are
-// first weighed under the policy of that time, and are used only if the result matches the recorded
-// answer.
+// used only if weighing them under the original policy reproduces the recorded answer.
 type policyComparison struct {
 	past      *check.PastListings
 	byVersion map[uint32]*risk.Policy // policies that earlier answers may have used
@@ -40,7 +39,7 @@ func NewPolicyTrial(active *rules.Program, candidate *risk.Policy, examples int,
 
 // adviceUnderPolicies returns a payment's advice under the active and the candidate policy. ok is
 // false if the listings behind the original answer cannot be reconstructed.
-func (t *Trial) adviceUnderPolicies(decision *apiv1.Decision) (activeAdvice, triedAdvice risk.Advice, ok bool) {
+func (t *Trial) adviceUnderPolicies(decision *apiv1.Decision) (activeAdvice, candidateAdvice risk.Advice, ok bool) {
 	p := t.policies
 	if !decision.Answer.GetListed() { // without listings, the policy is irrelevant
 		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(decision.Answer))

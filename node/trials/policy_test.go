@@ -139,7 +139,7 @@ func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome
 	return result
 }
 
-const phoneOfGoodPayee, phoneOfFraudster, phoneNeverListed, phoneListedLater = "13800138000", "13800138001", "13800138002", "13800138003"
+const goodPayeePhone, fraudsterPhone, unlistedPhone, laterListedPhone = "13800138000", "13800138001", "13800138002", "13800138003"
 
 func makeLenient(p *risk.Policy) { p.StepUp, p.Hold = 600, 600 } // a single report stops nothing
 func makeStrict(p *risk.Policy)  { p.StepUp, p.Hold = 350, 500 }
@@ -153,11 +153,11 @@ func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, wantStop
 
 func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	node := newPolicyNode(t)
-	node.reportPhone(node.Members[0], phoneOfGoodPayee)
-	node.reportPhone(node.Members[0], phoneOfFraudster)
-	node.checkPayment("good", phoneOfGoodPayee, "step_up")
-	node.checkPayment("fraud", phoneOfFraudster, "step_up")
-	node.checkPayment("other", phoneNeverListed, "allow")
+	node.reportPhone(node.Members[0], goodPayeePhone)
+	node.reportPhone(node.Members[0], fraudsterPhone)
+	node.checkPayment("good", goodPayeePhone, "step_up")
+	node.checkPayment("fraud", fraudsterPhone, "step_up")
+	node.checkPayment("other", unlistedPhone, "allow")
 	outcomes := []*apiv1.PaymentOutcome{newOutcome("good", "confirmed_good", node.At.UnixMilli()), newOutcome("fraud", "confirmed_fraud", node.At.UnixMilli())}
 	result := node.tryPolicy(makeLenient, outcomes...)
 	node.wantCounts("a milder policy", result, 0, 2, 0)
@@ -167,7 +167,7 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	node.wantCounts("the active policy", node.tryPolicy(makeStrict), 0, 0, 0)
 
 	node.setPolicy(makeLenient)
-	node.checkPayment("good-2", phoneOfGoodPayee, "observe")
+	node.checkPayment("good-2", goodPayeePhone, "observe")
 	result = node.tryPolicy(makeStrict, newOutcome("good-2", "confirmed_good", node.At.UnixMilli()))
 	node.wantCounts("a stricter policy", result, 3, 0, 0) // includes the answers given under the old policy
 	if result.Stopped.All.ConfirmedGood.Payments != 1 || len(result.Examples) != 3 || result.Examples[0].TransactionId != "good-2" || result.Examples[0].Advice != "step_up" {
@@ -180,24 +180,24 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 func TestPolicyTrialUsesListingsInForceAtPayment(t *testing.T) {
 	node := newPolicyNode(t)
 	node.setPolicy(makeLenient)
-	node.checkPayment("before", phoneListedLater, "allow")
-	id := node.reportPhone(node.Members[0], phoneListedLater)
-	node.checkPayment("after", phoneListedLater, "observe")
-	node.reportPhone(node.Members[1], phoneListedLater)
-	node.checkPayment("confirmed", phoneListedLater, "deny")
+	node.checkPayment("before", laterListedPhone, "allow")
+	id := node.reportPhone(node.Members[0], laterListedPhone)
+	node.checkPayment("after", laterListedPhone, "observe")
+	node.reportPhone(node.Members[1], laterListedPhone)
+	node.checkPayment("confirmed", laterListedPhone, "deny")
 	node.wantCounts("with a second report after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftWithdrawn, id)
 	node.wantCounts("with the first report withdrawn after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 }
 
-// A listing that is lifted as an error has its data destroyed, so its weight under another policy
-// is unknown.
+// The data of a listing is destroyed when it is lifted as a false report, so its weight under
+// another policy is unknown.
 func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node := newPolicyNode(t)
-	id := node.reportPhone(node.Members[0], phoneOfGoodPayee)
-	node.reportPhone(node.Members[0], phoneOfFraudster)
-	node.checkPayment("1", phoneOfGoodPayee, "step_up")
-	node.checkPayment("2", phoneOfFraudster, "step_up")
+	id := node.reportPhone(node.Members[0], goodPayeePhone)
+	node.reportPhone(node.Members[0], fraudsterPhone)
+	node.checkPayment("1", goodPayeePhone, "step_up")
+	node.checkPayment("2", fraudsterPhone, "step_up")
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftError, id)
 	result := node.tryPolicy(makeLenient)
 	node.wantCounts("with a destroyed listing, and less weight for its reporter", result, 0, 1, 1)
@@ -206,7 +206,7 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	}
 	setTierWeight := func(tier2 uint16) func(*risk.Policy) { return func(p *risk.Policy) { p.Tiers[2] = tier2 } }
 	node.setPolicy(setTierWeight(520))
-	node.checkPayment("3", phoneOfFraudster, "step_up")
+	node.checkPayment("3", fraudsterPhone, "step_up")
 	node.setPolicy(setTierWeight(530))
 	node.wantCounts("with answers under the former policy", node.tryPolicy(makeLenient), 0, 2, 1)
 	node.setPolicy(setTierWeight(540))
@@ -219,8 +219,8 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 func TestPolicyTrialRunsActiveRules(t *testing.T) {
 	node := newPolicyNode(t)
 	node.setPolicy(makeLenient)
-	node.reportPhone(node.Members[0], phoneOfFraudster)
-	node.checkPayment("1", phoneOfFraudster, "observe")
+	node.reportPhone(node.Members[0], fraudsterPhone)
+	node.checkPayment("1", fraudsterPhone, "observe")
 	active := compileRules(t, "sure step_up payee.confidence >= 400", "surer step_up payee.confidence >= 501")
 	result := node.runTrial(NewPolicyTrial(active, node.changedPolicy(makeStrict), 5, node.checker.NewPastListings(), node.checker.Load().Policy()))
 	if got, want := formatChange(result.Stopped), "1; sure 1; step_up 1; none 1; below 100 1"; got != want {

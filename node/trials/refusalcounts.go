@@ -50,7 +50,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 	if err != nil {
 		return nil, err
 	}
-	keepRefusals(result, s.currentRowFilter())
+	filterRefusals(result, s.currentRowFilter())
 	stripRefusals(result)
 	result.Network = networkTotal
 	return result, nil
@@ -70,13 +70,13 @@ func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Asker,
 	if err != nil {
 		return nil, err
 	}
-	keepRefusals(result, func(row *apiv1.Refusals) bool { return matchesGroup(row, wantGroup) })
+	filterRefusals(result, func(row *apiv1.Refusals) bool { return matchesGroup(row, wantGroup) })
 	stripRefusals(result)
 	return result, nil
 }
 
-// keepRefusals removes the rows for which isWanted returns false.
-func keepRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool) {
+// filterRefusals removes the rows for which isWanted returns false.
+func filterRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool) {
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(row *apiv1.Refusals) bool { return !isWanted(row) })
 }
 
@@ -146,7 +146,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Asker) (*apiv
 			result.Reach.Missing = append(result.Reach.Missing, &apiv1.Missing{Name: siblings[i].Name, Why: missingReason(errs[i])})
 			continue
 		}
-		joinRefusals(result, part)
+		mergeRefusals(result, part)
 	}
 	result.Reach.Institutions = 1
 	return result, nil
@@ -170,7 +170,7 @@ type refusalJob struct {
 }
 
 const (
-	// minCachedDuration is how long a count must take for its result to be cached.
+	// A count's result is cached only if computing it took longer than minCachedDuration.
 	minCachedDuration = time.Second
 	// cacheFactor is how long a result is cached, as a multiple of the time it took.
 	cacheFactor = 20
@@ -269,7 +269,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	}
 	walk.From = reach.FromMs
 	if err == nil {
-		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.seeIdentified(d)) }
+		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addIdentified(d)) }
 		err = archive.WalkIdentified(ctx, walk)
 	}
 	if err == nil {

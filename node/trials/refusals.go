@@ -11,10 +11,10 @@ import (
 
 // refusalGroup identifies refusals that have the same deciding reason.
 //
-// A refusal is an answer with the advice step_up or stricter. Its deciding reason is the first of
-// its reasons whose advice equals the answer's. Refusals decided by a rule are grouped by rule and
-// condition, and refusals decided by a blacklist listing are grouped by risk code. Other reasons,
-// such as stale data, belong to no group.
+// A refusal is an answer with the advice step_up or stricter. An answer lists several reasons, and
+// the first one with the same advice as the answer is the deciding reason. Refusals decided by a
+// rule are grouped by rule and condition, and refusals decided by a blacklist listing are grouped
+// by risk code. Other reasons, such as stale data, belong to no group.
 type refusalGroup struct {
 	rule      string // empty for listings
 	condition string // see hashCondition
@@ -86,9 +86,9 @@ func (r *refusals) See(d *apiv1.Decision) error {
 	return nil
 }
 
-// seeIdentified processes an answer given after the payer's identity was verified. If the payment
+// addIdentified processes an answer given after the payer's identity was verified. If the payment
 // was refused earlier and passes now, it counts as legitimate.
-func (r *refusals) seeIdentified(d *apiv1.Decision) error {
+func (r *refusals) addIdentified(d *apiv1.Decision) error {
 	key := decisions.NumberKey(d.Payment.GetTransactionId())
 	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isIdentified(d.Answer) {
 		return nil
@@ -136,9 +136,9 @@ func matchesGroup(row *apiv1.Refusals, group refusalGroup) bool {
 	return row.Rule == group.rule && row.Code == group.code && string(row.Condition) == group.condition
 }
 
-// joinRefusals adds the counts in src to dst.
-func joinRefusals(dst, src *apiv1.RefusalsResult) {
-	joinReach(&dst.Reach, src.Reach)
+// mergeRefusals adds the counts in src to dst.
+func mergeRefusals(dst, src *apiv1.RefusalsResult) {
+	mergeReach(&dst.Reach, src.Reach)
 	for _, row := range src.Refusals {
 		group := refusalGroup{row.Rule, string(row.Condition), row.Code}
 		index := slices.IndexFunc(dst.Refusals, func(o *apiv1.Refusals) bool { return matchesGroup(o, group) })
@@ -147,9 +147,9 @@ func joinRefusals(dst, src *apiv1.RefusalsResult) {
 			dst.Refusals = append(dst.Refusals, &apiv1.Refusals{Rule: row.Rule, Code: row.Code, Condition: row.Condition})
 		}
 		sum := dst.Refusals[index]
-		joinCount(&sum.Payments, row.Payments)
-		joinCount(&sum.Fraud, row.Fraud)
-		joinCount(&sum.Good, row.Good)
+		mergeCount(&sum.Payments, row.Payments)
+		mergeCount(&sum.Fraud, row.Fraud)
+		mergeCount(&sum.Good, row.Good)
 	}
 }
 

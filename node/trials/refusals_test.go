@@ -87,15 +87,15 @@ func TestRefusalsAreCountedByDecidingReason(t *testing.T) {
 	large, other := &apiv1.Reason{Rule: "large"}, &apiv1.Reason{Rule: "other", Advice: "observe"}
 	code12 := &apiv1.Reason{Listing: "1.1", Code: 12}
 	ids := map[string]string{
-		"fraud":       node.storeAnswer(1, newRefusal("deny", large, other)),
-		"again":       node.storeAnswer(1, newRefusal("deny", large)),
-		"good":        node.storeAnswer(2, newRefusal("deny", large)),
-		"charged":     node.storeAnswer(3, newRefusal("deny", large)),
-		"step-up":     node.storeAnswer(4, newRefusal("step_up", large)),
-		"listed":      node.storeAnswer(5, newRefusal("deny", code12, &apiv1.Reason{Rule: "large", Advice: "deny"})),
-		"observed":    node.storeAnswer(6, newRefusal("observe", large)),
-		"too old":     node.storeAnswer(7, newRefusal("deny", &apiv1.Reason{Rule: risk.ReasonStale})),
-		"earlier set": node.storeAnswer(8, &apiv1.CheckResponse{Advice: "deny", RulesVersion: 2, Reasons: []*apiv1.Reason{{Rule: "large", Advice: "deny"}}}),
+		"fraud":     node.storeAnswer(1, newRefusal("deny", large, other)),
+		"again":     node.storeAnswer(1, newRefusal("deny", large)),
+		"good":      node.storeAnswer(2, newRefusal("deny", large)),
+		"charged":   node.storeAnswer(3, newRefusal("deny", large)),
+		"step-up":   node.storeAnswer(4, newRefusal("step_up", large)),
+		"listed":    node.storeAnswer(5, newRefusal("deny", code12, &apiv1.Reason{Rule: "large", Advice: "deny"})),
+		"observed":  node.storeAnswer(6, newRefusal("observe", large)),
+		"stale":     node.storeAnswer(7, newRefusal("deny", &apiv1.Reason{Rule: risk.ReasonStale})),
+		"other set": node.storeAnswer(8, &apiv1.CheckResponse{Advice: "deny", RulesVersion: 2, Reasons: []*apiv1.Reason{{Rule: "large", Advice: "deny"}}}),
 	}
 	node.storeAnswer(4, &apiv1.CheckResponse{Advice: "allow", RulesVersion: 1, Reasons: []*apiv1.Reason{{Rule: "large", Advice: "step_up"}, {Rule: risk.ReasonIdentity, Advice: "allow"}}})
 	ctx := t.Context()
@@ -105,12 +105,12 @@ func TestRefusalsAreCountedByDecidingReason(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"fraud":       "large 0: 4 refused, 1 fraud, 2 good", // payment 4 is good: it passed identity verification
-		"step-up":     "large 0: 4 refused, 1 fraud, 2 good",
-		"listed":      " 12: 1 refused, 1 fraud, 0 good",
-		"earlier set": "large 0: 1 refused, 0 fraud, 0 good",
-		"observed":    "",
-		"too old":     "",
+		"fraud":     "large 0: 4 refused, 1 fraud, 2 good", // payment 4 is good: it passed identity verification
+		"step-up":   "large 0: 4 refused, 1 fraud, 2 good",
+		"listed":    " 12: 1 refused, 1 fraud, 0 good",
+		"other set": "large 0: 1 refused, 0 fraud, 0 good",
+		"observed":  "",
+		"stale":     "",
 	} {
 		resp, err := node.service.CountRefusals(ctx, &apiv1.CountRefusalsRequest{DecisionId: ids[name]})
 		if err != nil {

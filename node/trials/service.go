@@ -107,12 +107,12 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	archive, started := s.answers.Archive, s.Now()
 	reach.ToMs = cmp.Or(req.GetToMs(), started.UnixMilli()+1)
 	hasWorkedFor := func(d time.Duration) bool { return s.Now().Sub(started) >= d }
-	limit := capToDeadline(ctx, requestTimeLimit(req))           // shorter if we had to wait for another trial
-	isLate := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third of the time for the outcomes
+	limit := capToDeadline(ctx, requestTimeLimit(req))             // shorter if we had to wait for another trial
+	isTimeUp := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third of the time for the outcomes
 	throttle := pacer{ctx: ctx, workStart: time.Now()}
 	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
 		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.Add(d)) },
-		More: func(int64) bool { return !isLate() && !processor.Full() }}
+		More: func(int64) bool { return !isTimeUp() && !processor.Full() }}
 	coveredFrom, err := archive.Walk(ctx, walk)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	switch retainedFrom := archive.CompleteSince(); {
 	case coveredFrom > max(req.GetFromMs(), retainedFrom) && processor.Full():
 		reach.Cut = "room"
-	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isLate():
+	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isTimeUp():
 		reach.Cut = "time"
 	case retainedFrom > req.GetFromMs():
 		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept"
@@ -414,7 +414,7 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker
 	return parts, missing, nil // this node records no decisions, so it is not listed as missing
 }
 
-// noResultError returns the error for the case that this node records no decisions and no sibling
+// noResultError returns the error to report when this node records no decisions and no sibling has
 // returned a result. If a sibling might have decisions, the error reports why that sibling failed.
 func noResultError(missing []*apiv1.Missing) error {
 	for _, node := range missing {

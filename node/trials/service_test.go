@@ -118,17 +118,17 @@ func TestMemberAnswersHubWithCountsAndRecordsQuestion(t *testing.T) {
 	if all := answer.Trial.Stopped.All.All; all.Payments < 300 || all.Payments > 500 || strings.Contains(prototext.Format(answer), "secret") {
 		t.Error(answer)
 	}
-	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
-	if err != nil || len(list.Questions) != 1 {
-		t.Fatal(list, err)
+	resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
+	if err != nil || len(resp.Questions) != 1 {
+		t.Fatal(resp, err)
 	}
-	q := list.Questions[0]
+	q := resp.Questions[0]
 	if q.Key != publicKey(node.hubKey1).ID().String() || q.Node != "x" || string(q.Source) != denyAllRules || q.Answer.Trial.Stopped.All.All.Payments != answer.Trial.Stopped.All.All.Payments {
 		t.Errorf("got unexpected recorded question %v", q)
 	}
 }
 
-func TestMemberTriesPolicyForHub(t *testing.T) {
+func TestMemberRunsPolicyTrialForHub(t *testing.T) {
 	node := newMemberNode(t)
 	policy := risk.DefaultPolicy().Encode()
 	answer, err := node.askAsHub(node.hubKey1, func(c *apiv1.HubCall) { c.Try.Source, c.Try.Policy = nil, policy })
@@ -138,9 +138,9 @@ func TestMemberTriesPolicyForHub(t *testing.T) {
 	if trial := answer.Trial; trial.Stopped.All.All.Few != 1 || trial.Unknown.Few != 1 || trial.Passing.Payments < 300 {
 		t.Error(answer)
 	}
-	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
-	if err != nil || len(list.Questions) != 1 || !bytes.Equal(list.Questions[0].Policy, policy) || len(list.Questions[0].Hash) != 32 {
-		t.Error("got unexpected questions:", list, err)
+	resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
+	if err != nil || len(resp.Questions) != 1 || !bytes.Equal(resp.Questions[0].Policy, policy) || len(resp.Questions[0].Hash) != 32 {
+		t.Error("got unexpected questions:", resp, err)
 	}
 }
 
@@ -151,7 +151,7 @@ func TestMemberAnswersOnlyHub(t *testing.T) {
 		change func(*apiv1.HubCall)
 		want   codes.Code
 	}{
-		"a key of a member":                   {node.memberKey, nil, codes.Unauthenticated},
+		"signed with a member's key":          {node.memberKey, nil, codes.Unauthenticated},
 		"an old question":                     {node.hubKey1, func(c *apiv1.HubCall) { c.TimeMs -= 600_000 }, codes.InvalidArgument},
 		"another network":                     {node.hubKey1, func(c *apiv1.HubCall) { c.NetworkId = make([]byte, 32) }, codes.InvalidArgument},
 		"a question for another institution":  {node.hubKey1, func(c *apiv1.HubCall) { c.Institution = "other" }, codes.PermissionDenied},
@@ -168,8 +168,8 @@ func TestMemberAnswersOnlyHub(t *testing.T) {
 			t.Errorf("%s: got unexpected result %v, %v", name, answer, err)
 		}
 	}
-	if list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true}); err != nil || len(list.Questions) != 0 {
-		t.Error("rejected questions were recorded:", list, err)
+	if resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true}); err != nil || len(resp.Questions) != 0 {
+		t.Error("rejected questions were recorded:", resp, err)
 	}
 }
 
@@ -194,8 +194,8 @@ func TestMemberLimitsAnswersPerDay(t *testing.T) {
 func TestNodeWithoutDecisionsRefusesToListQuestions(t *testing.T) {
 	node := newMemberNode(t)
 	node.service.answers.Archive = nil
-	if list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{}); status.Code(err) != codes.FailedPrecondition {
-		t.Error(list, err)
+	if resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{}); status.Code(err) != codes.FailedPrecondition {
+		t.Error(resp, err)
 	}
 }
 

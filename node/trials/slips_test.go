@@ -25,7 +25,7 @@ type mistakeKind struct {
 var mistakeKinds = []mistakeKind{
 	{"yuan for fen", regexp.MustCompile(`payment\.amount (?:>=?|%) \d+00\b`), func(s string) string { return s[:len(s)-2] }},
 	{"`<` for `>`, or the reverse", regexp.MustCompile(` [<>]=? `), swap("<", ">")},
-	// The test payments name no store (shop), so every fact about the store is zero.
+	// The test payments have no subject of the kind "store" (a shop), so all store facts are zero.
 	{"a fact that is always zero", regexp.MustCompile(`\b[a-z_]+\.[a-z_]+\b`), func(s string) string {
 		if s == "payment.amount" || s == "payment.hour" {
 			return "store.level"

@@ -17,12 +17,12 @@ import (
 // Columns of the result table, each a count of mistakes. The columns after harmfulColumn count only
 // harmful mistakes.
 const (
-	madeColumn    = iota
-	refusedColumn // `risknet rules lint` reports an error
-	harmfulColumn // mistakes that stop at least 1% more of the good payments
-	warnedColumn  // `risknet rules lint` reports a warning
-	triedColumn   // `risknet rules try` shows too many stopped payments
-	brakedColumn  // the node reverts the rule within a day
+	generatedColumn   = iota
+	lintErrorColumn   // `risknet rules lint` reports an error
+	harmfulColumn     // the mistake stops at least 1% of the payments that should pass
+	lintWarningColumn // `risknet rules lint` reports a warning
+	trialColumn       // `risknet rules try` shows too many stopped payments
+	brakeColumn       // the node reverts the rule within a day
 	columnCount
 )
 
@@ -44,9 +44,9 @@ func TestHarmfulMistakesAreFound(t *testing.T) {
 			}
 			return cond
 		}
-		countIf(madeColumn, true)
+		countIf(generatedColumn, true)
 		rule, err := rules.CompileNew(mistake.ruleSource(mistake.rule))
-		if countIf(refusedColumn, err != nil) {
+		if countIf(lintErrorColumn, err != nil) {
 			continue
 		}
 		passing, stopped := splitByAdvice(rule, goodPayments)
@@ -54,9 +54,9 @@ func TestHarmfulMistakesAreFound(t *testing.T) {
 			continue
 		}
 		program := compile(t, mistake.ruleSource(active.Rules()...))
-		foundByLint := countIf(warnedColumn, len(program.Warnings()) > 0)
-		foundByTrial := countIf(triedColumn, trialExceedsStopLimit(t, active, program, yesterday))
-		foundByBrake := countIf(brakedColumn, isBraked(mistake.rule.ID, passing, stopped))
+		foundByLint := countIf(lintWarningColumn, len(program.Warnings()) > 0)
+		foundByTrial := countIf(trialColumn, trialExceedsStopLimit(t, active, program, yesterday))
+		foundByBrake := countIf(brakeColumn, isBraked(mistake.rule.ID, passing, stopped))
 		share := 100 * float64(len(stopped)) / float64(len(goodPayments))
 		t.Logf("%5.1f%% lint %-5v trial %-5v brake %-5v %s: %s: %s", share, foundByLint, foundByTrial, foundByBrake, mistakeKinds[mistake.kind].name, mistake.rule.ID, mistake.when)
 		if !foundByLint && !foundByTrial && !foundByBrake {

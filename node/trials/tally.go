@@ -7,8 +7,8 @@ import (
 )
 
 // payeeGroups is the number of buckets over which a count spreads its payments, by the hash of
-// their payee. The buckets give a lower bound on the number of payees, and an upper bound on the
-// payments of any one payee.
+// their payee. The number of non-empty buckets is a lower bound on the number of payees. The
+// largest bucket is an upper bound on the payments to any one payee.
 const payeeGroups = 256
 
 func addPayment(c *apiv1.Count, key uint64, payee uint8) {
@@ -51,14 +51,14 @@ func newTally(name string) *apiv1.Tally {
 }
 
 func newTallies(names []string) []*apiv1.Tally {
-	list := make([]*apiv1.Tally, len(names))
+	tallies := make([]*apiv1.Tally, len(names))
 	for i, name := range names {
-		list[i] = newTally(name)
+		tallies[i] = newTally(name)
 	}
-	return list
+	return tallies
 }
 
-func joinCount(dst **apiv1.Count, src *apiv1.Count) {
+func mergeCount(dst **apiv1.Count, src *apiv1.Count) {
 	if src == nil {
 		return
 	}
@@ -78,7 +78,7 @@ func joinCount(dst **apiv1.Count, src *apiv1.Count) {
 	}
 }
 
-func joinTally(dst **apiv1.Tally, src *apiv1.Tally) {
+func mergeTally(dst **apiv1.Tally, src *apiv1.Tally) {
 	if src == nil {
 		return
 	}
@@ -86,26 +86,26 @@ func joinTally(dst **apiv1.Tally, src *apiv1.Tally) {
 		*dst = &apiv1.Tally{Name: src.Name}
 	}
 	t := *dst
-	joinCount(&t.All, src.All)
-	joinCount(&t.Approved, src.Approved)
-	joinCount(&t.Declined, src.Declined)
-	joinCount(&t.ChargedBack, src.ChargedBack)
-	joinCount(&t.ConfirmedFraud, src.ConfirmedFraud)
-	joinCount(&t.ConfirmedGood, src.ConfirmedGood)
+	mergeCount(&t.All, src.All)
+	mergeCount(&t.Approved, src.Approved)
+	mergeCount(&t.Declined, src.Declined)
+	mergeCount(&t.ChargedBack, src.ChargedBack)
+	mergeCount(&t.ConfirmedFraud, src.ConfirmedFraud)
+	mergeCount(&t.ConfirmedGood, src.ConfirmedGood)
 }
 
-func joinTallies(dst *[]*apiv1.Tally, src []*apiv1.Tally) {
+func mergeTallies(dst *[]*apiv1.Tally, src []*apiv1.Tally) {
 	for _, t := range src {
 		index := slices.IndexFunc(*dst, func(row *apiv1.Tally) bool { return row.Name == t.Name })
 		if index < 0 {
 			index = len(*dst)
 			*dst = append(*dst, nil)
 		}
-		joinTally(&(*dst)[index], t)
+		mergeTally(&(*dst)[index], t)
 	}
 }
 
-func joinChange(dst **apiv1.Change, src *apiv1.Change) {
+func mergeChange(dst **apiv1.Change, src *apiv1.Change) {
 	if src == nil {
 		return
 	}
@@ -113,16 +113,16 @@ func joinChange(dst **apiv1.Change, src *apiv1.Change) {
 		*dst = &apiv1.Change{}
 	}
 	c := *dst
-	joinTally(&c.All, src.All)
-	joinTallies(&c.ByAdvice, src.ByAdvice)
-	joinTallies(&c.ByRule, src.ByRule)
-	joinTallies(&c.ByChannel, src.ByChannel)
-	joinTallies(&c.ByAmount, src.ByAmount)
+	mergeTally(&c.All, src.All)
+	mergeTallies(&c.ByAdvice, src.ByAdvice)
+	mergeTallies(&c.ByRule, src.ByRule)
+	mergeTallies(&c.ByChannel, src.ByChannel)
+	mergeTallies(&c.ByAmount, src.ByAmount)
 }
 
-// joinReach merges src into dst. A Reach describes the time range and the payments that a result
+// mergeReach merges src into dst. A Reach describes the time range and the payments that a result
 // covers.
-func joinReach(dst **apiv1.Reach, src *apiv1.Reach) {
+func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	if src == nil {
 		return
 	}
@@ -134,7 +134,7 @@ func joinReach(dst **apiv1.Reach, src *apiv1.Reach) {
 		r.FromMs, r.Cut = src.FromMs, src.Cut
 	}
 	r.ToMs = max(r.ToMs, src.ToMs)
-	joinCount(&r.Payments, src.Payments)
+	mergeCount(&r.Payments, src.Payments)
 	r.LeftOut += src.LeftOut
 	r.Institutions += src.Institutions
 	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut
@@ -143,12 +143,12 @@ func joinReach(dst **apiv1.Reach, src *apiv1.Reach) {
 
 // MergeTrials adds src, the result of another node, to dst.
 func MergeTrials(dst, src *apiv1.TrialResult) {
-	joinReach(&dst.Reach, src.Reach)
-	joinCount(&dst.Passing, src.Passing)
-	joinChange(&dst.Stopped, src.Stopped)
-	joinChange(&dst.Released, src.Released)
-	joinTallies(&dst.Blind, src.Blind)
-	joinCount(&dst.Unknown, src.Unknown)
+	mergeReach(&dst.Reach, src.Reach)
+	mergeCount(&dst.Passing, src.Passing)
+	mergeChange(&dst.Stopped, src.Stopped)
+	mergeChange(&dst.Released, src.Released)
+	mergeTallies(&dst.Blind, src.Blind)
+	mergeCount(&dst.Unknown, src.Unknown)
 	dst.Examples = append(dst.Examples, src.Examples...)
 	dst.Version = max(dst.Version, src.Version)
 	if len(dst.Hash) == 0 {
@@ -158,7 +158,7 @@ func MergeTrials(dst, src *apiv1.TrialResult) {
 
 // MergeHits adds src, the result of another node, to dst.
 func MergeHits(dst, src *apiv1.HitsResult) {
-	joinReach(&dst.Reach, src.Reach)
+	mergeReach(&dst.Reach, src.Reach)
 	dst.Version = max(dst.Version, src.Version)
 	for _, r := range src.Rules {
 		index := slices.IndexFunc(dst.Rules, func(row *apiv1.RuleHits) bool { return row.Rule == r.Rule })
@@ -166,8 +166,8 @@ func MergeHits(dst, src *apiv1.HitsResult) {
 			index = len(dst.Rules)
 			dst.Rules = append(dst.Rules, &apiv1.RuleHits{Rule: r.Rule, Mode: r.Mode})
 		}
-		joinTally(&dst.Rules[index].Live, r.Live)
-		joinTally(&dst.Rules[index].Shadow, r.Shadow)
-		joinTallies(&dst.Rules[index].ByAdvice, r.ByAdvice)
+		mergeTally(&dst.Rules[index].Live, r.Live)
+		mergeTally(&dst.Rules[index].Shadow, r.Shadow)
+		mergeTallies(&dst.Rules[index].ByAdvice, r.ByAdvice)
 	}
 }

@@ -61,8 +61,8 @@ func newEvaluator(p *rules.Program) evaluator {
 	return e
 }
 
-// isStopping reports whether an advice stops a payment. Keep this threshold in sync with replays
-// and spending habits.
+// isStopping reports whether an advice stops a payment. Other packages, such as check, use the same
+// threshold, and it must stay in sync with theirs.
 func isStopping(advice risk.Advice) bool { return advice > risk.Observe }
 
 // decide evaluates the rules and returns the stricter of their advice and baseAdvice.
@@ -106,18 +106,18 @@ func isIdentified(answer *apiv1.CheckResponse) bool {
 // Add processes one recorded decision.
 func (t *Trial) Add(decision *apiv1.Decision) error {
 	readFacts(decision, &t.facts)
-	var activeAdvice, triedAdvice risk.Advice
+	var activeAdvice, candidateAdvice risk.Advice
 	listingsKnown := true
 	if t.policies != nil {
-		activeAdvice, triedAdvice, listingsKnown = t.adviceUnderPolicies(decision)
+		activeAdvice, candidateAdvice, listingsKnown = t.adviceUnderPolicies(decision)
 	} else {
 		baseAdvice := nonRuleAdvice(decision.Answer)
-		activeAdvice, triedAdvice = t.active.decide(&t.facts, baseAdvice), t.candidate.decide(&t.facts, baseAdvice)
+		activeAdvice, candidateAdvice = t.active.decide(&t.facts, baseAdvice), t.candidate.decide(&t.facts, baseAdvice)
 	}
 	if isIdentified(decision.Answer) {
-		activeAdvice, triedAdvice = t.active.adviceForIdentified(activeAdvice), t.candidate.adviceForIdentified(triedAdvice)
+		activeAdvice, candidateAdvice = t.active.adviceForIdentified(activeAdvice), t.candidate.adviceForIdentified(candidateAdvice)
 	}
-	entry, isFirst := t.countPayment(decision, isStopping(activeAdvice) || isStopping(triedAdvice) || !listingsKnown)
+	entry, isFirst := t.countPayment(decision, isStopping(activeAdvice) || isStopping(candidateAdvice) || !listingsKnown)
 	if isFirst && t.policies == nil {
 		t.recordUntestable(decision, t.paymentKey(decision), payeeGroup(decision))
 	}
@@ -125,9 +125,9 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		return nil
 	}
 	entry.isUnknown = entry.isUnknown || !listingsKnown
-	entry.activeAdvice, entry.triedAdvice = max(entry.activeAdvice, activeAdvice), max(entry.triedAdvice, triedAdvice)
-	entry.activeRules, entry.triedRules = t.addRules(entry.activeRules, t.active.stoppedBy), t.addRules(entry.triedRules, t.candidate.stoppedBy)
-	if len(t.examples) < maxExampleCandidates && isStopping(triedAdvice) && !isStopping(activeAdvice) && !entry.isExample {
+	entry.activeAdvice, entry.candidateAdvice = max(entry.activeAdvice, activeAdvice), max(entry.candidateAdvice, candidateAdvice)
+	entry.activeRules, entry.candidateRules = t.addRules(entry.activeRules, t.active.stoppedBy), t.addRules(entry.candidateRules, t.candidate.stoppedBy)
+	if len(t.examples) < maxExampleCandidates && isStopping(candidateAdvice) && !isStopping(activeAdvice) && !entry.isExample {
 		entry.isExample = true
 		t.examples = append(t.examples, example{t.positions[entry.key], &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
 			AtMs: decision.AtMs, Amount: decision.Payment.GetAmount(), Currency: decision.Payment.GetCurrency()}})
@@ -179,19 +179,19 @@ func (t *Trial) Result() *apiv1.TrialResult {
 		payment := &t.entries[i]
 		if payment.isUnknown {
 			addPayment(result.Unknown, payment.key, payment.payee)
-			payment.triedAdvice = payment.activeAdvice
+			payment.candidateAdvice = payment.activeAdvice
 		}
 		switch {
 		case isStopping(payment.activeAdvice):
 			addPayment(&stopped, payment.key, payment.payee)
-			if !isStopping(payment.triedAdvice) {
+			if !isStopping(payment.candidateAdvice) {
 				payment.addToChange(result.Released, payment.activeAdvice, t.combinations[payment.activeRules])
 			}
-		case isStopping(payment.triedAdvice):
-			payment.addToChange(result.Stopped, payment.triedAdvice, t.combinations[payment.triedRules])
+		case isStopping(payment.candidateAdvice):
+			payment.addToChange(result.Stopped, payment.candidateAdvice, t.combinations[payment.candidateRules])
 		}
 	}
-	joinCount(&result.Passing, t.total)
+	mergeCount(&result.Passing, t.total)
 	subtractCount(result.Passing, &stopped)
 	result.Examples = t.chooseExamples()
 	return result
@@ -227,39 +227,39 @@ func (p *payment) addToChange(c *apiv1.Change, advice risk.Advice, stoppedBy []u
 	}
 }
 
-func (t *Trial) untestableTallies() (list []*apiv1.Tally) {
+func (t *Trial) untestableTallies() (tallies []*apiv1.Tally) {
 	for _, untestable := range t.untestable {
 		for _, r := range untestable.rules {
-			joinTallies(&list, []*apiv1.Tally{{Name: r.ID, All: untestable.payments}})
+			mergeTallies(&tallies, []*apiv1.Tally{{Name: r.ID, All: untestable.payments}})
 		}
 	}
-	slices.SortFunc(list, func(a, b *apiv1.Tally) int { return cmp.Compare(a.Name, b.Name) })
-	return list
+	slices.SortFunc(tallies, func(a, b *apiv1.Tally) int { return cmp.Compare(a.Name, b.Name) })
+	return tallies
 }
 
 // chooseExamples returns examples of newly stopped payments. Legitimate payments come first,
 // because they expose mistakes in the rule set.
 func (t *Trial) chooseExamples() []*apiv1.TrialExample {
-	var list []*apiv1.TrialExample
+	var examples []*apiv1.TrialExample
 	for _, e := range t.examples {
 		payment := &t.entries[e.position]
-		if isStopping(payment.activeAdvice) || !isStopping(payment.triedAdvice) {
+		if isStopping(payment.activeAdvice) || !isStopping(payment.candidateAdvice) {
 			continue // the active set stopped this payment in another answer
 		}
-		e.Advice, e.Outcome, e.Rules = payment.triedAdvice.String(), outcomeNames[cmp.Or(payment.finding.result, payment.authorization.result)], nil
-		for _, rule := range t.combinations[payment.triedRules] {
+		e.Advice, e.Outcome, e.Rules = payment.candidateAdvice.String(), outcomeNames[cmp.Or(payment.finding.result, payment.authorization.result)], nil
+		for _, rule := range t.combinations[payment.candidateRules] {
 			e.Rules = append(e.Rules, t.candidate.program.Rules()[rule].ID)
 		}
-		list = append(list, e.TrialExample)
+		examples = append(examples, e.TrialExample)
 	}
-	return ChooseExamples(list, t.maxExamples)
+	return ChooseExamples(examples, t.maxExamples)
 }
 
 // ChooseExamples sorts examples by usefulness and returns at most limit of them.
-func ChooseExamples(list []*apiv1.TrialExample, limit int) []*apiv1.TrialExample {
+func ChooseExamples(examples []*apiv1.TrialExample, limit int) []*apiv1.TrialExample {
 	order := []string{"confirmed_good", "approved", "", "declined", "charged_back", "confirmed_fraud"}
-	slices.SortStableFunc(list, func(a, b *apiv1.TrialExample) int {
+	slices.SortStableFunc(examples, func(a, b *apiv1.TrialExample) int {
 		return cmp.Or(cmp.Compare(slices.Index(order, a.Outcome), slices.Index(order, b.Outcome)), cmp.Compare(b.AtMs, a.AtMs))
 	})
-	return list[:min(len(list), limit)]
+	return examples[:min(len(examples), limit)]
 }

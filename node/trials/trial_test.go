@@ -12,12 +12,12 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-const ruleSetHead = "name: t\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n"
+const ruleSetHeader = "name: t\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n"
 
 // compileRules compiles rules that are written as "id advice condition".
 func compileRules(t testing.TB, lines ...string) *rules.Program {
 	t.Helper()
-	text := ruleSetHead
+	text := ruleSetHeader
 	for _, line := range lines {
 		fields := strings.SplitN(line, " ", 3)
 		text += fmt.Sprintf("  - {id: %s, phase: [pre, in], advice: %s, when: '%s', reason: {en: x, zh: x}}\n", fields[0], fields[1], fields[2])
@@ -78,8 +78,8 @@ func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ..
 // formatChange formats a change as "TOTAL; ROW COUNT; ROW COUNT; …".
 func formatChange(c *apiv1.Change) string {
 	parts := []string{fmt.Sprint(c.All.All.Payments)}
-	for _, list := range [][]*apiv1.Tally{c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
-		for _, tally := range list {
+	for _, tallies := range [][]*apiv1.Tally{c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
+		for _, tally := range tallies {
 			parts = append(parts, fmt.Sprint(tally.Name, " ", tally.All.Payments))
 		}
 	}
@@ -143,7 +143,7 @@ func TestPaymentWithSeveralAnswersCountsOnce(t *testing.T) {
 	}
 }
 
-func TestLastOutcomeCountsAndWrongStopsComeFirst(t *testing.T) {
+func TestTrialUsesLatestOutcomeAndSortsExamples(t *testing.T) {
 	trial := New(nil, compileRules(t, "all deny payment.amount >= 0"), 2, withoutCounters(t))
 	result := runTrial(t, trial, []*apiv1.Decision{newAnswer(5, "fraud", 1, 1), newAnswer(4, "open", 1, 1), newAnswer(3, "good", 1, 1), newAnswer(2, "passed", 1, 1)},
 		newOutcome("good", "confirmed_good", noon+20), newOutcome("good", "charged_back", noon+10), newOutcome("fraud", "approved", noon+40), newOutcome("fraud", "confirmed_fraud", noon+30),
@@ -162,7 +162,7 @@ func TestLastOutcomeCountsAndWrongStopsComeFirst(t *testing.T) {
 }
 
 // Payments to two payees share a transaction ID. Only one of the payments is a fraud.
-func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
+func TestOutcomeDistinguishesPaymentsWithSameTransactionID(t *testing.T) {
 	trial := New(nil, compileRules(t, "all deny payment.amount >= 0"), 2, withoutCounters(t))
 	first, second := newAnswer(5, "42", 1, 1), newAnswer(4, "42", 1, 2)
 	fraud := newOutcome("42", "confirmed_fraud", noon)
@@ -190,8 +190,8 @@ func TestRuleWithoutCountersIsReported(t *testing.T) {
 		return nil // no longer stored
 	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
 	var got []string
-	for _, b := range result.Blind {
-		got = append(got, fmt.Sprint(b.Name, " ", b.All.Payments))
+	for _, tally := range result.Blind {
+		got = append(got, fmt.Sprint(tally.Name, " ", tally.All.Payments))
 	}
 	if want := []string{"daily 3", "often 1", "payees 3"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -31,9 +31,8 @@ type ledgerChanges struct {
 	hasNewRules      bool
 }
 
-// readChanges scans the leaves [from, to), but only the newest maxLeaves. The keys of imports are
-// the listings of interest. readChanges sets each value to the import that last reported that
-// listing.
+// readChanges scans the leaves [from, to), but only the newest maxLeaves. For each listing that is
+// a key in imports, it sets the value to the import that last reported the listing.
 func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
 	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Import{}}
 	for index := max(from, to-min(to, maxLeaves)); index < to; index++ {
@@ -132,7 +131,7 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	switch {
 	case c.reason == period.Reason && firstLeaf(c.importRun) == period.Import:
 		return false
-	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share: // the import probably just lists the payees of an ongoing attack
+	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share: // the import probably just blacklists the payees of an ongoing attack
 		return false
 	case firstLeaf(c.importRun) > period.Import:
 		return c.tenths >= 5

@@ -12,9 +12,9 @@ import (
 // answerCounts holds payment counts, indexed by advice.
 //
 // The second half of the array counts uncertain answers. An answer is uncertain if it is strict
-// only because the node's data was stale or damaged, or because a field was unreadable. Users see
-// the counts of such answers. But these answers say nothing about listings and rules, so they are
-// ignored when looking for an unusual share of stopped payments.
+// only because the node's data was stale or damaged, or because a field was unreadable. Such
+// answers are shown to users, but they say nothing about listings and rules, so they are ignored
+// when looking for an unusual share of stopped payments.
 //
 // Nodes of older releases use only the first half of the array.
 type answerCounts [2 * firstUncertain]uint64
@@ -154,8 +154,8 @@ func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]ui
 	}
 }
 
-// RecordStoppedPayment adds a stopped payment to the sample that is used to find the cause of a
-// rise.
+// RecordStoppedPayment adds a stopped payment to the sample that is used to find out why more
+// payments than usual are stopped.
 func (k *Keeper) RecordStoppedPayment(q *check.Query, v *risk.Verdict) {
 	if c := k.lookupCounter(q.Institution); c != nil {
 		c.addStop(payeeKey(q), v)

@@ -17,7 +17,7 @@ const demoNode = "practice"
 // node is running, it reports the sum of these counts and its real counts.
 func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHour) error {
 	store := shared.New(e)
-	year, err := store.Open(yearKind)
+	dayRecords, err := store.Open(yearKind)
 	if err != nil {
 		return errors.Join(err, store.Close())
 	}
@@ -35,5 +35,5 @@ func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHo
 	for day, hours := range days {
 		records = append(records, encodeRecord(institution+"/"+demoNode+"/"+strconv.FormatInt(day, 10), hours, day, yearSeconds))
 	}
-	return errors.Join(year.Put(records...), store.Close())
+	return errors.Join(dayRecords.Put(records...), store.Close())
 }

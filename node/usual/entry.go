@@ -8,20 +8,20 @@ import (
 // IDs of inbox entries.
 const (
 	stoppedEntryID = "payments-stopped"
-	doubtedEntryID = "listings-doubted" // a suspect import; the hub appends the reporter ID
+	suspectEntryID = "listings-doubted" // about a suspect blacklist import; at the hub, followed by the reporter ID
 )
 
 // causeSearchInterval is the minimum number of seconds between two searches for the cause of an
 // unusual share of stopped payments.
 const causeSearchInterval = 15
 
-// updatePeriod extends the current unusual period if the share of stopped payments is still high,
-// and checks whether the cause has changed. The cause can change without a gap, for example when
-// one bad import is undone and another follows.
+// updatePeriod extends the current period of unusually many stopped payments if their share is
+// still high, and checks whether the cause has changed. The cause can change without a gap, for
+// example when one faulty blacklist import is undone and another follows.
 func (k *Keeper) updatePeriod(institution string, now int64, hist *history) error {
 	period := hist.newestPeriod()
 	if institution == k.Institution() {
-		k.isRisen.Store(true)
+		k.hasUnusualStops.Store(true)
 	}
 	recent := hist.recent.sumSince(now - minuteSeconds + 1)
 	if recent.Stopped == 0 || recent.share() < period.Limit || period.To >= now {
@@ -115,7 +115,7 @@ func (k *Keeper) reportRise(institution string, spike rise, mainCause *cause) er
 	if institution != k.Institution() {
 		return nil
 	}
-	k.isRisen.Store(true)
+	k.hasUnusualStops.Store(true)
 	head, err := k.state.RulesHead()
 	if err != nil {
 		return err

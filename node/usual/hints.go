@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A hint is a notice that the listings of an import are stopping unusually many payments. The
-// institution that imported them, the reporter, should be warned. But other members know the
+// A hint is a notice that a bulk import of blacklist listings is stopping unusually many payments.
+// The importing institution, called the reporter, should be warned. But other members know the
 // reporter only by a pseudonymous ID and cannot contact its nodes. So each node sends its hints to
 // the hub, the network's central institution, and polls the hub for hints about its own imports.
 //
@@ -63,9 +63,9 @@ func (h *hints) open(records *shared.Store) (err error) {
 
 // Record ID prefixes. The last two are used only on the hub's nodes.
 const (
-	unsentPrefix   = "noticed/"  // REPORTER/TIME: a hint not yet sent to the hub
-	hintPrefix     = "hint/"     // REPORTER/TIME/SENDER: holds the start time of the import
-	reporterPrefix = "reporter/" // INSTITUTION: holds the reporter ID that it claims
+	unsentPrefix   = "noticed/"  // + REPORTER/TIME; a hint not yet sent to the hub
+	hintPrefix     = "hint/"     // + REPORTER/TIME/SENDER; the value is the import's start time
+	reporterPrefix = "reporter/" // + INSTITUTION; the value is the reporter ID that it claims
 )
 
 // recordHint queues a hint about an import. The queue is shared, so any node of the institution may
@@ -83,15 +83,15 @@ func (k *Keeper) recordHint(run *importrun.Import) error {
 }
 
 // unsentHints returns up to maxHintsPerDay queued hints and their record IDs.
-func (h *hints) unsentHints() (list []*apiv1.ListingHint, ids []string) {
+func (h *hints) unsentHints() (unsent []*apiv1.ListingHint, ids []string) {
 	for r := range h.records.All() {
-		if rest, ok := strings.CutPrefix(r.ID, unsentPrefix); ok && len(list) < maxHintsPerDay {
+		if rest, ok := strings.CutPrefix(r.ID, unsentPrefix); ok && len(unsent) < maxHintsPerDay {
 			reporter, timeText, _ := strings.Cut(rest, "/")
 			sinceMillis, _ := strconv.ParseInt(timeText, 10, 64)
-			list, ids = append(list, &apiv1.ListingHint{Reporter: reporter, SinceMs: sinceMillis}), append(ids, r.ID)
+			unsent, ids = append(unsent, &apiv1.ListingHint{Reporter: reporter, SinceMs: sinceMillis}), append(ids, r.ID)
 		}
 	}
-	return list, ids
+	return unsent, ids
 }
 
 func (k *Keeper) exchangeHints(ctx context.Context) {
@@ -149,7 +149,7 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 		return err
 	}
 	for _, hint := range resp.GetAboutYou() {
-		if err := k.refreshDoubtedEntry(ownReporter, hint.SinceMs, ""); err != nil {
+		if err := k.refreshSuspectEntry(ownReporter, hint.SinceMs, ""); err != nil {
 			return err
 		}
 	}
@@ -163,23 +163,23 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 			continue
 		}
 		importStart, _ := strconv.ParseInt(r.Value, 10, 64)
-		if err := k.refreshDoubtedEntry(reporter, importStart, reporter.String()); err != nil {
+		if err := k.refreshSuspectEntry(reporter, importStart, reporter.String()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// refreshDoubtedEntry creates or updates the inbox entry about the suspect ("doubted") import that
-// was in progress at unixMillis. Once the import has finished, further calls do nothing.
-func (k *Keeper) refreshDoubtedEntry(reporter risk.ID, unixMillis int64, reporterName string) error {
+// refreshSuspectEntry creates or updates the inbox entry about the suspect import that was in
+// progress at unixMillis. Once the import has finished, further calls do nothing.
+func (k *Keeper) refreshSuspectEntry(reporter risk.ID, unixMillis int64, reporterName string) error {
 	importKey, now := reporter.String()+strconv.FormatInt(unixMillis, 10), k.Now().UnixMilli()
 	if k.hints.finishedImports[importKey] {
 		return nil
 	}
 	run, err := findImport(k.state, k.ledgerSize(), reporter, unixMillis)
 	if err == nil && run != nil {
-		err = k.putDoubtedEntry(run, reporterName)
+		err = k.putSuspectEntry(run, reporterName)
 	}
 	if err != nil {
 		return err
@@ -207,7 +207,7 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, req *apiv
 // hubNodes returns the hub's nodes. The ledger does not record which nodes these are, so hubNodes
 // probes the nodes of all other institutions with an empty request. If two institutions claim to be
 // the hub, it returns an error, so that neither receives a hint.
-func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error) {
+func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.PutNode, err error) {
 	nodes, err := k.OtherNodes()
 	if err != nil {
 		return nil, err
@@ -231,7 +231,7 @@ func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error)
 	})
 	for i, node := range nodesToProbe {
 		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
-		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // these errors mean that it is not a hub node, or runs an old release
+		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // a definite answer; an error means a non-hub node or an old release
 			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}
@@ -239,12 +239,12 @@ func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error)
 		if peer := k.hints.peers[node.Node]; peer == nil || !peer.belongsToHub {
 			continue
 		}
-		if len(list) > 0 && list[0].Institution != node.Institution {
-			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which claim is true", list[0].Institution, node.Institution)
+		if len(nodesOfHub) > 0 && nodesOfHub[0].Institution != node.Institution {
+			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which claim is true", nodesOfHub[0].Institution, node.Institution)
 		}
-		list = append(list, node)
+		nodesOfHub = append(nodesOfHub, node)
 	}
-	return list, nil
+	return nodesOfHub, nil
 }
 
 func (k *Keeper) isHubNode() bool {
@@ -298,7 +298,7 @@ func (k *Keeper) receiveHints(member string, req *apiv1.ExchangeHintsRequest) (*
 }
 
 // receiveHint records a hint and creates the hub's inbox entry. It rejects hints about nonexistent
-// imports. Each hint costs a ledger scan, so hints are rate limited per member.
+// imports. Each hint costs a ledger scan, so hints are rate-limited per member.
 func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 	reporter, err := env.ParseReporter(hint.Reporter)
 	if err != nil {
@@ -330,16 +330,16 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 	if err := k.hints.records.Put(shared.Record{ID: id, Value: strconv.FormatInt(run.At, 10), EndsAt: k.Now().Add(hintRetention).UnixMilli()}); err != nil {
 		return err
 	}
-	return k.putDoubtedEntry(run, reporter.String())
+	return k.putSuspectEntry(run, reporter.String())
 }
 
-// putDoubtedEntry creates the inbox entry about a suspect import, or updates it if the import has
+// putSuspectEntry creates the inbox entry about a suspect import, or updates it if the import has
 // grown. Hints from several members share one entry. reporter is empty except at the hub.
-func (k *Keeper) putDoubtedEntry(run *importrun.Import, reporter string) error {
+func (k *Keeper) putSuspectEntry(run *importrun.Import, reporter string) error {
 	if run.Reporter == k.reporterID() { // the hub's own import
 		reporter = ""
 	}
-	id := strings.TrimSuffix(doubtedEntryID+"-"+reporter, "-")
+	id := strings.TrimSuffix(suspectEntryID+"-"+reporter, "-")
 	if e := k.inbox.Get(id); e != nil && (e.UndoFrom > run.From || e.UndoFrom == run.From && e.UndoTo >= run.To) {
 		return nil
 	}

@@ -16,8 +16,8 @@ import (
 const (
 	recentPrefix  = "recent/" // holds a lastHour
 	hourPrefix    = "hour/"   // holds answerCounts; the ID ends with the start of the hour
-	stopsPrefix   = "stops/"  // holds a sample of the payments stopped during a rise
-	periodsPrefix = "spells/"
+	stopsPrefix   = "stops/"  // holds a sample of recently stopped payments
+	periodsPrefix = "spells/" // holds a []unusualPeriod
 )
 
 func (k *Keeper) readRecord(id string, dst any) error {
@@ -95,8 +95,8 @@ func (hist *history) addHour(hourStart int64, a *answerCounts) {
 
 // lastUsualTime returns a time before riseStart at which the share of stopped payments was still
 // usual. It picks the latest hour that had payments and started at least an hour before riseStart.
-// That hour can be long before riseStart: after a bad import at night, the share rises only once
-// payments resume.
+// That hour can be long before riseStart: after a faulty blacklist import at night, the share rises
+// only once payments resume.
 func (hist *history) lastUsualTime(riseStart int64) int64 {
 	cutoff := riseStart - hourSeconds
 	for _, h := range slices.Backward(hist.hours) {

@@ -2,7 +2,7 @@
 //
 //   - counter.go: counts answers, by institution and advice
 //   - share.go: decides whether a share of stopped payments is unusual
-//   - cause.go: finds the ledger change that caused a rise
+//   - cause.go: finds the ledger change that caused a rise in that share
 //   - history.go: stores the counts of all of the institution's nodes
 //   - year.go: keeps and serves a year of hourly counts
 //   - keeper.go: compares the last hour with the preceding week
@@ -56,14 +56,14 @@ type Keeper struct {
 
 	counters        map[string]*counter // by institution; read-only after New
 	records         *shared.Set         // shared among the institution's nodes
-	year            *shared.Set         // shared likewise; see yearKind
+	year            *shared.Set         // long-term counts, also shared; see yearKind
 	yearUpdatedAt   int64               // start of the hour in which updateYear last ran
 	lastHours       map[string]lastHour
 	countsLock      sync.Mutex // guards unsaved
 	unsaved         map[string]answerCounts
 	stops           map[string][]stoppedPayment // this node's sample, one per payee
 	causeSearchedAt map[string]int64            // by institution, in Unix seconds
-	isRisen         atomic.Bool
+	hasUnusualStops atomic.Bool
 	compareErrors   errorLogger
 	yearErrors      errorLogger
 	hints           hints
@@ -139,8 +139,9 @@ func (k *Keeper) Flush() error {
 	return k.saveAll()
 }
 
-// HasUnusualStops reports whether more payments of the node's institution are stopped than usual.
-func (k *Keeper) HasUnusualStops() bool { return k.isRisen.Load() }
+// HasUnusualStops reports whether an unusually high share of the local institution's payments is
+// being stopped.
+func (k *Keeper) HasUnusualStops() bool { return k.hasUnusualStops.Load() }
 
 // collectCounts moves the values of the counters into lastHours and unsaved.
 func (k *Keeper) collectCounts() {
@@ -209,7 +210,7 @@ func (k *Keeper) compare(institution string, now int64, hist *history) error {
 		return k.updatePeriod(institution, now, hist)
 	}
 	if institution == k.Institution() {
-		k.isRisen.Store(false)
+		k.hasUnusualStops.Store(false)
 	}
 	spike, ok := hist.findRise(hist.recent, now)
 	if !ok {

@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// Times are in seconds since 1970. A share is the number of stopped payments, divided by the number of all
-// payments.
+// Times are in Unix seconds. A share is the fraction of payments that were stopped.
 const (
 	minuteSeconds = int64(60)
 	hourSeconds   = 60 * minuteSeconds

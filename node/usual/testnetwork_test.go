@@ -69,11 +69,11 @@ func (network *testNetwork) addNode(name string, author ledgertest.Author) *test
 	node := &testNode{network: network, author: author}
 	node.env = &env.Env{Config: &settings, ID: author.ID, Identity: identity.Identity{Institution: name}, Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return network.At }, Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) },
-		Nodes: func() (list []*risk.PutNode, err error) {
+		Nodes: func() (nodes []*risk.PutNode, err error) {
 			for _, other := range network.nodes {
-				list = append(list, &risk.PutNode{Node: other.env.ID, Name: other.env.Institution(), Institution: other.env.Institution()})
+				nodes = append(nodes, &risk.PutNode{Node: other.env.ID, Name: other.env.Institution(), Institution: other.env.Institution()})
 			}
-			return list, nil
+			return nodes, nil
 		},
 		Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) {
 			return &testConn{network, name, to.Name}, nil
@@ -199,8 +199,8 @@ func (network *testNetwork) importPhones(node *testNode, listings int) (first ri
 // closeEntries closes all inbox entries, as undoing the import would.
 func (node *testNode) closeEntries() {
 	node.network.Helper()
-	list, _ := node.inbox.After(0, 100, nil)
-	for _, entry := range list {
+	entries, _ := node.inbox.After(0, 100, nil)
+	for _, entry := range entries {
 		if err := node.inbox.Put(entry.Id, func(e *apiv1.InboxEntry) bool {
 			e.State, e.Reason = inbox.StateDone, inbox.ReasonUndone
 			return false
@@ -232,9 +232,9 @@ func (node *testNode) wantStoppedEntry(wantStart, want string) {
 
 func (node *testNode) wantEntries(want ...string) {
 	node.network.Helper()
-	list, _ := node.inbox.After(0, 100, nil)
+	entries, _ := node.inbox.After(0, 100, nil)
 	var got []string
-	for _, e := range list {
+	for _, e := range entries {
 		text := fmt.Sprintf("%s %s: %d -> %d since %s, %s %d", e.What, e.State, e.UsualShare, e.Share, time.UnixMilli(e.SinceMs).UTC().Format("15:04"), e.Reason, e.Tenths)
 		if e.What == "listings_doubted" {
 			text = fmt.Sprintf("%s %s", e.What, e.State)

@@ -22,8 +22,7 @@ import (
 //
 //	KIND STATE: USUAL-SHARE -> SHARE since TIME, CAUSE TENTHS, IMPORT in [LEDGER RANGE)
 //
-// Shares of stopped payments are in basis points. TENTHS is the fraction of stopped payments
-// explained by CAUSE.
+// Shares of stopped payments are in basis points. CAUSE explains TENTHS/10 of the stopped payments.
 func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
@@ -32,9 +31,9 @@ func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	oldListing := network.importPhones(acquirer, 100)
 	network.At = network.At.Add(2 * time.Hour)
 	importedAt := network.At.UnixMilli()
-	wrongListing := network.importPhones(acquirer, 300)
+	badListing := network.importPhones(acquirer, 300)
 	for range 3 {
-		wallet.answerPayments(6, 94, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: oldListing})
+		wallet.answerPayments(6, 94, risk.Reason{Listing: badListing}, risk.Reason{Listing: badListing}, risk.Reason{Listing: badListing}, risk.Reason{Listing: badListing}, risk.Reason{Listing: oldListing})
 		network.At = network.At.Add(10 * time.Second)
 	}
 	network.exchangeAllHints()
@@ -57,7 +56,7 @@ func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 }
 
 // A new node needs only a few earlier payments to detect a bad import.
-func TestNewNodeReportsWrongListWithinSeconds(t *testing.T) {
+func TestNewNodeDetectsBadImportWithinSeconds(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	oldListing := network.importPhones(acquirer, 100)
 	network.At = network.At.Add(3 * time.Hour)
@@ -66,9 +65,9 @@ func TestNewNodeReportsWrongListWithinSeconds(t *testing.T) {
 		network.At = network.At.Add(time.Second)
 	}
 	since := network.At
-	wrongListing := network.importPhones(acquirer, 300)
+	badListing := network.importPhones(acquirer, 300)
 	for range 6 {
-		wallet.answerPayments(0, 250, risk.Reason{Listing: wrongListing})
+		wallet.answerPayments(0, 250, risk.Reason{Listing: badListing})
 		network.At = network.At.Add(time.Second)
 	}
 	network.exchangeAllHints()
@@ -79,32 +78,32 @@ func TestNewNodeReportsWrongListWithinSeconds(t *testing.T) {
 
 // A bad import during an attack becomes the reported cause once it stops more payments than the
 // attack does.
-func TestWrongListDuringAttackIsIdentified(t *testing.T) {
+func TestBadImportDuringAttackIsIdentified(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)
 	since := network.At.UTC().Format("15:04")
 	wallet.answerPayments(900, 100, risk.Reason{Rule: "velocity"})
 	wallet.wantEntries("payments_stopped new: 100 -> 1000 since " + since + ", nothing 10")
 	network.At = network.At.Add(2 * time.Minute)
-	wrongListing := network.importPhones(acquirer, 300)
-	wallet.answerPayments(0, 1000, risk.Reason{Listing: wrongListing})
+	badListing := network.importPhones(acquirer, 300)
+	wallet.answerPayments(0, 1000, risk.Reason{Listing: badListing})
 	network.exchangeAllHints()
 	wallet.wantEntries("payments_stopped new: 100 -> 10000 since " + network.At.UTC().Format("15:04") + ", listings 10, 300 listings of acquirer in [3, 6)")
 	hub.wantEntries("listings_doubted new, 300 listings of acquirer in [3, 6)")
 }
 
-// During an attack, the attackers' payees get listed. These listings are correct, so they must not
-// be reported to the hub as suspect.
-func TestListingsOfAttackersAreNotDoubted(t *testing.T) {
+// During an attack, the attackers' payees get blacklisted. These listings are correct, so they must
+// not be reported to the hub as suspect.
+func TestListingsOfAttackersAreNotSuspect(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)
 	attackEntry := "payments_stopped new: 100 -> 3000 since " + network.At.UTC().Format("15:04") + ", nothing 10"
 	wallet.answerPayments(700, 300, risk.Reason{Rule: "velocity"})
 	wallet.wantEntries(attackEntry)
-	rightListing := network.importPhones(acquirer, 300)
+	validListing := network.importPhones(acquirer, 300)
 	for range 30 {
 		network.At = network.At.Add(5 * time.Second)
-		wallet.answerPayments(700, 300, risk.Reason{Listing: rightListing})
+		wallet.answerPayments(700, 300, risk.Reason{Listing: validListing})
 	}
 	network.exchangeAllHints()
 	wallet.wantEntries(attackEntry)
@@ -113,7 +112,7 @@ func TestListingsOfAttackersAreNotDoubted(t *testing.T) {
 
 // After a bad import is undone, the last hour still contains its stopped payments. A second bad
 // import must be detected anyway, even on a node's first day.
-func TestSecondWrongListIsReported(t *testing.T) {
+func TestSecondBadImportIsReported(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		pause           time.Duration
@@ -131,7 +130,7 @@ func TestSecondWrongListIsReported(t *testing.T) {
 			network, hub, wallet, acquirer := newTestNetwork(t)
 			wallet.answerPayments(500, 0)
 			network.At = network.At.Add(10 * time.Second)
-			importWrongList := func(reporter *testNode) (entry string, since string) {
+			runBadImport := func(reporter *testNode) (entry string, since string) {
 				from := network.Store.Head().Size
 				listing := network.importPhones(reporter, 300)
 				since = network.At.UTC().Format("15:04")
@@ -142,7 +141,7 @@ func TestSecondWrongListIsReported(t *testing.T) {
 				network.exchangeAllHints()
 				return fmt.Sprintf("new, 300 listings of %s in [%d, %d)", reporter.env.Institution(), from, from+3), since
 			}
-			first, _ := importWrongList(acquirer)
+			first, _ := runBadImport(acquirer)
 			hub.wantEntries("listings_doubted " + first)
 			for _, node := range network.nodes {
 				node.closeEntries()
@@ -152,23 +151,23 @@ func TestSecondWrongListIsReported(t *testing.T) {
 			}
 			network.At = network.At.Add(c.pause)
 			if !c.isOtherReporter {
-				second, since := importWrongList(acquirer)
+				second, since := runBadImport(acquirer)
 				hub.wantEntries("listings_doubted " + second)
 				acquirer.wantEntries("listings_doubted " + strings.Replace(second, " of acquirer", "", 1))
 				wallet.wantStoppedEntry(since, second)
 				return
 			}
-			second, since := importWrongList(hub)
+			second, since := runBadImport(hub)
 			hub.wantEntries("listings_doubted "+strings.Replace(first, "new", "done", 1), "listings_doubted "+strings.Replace(second, " of hub", "", 1))
 			wallet.wantStoppedEntry(since, second)
 		})
 	}
 }
 
-// Two bad imports list the same payees. The entry first reports the newer import, and switches to
-// the older import once the newer is undone. Payments stopped by the undone import do not reopen
+// Two bad imports blacklist the same payees. The entry first reports the newer import, and switches
+// to the older import once the newer is undone. Payments stopped by the undone import do not reopen
 // the entry.
-func TestNewerOfTwoWrongListsIsReportedFirst(t *testing.T) {
+func TestNewerOfTwoBadImportsIsReportedFirst(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
 	older := network.importPhones(hub, 100)
@@ -286,11 +285,11 @@ func TestEntryReportsCause(t *testing.T) {
 			wallet.answerHours(30, 990, 10)
 			reason := c.prepare(network, wallet)
 			wallet.answerPayments(10, 90, reason)
-			list, _ := wallet.inbox.After(0, 10, nil)
-			if len(list) != 1 {
-				t.Fatalf("got %d entries, want 1", len(list))
+			entries, _ := wallet.inbox.After(0, 10, nil)
+			if len(entries) != 1 {
+				t.Fatalf("got %d entries, want 1", len(entries))
 			}
-			if e := list[0]; !strings.HasPrefix(c.want, e.Reason+" 10") || e.Tenths != 10 || e.Reporter != "" || (e.UndoTo > 0) != (e.Reason == causeListings) {
+			if e := entries[0]; !strings.HasPrefix(c.want, e.Reason+" 10") || e.Tenths != 10 || e.Reporter != "" || (e.UndoTo > 0) != (e.Reason == causeListings) {
 				t.Errorf("got %v, want %s", e, c.want)
 			}
 			network.exchangeAllHints()
@@ -303,7 +302,7 @@ func TestEntryReportsCause(t *testing.T) {
 
 // A node counts a hosted institution's payments separately. A rise in them creates no local inbox
 // entry, but is still reported to the hub.
-func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
+func TestHostedInstitutionHasSeparateBaseline(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.stop()
 	wallet.env.Config.Serves = []string{"guest"}
@@ -313,8 +312,8 @@ func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 		wallet.answerHours(1, 990, 10)
 	}
 	wallet.answerPaymentsFor("stranger", 0, 90)
-	wrongListing := network.importPhones(acquirer, 100)
-	wallet.answerPaymentsFor("guest", 10, 90, risk.Reason{Listing: wrongListing})
+	badListing := network.importPhones(acquirer, 100)
+	wallet.answerPaymentsFor("guest", 10, 90, risk.Reason{Listing: badListing})
 	network.exchangeAllHints()
 	wallet.wantEntries()
 	hub.wantEntries("listings_doubted new, 100 listings of acquirer in [3, 4)")
@@ -327,7 +326,7 @@ func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 // of the reporter's other imports.
 func TestEntryCoversWholeImport(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
-	rightListing := network.importPhones(acquirer, 30)
+	validListing := network.importPhones(acquirer, 30)
 	network.At = network.At.Add(5 * time.Second)
 	importedAt := network.At.UnixMilli()
 	network.importPhones(acquirer, 200)
@@ -335,12 +334,12 @@ func TestEntryCoversWholeImport(t *testing.T) {
 		t.Fatal(err)
 	}
 	hub.wantEntries("listings_doubted new, 200 listings of acquirer in [4, 6)")
-	if _, err := hub.inbox.Handle(doubtedEntryID+"-"+acquirer.author.ID.String(), "taken", "Li", ""); err != nil {
+	if _, err := hub.inbox.Handle(suspectEntryID+"-"+acquirer.author.ID.String(), "taken", "Li", ""); err != nil {
 		t.Fatal(err)
 	}
 	network.importPhones(acquirer, 100) // the import continues
 	network.At = network.At.Add(20 * time.Second)
-	network.Change(acquirer.author, risk.ItemLift, risk.LiftWithdrawn, rightListing) // the import also removes an old listing
+	network.Change(acquirer.author, risk.ItemLift, risk.LiftWithdrawn, validListing) // the import also removes an old listing
 	network.exchangeAllHints()
 	hub.wantEntries("listings_doubted taken, 300 listings of acquirer in [4, 8)")
 	acquirer.wantEntries("listings_doubted new, 300 listings in [4, 8)")
@@ -353,13 +352,13 @@ func TestLaterLiftsAreNotPartOfImport(t *testing.T) {
 	earlierListing := network.importPhones(acquirer, 2)
 	network.At = network.At.Add(time.Hour)
 	importedAt := network.At.UnixMilli()
-	wrongListing := network.importPhones(acquirer, 200)
+	badListing := network.importPhones(acquirer, 200)
 	if _, err := hub.receiveHints("wallet", &apiv1.ExchangeHintsRequest{Noticed: []*apiv1.ListingHint{{Reporter: acquirer.author.ID.String(), SinceMs: importedAt}}}); err != nil {
 		t.Fatal(err)
 	}
 	for i, reason := range []risk.LiftReason{risk.LiftError, risk.LiftWithdrawn} {
 		network.At = network.At.Add(10 * time.Second)
-		network.Change(acquirer.author, risk.ItemLift, reason, risk.ListingID{Leaf: wrongListing.Leaf, Item: uint16(i)})
+		network.Change(acquirer.author, risk.ItemLift, reason, risk.ListingID{Leaf: badListing.Leaf, Item: uint16(i)})
 		network.exchangeAllHints()
 	}
 	network.Change(acquirer.author, risk.ItemLift, risk.LiftError, earlierListing)
@@ -368,7 +367,7 @@ func TestLaterLiftsAreNotPartOfImport(t *testing.T) {
 	acquirer.wantEntries("listings_doubted new, 200 listings in [4, 6)")
 }
 
-// A member could fabricate hints, so the hub rate limits them and rejects hints about nonexistent
+// A member could fabricate hints, so the hub rate-limits them and rejects hints about nonexistent
 // listings. Duplicate hints create only one entry.
 func TestHubLimitsHintsPerDay(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
@@ -403,7 +402,7 @@ func TestHubLimitsHintsPerDay(t *testing.T) {
 
 // If two institutions claim the same reporter ID, neither receives its hints. This keeps an
 // impostor from reading another institution's hints.
-func TestInstitutionsClaimingSameReportingIDGetNoHints(t *testing.T) {
+func TestDuplicateReporterIDGetsNoHints(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
 	importedAt := network.At.UnixMilli()
 	network.importPhones(acquirer, 10)
@@ -415,8 +414,8 @@ func TestInstitutionsClaimingSameReportingIDGetNoHints(t *testing.T) {
 		from string
 		want int
 	}{{"acquirer", 1}, {"wallet", 0}, {"acquirer", 0}} {
-		if out, err := hub.receiveHints(c.from, req); err != nil || len(out.AboutYou) != c.want {
-			t.Errorf("%s: got %v (%v), want %d hints", c.from, out, err, c.want)
+		if resp, err := hub.receiveHints(c.from, req); err != nil || len(resp.AboutYou) != c.want {
+			t.Errorf("%s: got %v (%v), want %d hints", c.from, resp, err, c.want)
 		}
 	}
 }

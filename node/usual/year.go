@@ -32,9 +32,9 @@ var yearKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 
 
 type dayHours [24]answerCounts
 
-// mergeHigher sets each count in a to the maximum of a and other. The counts of a given hour can
-// only grow, so the higher count is the newer.
-func (a *answerCounts) mergeHigher(other *answerCounts) {
+// mergeMax sets each count in a to the maximum of a and other. The counts of a given hour can only
+// grow, so the higher count is the more recent one.
+func (a *answerCounts) mergeMax(other *answerCounts) {
 	for advice, n := range other {
 		a[advice] = max(a[advice], n)
 	}
@@ -47,7 +47,7 @@ func (k *Keeper) updateYear(now int64) error {
 	}
 	days := map[string]*dayHours{}
 	for r := range k.records.All() {
-		institution, node, hourStart, ok := parseHour(r.ID)
+		institution, node, hourStart, ok := parseHourID(r.ID)
 		if !ok || node != k.ID.String() {
 			continue
 		}
@@ -65,7 +65,7 @@ func (k *Keeper) updateYear(now int64) error {
 				}
 			}
 		}
-		days[id][(hourStart-day)/hourSeconds].mergeHigher(&hourCounts)
+		days[id][(hourStart-day)/hourSeconds].mergeMax(&hourCounts)
 	}
 	var changed []shared.Record
 	for id, day := range days {
@@ -79,8 +79,8 @@ func (k *Keeper) updateYear(now int64) error {
 	return nil
 }
 
-// parseHour parses the ID of an hour record.
-func parseHour(id string) (institution, node string, hourStart int64, ok bool) {
+// parseHourID parses the ID of an hour record.
+func parseHourID(id string) (institution, node string, hourStart int64, ok bool) {
 	remainder, ok := strings.CutPrefix(id, hourPrefix)
 	remainder, hourStart, hasTime := cutTime(remainder)
 	institution, node, hasNode := strings.Cut(remainder, "/")
@@ -126,7 +126,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 		if key := (nodeHour{node, hourStart}); byNodeHour[key] == nil {
 			byNodeHour[key] = a
 		} else {
-			byNodeHour[key].mergeHigher(a)
+			byNodeHour[key].mergeMax(a)
 		}
 	}
 	for r := range k.year.All() {
@@ -144,7 +144,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 		}
 	}
 	for r := range k.records.All() {
-		if owner, node, hourStart, ok := parseHour(r.ID); ok && owner == institution {
+		if owner, node, hourStart, ok := parseHourID(r.ID); ok && owner == institution {
 			hourCounts := &answerCounts{}
 			if err := decode(&r, hourCounts); err != nil {
 				return nil, err

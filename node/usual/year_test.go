@@ -37,18 +37,18 @@ func (node *testNode) wantHours(institution string, from time.Time, want ...stri
 		got = append(got, fmt.Sprintf("%s allow %d deny %d", time.UnixMilli(h.AtMs).UTC().Format("01-02 15"), h.Allow, h.Deny))
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
-		node.network.Errorf("%s reads\n\t%s\nwant\n\t%s", institution, strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
+		node.network.Errorf("%s: got\n\t%s\nwant\n\t%s", institution, strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
 	}
 }
 
 // Hourly counts are kept for a year, survive restarts, and are visible only to their institution.
 func TestPaymentsAreCountedForAYear(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
-	hour := func(allow, deny int) string {
+	formatHour := func(allow, deny int) string {
 		return fmt.Sprintf("%s allow %d deny %d", network.At.UTC().Format("01-02 15"), allow, deny)
 	}
 	start := network.At
-	first := hour(9, 1)
+	first := formatHour(9, 1)
 	wallet.answerPayments(9, 1)
 	wallet.saveYear()
 	wallet.answerPayments(8, 2) // not yet in the day record
@@ -61,13 +61,13 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	wallet.answerPayments(0, 0)
 
 	network.At = network.At.Add(30 * time.Hour)
-	second := hour(5, 0)
+	second := formatHour(5, 0)
 	wallet.answerPayments(5, 0)
 	wallet.saveYear()
 	network.At = network.At.Add(20 * 24 * time.Hour) // the hour records have expired
 	wallet.stop()
 	wallet.start()
-	third := hour(7, 0)
+	third := formatHour(7, 0)
 	wallet.answerPayments(7, 0)
 	wallet.saveYear()
 	wallet.wantHours("wallet", start.Add(-time.Hour), first, second, third)
@@ -98,7 +98,7 @@ func TestUncertainAnswersAreCounted(t *testing.T) {
 	}
 }
 
-func TestLastPaymentsAreSaved(t *testing.T) {
+func TestFlushSavesCounts(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.Count("wallet", &[risk.Deny + 1]uint32{risk.Allow: 7}, &[risk.Deny + 1]uint32{})
 	if err := wallet.Flush(); err != nil {

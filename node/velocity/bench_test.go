@@ -48,8 +48,8 @@ func BenchmarkStart(b *testing.B) {
 			openTime, loadTime := time.Duration(0), time.Duration(0)
 			for b.Loop() {
 				start := time.Now()
-				dynamics := check.NewVelocityCounters(subjects)
-				l, err := Open(node.dir, dynamics, node.log.opts)
+				counters := check.NewVelocityCounters(subjects)
+				l, err := Open(node.dir, counters, node.log.opts)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -22,9 +22,9 @@ var (
 
 // block is a decoded block header. See doc.go for the file format.
 type block struct {
-	origin           uint64
-	fileNumber, page uint32
-	writtenAt        int64 // Unix milliseconds
+	origin           uint64 // identifies the node and its network
+	fileNumber, page uint32 // page is the block's offset, in units of pageSize
+	writtenAt        int64  // Unix milliseconds
 	length           uint32
 	checksum         uint32 // of the data
 	hasPayments      bool

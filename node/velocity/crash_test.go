@@ -51,7 +51,7 @@ func TestAKillAtAnyStepLosesNoSavedPayment(t *testing.T) {
 func TestProcessStartedByKillTest(t *testing.T) {
 	dir := os.Getenv(crashDirEnv)
 	if dir == "" {
-		t.Skip("is started by TestAKillAtAnyStepLosesNoSavedPayment")
+		t.Skip("runs only as the child process of TestAKillAtAnyStepLosesNoSavedPayment")
 	}
 	node := newTestNode(t, 400)
 	node.dir = dir

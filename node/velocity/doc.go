@@ -21,10 +21,10 @@
 // counters to the new token.
 //
 // At startup, the node answers checks while the files are still loading, newest records first.
-// Until loading completes, answers that depend on counters state that some payments may be missing.
-// Data is skipped, with a single warning, if it is damaged, comes from another node or a newer
-// release, or is dated in the future. All counts are timestamped, so restoring an old backup cannot
-// add payments to a rule's current window.
+// Until loading completes, any answer that depends on a counter carries a note that payments may be
+// missing. Data is skipped, with a single warning, if it is damaged, comes from another node or a
+// newer release, or is dated in the future. All counts are timestamped, so restoring an old backup
+// cannot add payments to a rule's current window.
 //
 // # Files
 //

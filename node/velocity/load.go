@@ -18,7 +18,7 @@ func (l *Log) Load(ctx context.Context) {
 	if l.restoring == nil {
 		return
 	}
-	start, restore := time.Now(), l.restoring
+	start, restorer := time.Now(), l.restoring
 	var skipped skippedPages
 	files, totalBytes := l.openOlderFiles(&skipped)
 	defer func() {
@@ -36,15 +36,15 @@ func (l *Log) Load(ctx context.Context) {
 				if ctx.Err() != nil {
 					return // the next start reads the files again
 				}
-				if data := b.read(f.file, buffer); data == nil || restore.Add(data, b.writtenAt) != nil {
+				if data := b.read(f.file, buffer); data == nil || restorer.Add(data, b.writtenAt) != nil {
 					skipped.damaged += b.pageCount()
 				}
 			}
 		}
 	}
-	restore.Done()
+	restorer.Done()
 	l.restoring, l.savedAt = nil, l.opts.Now().Round(0)
-	l.logResult(restore, skipped, totalBytes, time.Since(start))
+	l.logResult(restorer, skipped, totalBytes, time.Since(start))
 }
 
 // olderFile is an open file from an earlier process.
@@ -72,10 +72,10 @@ func (l *Log) openOlderFiles(skipped *skippedPages) (files []olderFile, totalByt
 }
 
 // logResult logs how much was loaded. If data was lost, it logs a warning with the reasons.
-func (l *Log) logResult(restore *check.Restorer, skipped skippedPages, totalBytes int64, duration time.Duration) {
-	log := l.opts.Logger.With("subjects", restore.Subjects, "payments", restore.Payments, "bytes", totalBytes, "took", duration.Round(time.Millisecond))
-	if restore.Newest > 0 {
-		log = log.With("until", time.UnixMilli(restore.Newest).UTC().Format(time.RFC3339))
+func (l *Log) logResult(restorer *check.Restorer, skipped skippedPages, totalBytes int64, duration time.Duration) {
+	log := l.opts.Logger.With("subjects", restorer.Subjects, "payments", restorer.Payments, "bytes", totalBytes, "took", duration.Round(time.Millisecond))
+	if restorer.Newest > 0 {
+		log = log.With("until", time.UnixMilli(restorer.Newest).UTC().Format(time.RFC3339))
 	}
 	var reasons []string
 	for _, loss := range []struct {
@@ -83,13 +83,13 @@ func (l *Log) logResult(restore *check.Restorer, skipped skippedPages, totalByte
 		format string
 	}{
 		{skipped.damaged, "%d pages are damaged"}, {skipped.foreign, "%d pages belong to another node"}, {skipped.newer, "%d pages were written by a newer program"},
-		{restore.Ahead, "%d records have a time in the future"},
+		{restorer.Ahead, "%d records have a time in the future"},
 	} {
 		if loss.count > 0 {
 			reasons = append(reasons, fmt.Sprintf(loss.format, loss.count))
 		}
 	}
-	if restore.Resized {
+	if restorer.Resized {
 		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so an earlier payment that is checked again counts twice")
 	}
 	if len(reasons) == 0 {

@@ -46,17 +46,16 @@ const (
 	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
 	// writes.
 	syncBytes = 1 << 20
-	// savesPerPass is the maximum number of saves in one pass. The counters are divided into
-	// groups. A pass writes every group once, whether changed or not, and is spread over several
-	// saves.
+	// The counters are divided into groups. A pass writes every group once, whether changed or not,
+	// and is spread over at most savesPerPass saves.
 	savesPerPass = 64
 	// groupsPerStep is the number of groups by which a pass advances at a time.
 	groupsPerStep = 16
 	// minFileSize is the smallest size at which a file is rotated, unless [Options.Bytes] requires
 	// less.
 	minFileSize = 16 << 20
-	// maxFileAge is the age at which even a small file is rotated, so that expired counters also
-	// leave a quiet node's disk.
+	// maxFileAge is the age at which even a small file is rotated, so that expired counters are
+	// deleted from disk even on a node with little traffic.
 	maxFileAge = 30 * 24 * time.Hour
 	// If there are more than maxOlderFiles older files, the next save completes the pass, so that
 	// they can be removed. Files pile up if the process keeps restarting before it completes a
@@ -86,13 +85,13 @@ type Log struct {
 	isFailing    bool // the last save failed
 }
 
-// Open returns a Log that saves the counters in dynamics to dir. Open must be called before the
-// first check. It only lists the files; [Log.Load] reads them.
-func Open(dir string, dynamics *check.VelocityCounters, opts Options) (*Log, error) {
+// Open returns a Log that saves counters to dir. Open must be called before the first check. It
+// only lists the files; [Log.Load] reads them.
+func Open(dir string, counters *check.VelocityCounters, opts Options) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	l := &Log{dir: dir, dynamics: dynamics, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
+	l := &Log{dir: dir, dynamics: counters, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -107,9 +106,9 @@ func Open(dir string, dynamics *check.VelocityCounters, opts Options) (*Log, err
 	l.fileNumber = 1
 	if n := len(l.olderFiles); n > 0 {
 		l.fileNumber = l.olderFiles[n-1] + 1
-		l.restoring = dynamics.Restore(opts.Now().UnixMilli())
+		l.restoring = counters.Restore(opts.Now().UnixMilli())
 	}
-	dynamics.TrackChanges()
+	counters.TrackChanges()
 	return l, nil
 }
 

@@ -58,15 +58,15 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 // restart simulates a crash and restart. The old log is not closed.
 func (node *testNode) restart() {
 	node.t.Helper()
-	dynamics := check.NewVelocityCounters(node.subjects)
+	velocityCounters := check.NewVelocityCounters(node.subjects)
 	clock := func() time.Time { return node.now }
 	var err error
-	node.log, err = Open(node.dir, dynamics, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.origin, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
+	node.log, err = Open(node.dir, velocityCounters, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.origin, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
 	if err != nil {
 		node.t.Fatal(err)
 	}
 	node.log.Load(node.t.Context())
-	if node.checker, err = check.New(check.Config{Dynamics: dynamics, Now: clock, MaxAge: 1000 * time.Hour}); err != nil {
+	if node.checker, err = check.New(check.Config{Dynamics: velocityCounters, Now: clock, MaxAge: 1000 * time.Hour}); err != nil {
 		node.t.Fatal(err)
 	}
 	if err := node.checker.Reset(node.t.Context(), emptyState{}, check.Batch{Version: 1, Rules: []check.RuleSet{{Version: 1, Text: []byte(countingRules)}}}); err != nil {
@@ -101,7 +101,7 @@ func TestCrashLosesOnlyUnsavedPayments(t *testing.T) {
 		node.now = node.now.Add(time.Second)
 		node.restart()
 		if count, _ := node.checkPayment(1, 9); count != int64(9+restart) {
-			t.Fatalf("after restart %d the payer has %d payments before the tenth, want %d", restart, count, 9+restart)
+			t.Fatalf("restart %d: got %d earlier payments, want %d", restart, count, 9+restart)
 		}
 		node.checkPayment(1, 100+restart)
 		node.log.Save()
@@ -111,7 +111,7 @@ func TestCrashLosesOnlyUnsavedPayments(t *testing.T) {
 	}
 }
 
-func TestStoppedNodeLosesNothing(t *testing.T) {
+func TestCloseSavesAllChanges(t *testing.T) {
 	node := newTestNode(t, 40)
 	node.checkPayment(1, 1)
 	node.log.Save()
@@ -182,7 +182,7 @@ func (node *testNode) replaceFiles(files map[string][]byte) {
 
 // A truncated file must restore the counts of some earlier save. A corrupted byte must never
 // inflate the counts, and any loss must cause exactly one warning.
-func TestDamagedFilesInventNoPayments(t *testing.T) {
+func TestDamagedFilesNeverInflateCounts(t *testing.T) {
 	node := newTestNode(t, 40)
 	payments := map[int]int64{}
 	for save := range 2 {
@@ -273,7 +273,7 @@ func (node *testNode) renameFile(name string) {
 }
 
 // The files must stay bounded in size without losing any counters.
-func TestTheFilesStaySmall(t *testing.T) {
+func TestFileSizeIsBounded(t *testing.T) {
 	node := newTestNode(t, 400)
 	for id := range 1500 {
 		node.checkPayment(id%30, id)
@@ -308,7 +308,7 @@ func TestTheFilesStaySmall(t *testing.T) {
 }
 
 // A quiet node's file never grows enough to be rotated by size, so it must be rotated by age.
-func TestForgottenSubjectsDisappearFromTheFiles(t *testing.T) {
+func TestExpiredSubjectsAreRemovedFromFiles(t *testing.T) {
 	node := newTestNode(t, 40)
 	payerKey := binary.LittleEndian.AppendUint64(nil, 0x0101<<48^uint64(risk.KindAccount)<<56) // the payer's key as stored in the files
 	isPayerOnDisk := func() bool {
@@ -336,7 +336,7 @@ func TestForgottenSubjectsDisappearFromTheFiles(t *testing.T) {
 }
 
 // Changes held back by a full disk are written once there is space.
-func TestNothingIsLostWhenTheDiskHasSpaceAgain(t *testing.T) {
+func TestSaveRecoversFromFullDisk(t *testing.T) {
 	node := newTestNode(t, 40)
 	node.checkPayment(1, 1)
 	node.writeError = errors.New("the disk is full")
@@ -357,7 +357,7 @@ func TestNothingIsLostWhenTheDiskHasSpaceAgain(t *testing.T) {
 }
 
 // Changes from a failed save are written by the next successful save.
-func TestNothingIsLostWhenTheDiskWorksAgain(t *testing.T) {
+func TestSaveRecoversFromWriteError(t *testing.T) {
 	node := newTestNode(t, 400)
 	for id := range 20 {
 		node.checkPayment(id, id)

@@ -26,8 +26,8 @@ func addExitInChinese(exit *apiv1.Exit) {
 	exit.HowZh, exit.PapersZh, exit.WhomZh = chinese.How, chinese.Papers, chinese.Whom
 }
 
-// weightInChinese returns the Chinese text for a weight, or "" if this release does not know its
-// advice.
+// weightInChinese returns the Chinese explanation of a weight (the credibility of a subject's
+// listings), or "" if this release does not know its advice.
 func weightInChinese(weight *apiv1.Weight) string {
 	maxAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if err != nil {

@@ -7,11 +7,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestAnAnswerHasItsTextsInChinese(t *testing.T) {
-	defaultExit := risk.DefaultExit()
-	customExit := risk.Exit{How: "请致电本行客服。", Days: 5}
+func TestAddChineseFillsMissingTexts(t *testing.T) {
+	defaultAppeal := risk.DefaultExit()
+	customAppeal := risk.Exit{How: "请致电本行客服。", Days: 5}
 	answer := &apiv1.CheckResponse{
-		Reasons: []*apiv1.Reason{{Exit: Exit(&defaultExit)}, {Exit: Exit(&customExit)}, {Rule: "payee-black-grave"}},
+		Reasons: []*apiv1.Reason{{Exit: Exit(&defaultAppeal)}, {Exit: Exit(&customAppeal)}, {Rule: "payee-black-grave"}},
 		Weights: []*apiv1.Weight{
 			{Origins: 1, Confidence: 500, AtMost: "step_up"},
 			{Origins: 2, Confidence: 750, AtMost: "deny", Authority: true, NameOnly: true, ReviewDue: true, Policy: 3},
@@ -20,10 +20,10 @@ func TestAnAnswerHasItsTextsInChinese(t *testing.T) {
 	}
 	AddChinese(answer)
 	exit := answer.Reasons[0].Exit
-	if exit.How != defaultExit.How || exit.HowZh != defaultExit.Chinese().How || exit.PapersZh != defaultExit.Chinese().Papers || exit.WhomZh != defaultExit.Chinese().Whom || exit.HowZh == exit.How {
+	if exit.How != defaultAppeal.How || exit.HowZh != defaultAppeal.Chinese().How || exit.PapersZh != defaultAppeal.Chinese().Papers || exit.WhomZh != defaultAppeal.Chinese().Whom || exit.HowZh == exit.How {
 		t.Errorf("default texts: got %v, want Chinese translations", exit)
 	}
-	if exit := answer.Reasons[1].Exit; exit.HowZh != customExit.How {
+	if exit := answer.Reasons[1].Exit; exit.HowZh != customAppeal.How {
 		t.Errorf("custom text: got %v, want it copied unchanged", exit)
 	}
 	for i, want := range []string{
@@ -47,6 +47,6 @@ func TestAddChineseKeepsExistingTexts(t *testing.T) {
 	}
 	AddChinese(answer)
 	if exit, weight := answer.Reasons[0].Exit, answer.Weights[0]; exit.HowZh != "请联系我们。" || weight.TextZh != "最多可建议次日再付" {
-		t.Errorf("%v, %v", exit, weight)
+		t.Errorf("got %v and %v, want the Chinese texts unchanged", exit, weight)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-func TestErrorDetailsNameTheField(t *testing.T) {
+func TestErrorDetailsContainFieldName(t *testing.T) {
 	for text, want := range map[string]string{
 		"payment.currency: is none":     "payment.currency",
 		"subjects[2].kind: is not one":  "subjects[2].kind",
@@ -61,7 +61,7 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 			}
 		}
 		if got != c.wantDetails || errors.Is(c.err, cause) && localized != "zh-CN 金额须大于 0" {
-			t.Errorf("%v has the details %q and the Chinese text %q, want %q", c.err, got, localized, c.wantDetails)
+			t.Errorf("%v: got details %q and Chinese text %q, want details %q", c.err, got, localized, c.wantDetails)
 		}
 	}
 	if err := busy.Err(); AddErrorDetails(nil) != nil || AddErrorDetails(err) != err || testing.AllocsPerRun(10, func() { _ = AddErrorDetails(nil) }) != 0 {

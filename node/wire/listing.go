@@ -6,8 +6,8 @@ import (
 )
 
 // Listing returns the message for a listing, with its state at the time now.
-func Listing(s *risk.ListingDetail, now int64) *apiv1.Listing {
-	listing, body := &s.Listing, &s.Body
+func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
+	listing, body := &detail.Listing, &detail.Body
 	message := &apiv1.Listing{
 		Id: listing.ID.String(), Kind: listing.Item.Kind.String(), Scope: Scope(listing.Item.Scope),
 		Epoch: uint32(body.Epoch), Token: append([]byte(nil), body.Token[:]...),
@@ -67,12 +67,12 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 }
 
 // caseListings returns the id and the members of a case, the group of listings from one report.
-func caseListings(c *risk.Case) (id string, list []*apiv1.CaseListing) {
+func caseListings(c *risk.Case) (id string, members []*apiv1.CaseListing) {
 	if c == nil || len(c.Members) == 0 {
 		return "", nil
 	}
 	for _, m := range c.Members {
-		list = append(list, &apiv1.CaseListing{Listing: m.Listing.String(), Kind: m.Kind.String()})
+		members = append(members, &apiv1.CaseListing{Listing: m.Listing.String(), Kind: m.Kind.String()})
 	}
-	return c.ID().String(), list
+	return c.ID().String(), members
 }

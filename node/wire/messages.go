@@ -25,8 +25,8 @@ func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }
 
-// Exit returns the message for a listing's appeal instructions (the subject's way off the list), or
-// nil if there are none.
+// Exit returns the message that tells a blacklisted subject how to appeal, or nil if there are no
+// such instructions.
 func Exit(e *risk.Exit) *apiv1.Exit {
 	if e == nil || *e == (risk.Exit{}) {
 		return nil

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// A request must not take a buffer that is much too large. gRPC's pool has no buffer between 32 KiB
-// and a megabyte.
+// A request must not be given a buffer that is much too large. gRPC's pool has no buffer between 32
+// KiB and a megabyte.
 func TestBufferFitsTheRequest(t *testing.T) {
 	for _, size := range []int{pooledBytes, pooledBytes + 1, 1 << 20} {
 		var r RawRequest

@@ -47,7 +47,7 @@ var guards = map[string]bug{
 	"the hub takes few hints": {"node/usual/hints.go",
 		"if hintsToday >= maxHintsPerDay {", "if false {", "node/usual", "TestHubLimitsHintsPerDay"},
 	"a hint is for the reporter alone": {"node/usual/hints.go",
-		"r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {", "false {", "node/usual", "TestInstitutionsClaimingSameReportingIDGetNoHints"},
+		"r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {", "false {", "node/usual", "TestDuplicateReporterIDGetsNoHints"},
 
 	// Raft's port.
 	"a message is of who its certificate says": {"consensus/sender.go",
