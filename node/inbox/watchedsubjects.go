@@ -215,7 +215,7 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 // old.createdAt.
 func (k *Keeper) nextListTime(old watchList) int64 { return max(k.Now().UnixMilli(), old.createdAt+1) }
 
-var errTooManyWatched = status.Errorf(codes.ResourceExhausted, "tokens: at most %d subjects can be watched; name fewer", maxWatched)
+var errTooManyWatched = status.Errorf(codes.ResourceExhausted, "tokens: at most %d subjects can be watched; send fewer tokens", maxWatched)
 
 // wakeUp makes Run fill the inbox now.
 func (k *Keeper) wakeUp() {

@@ -105,7 +105,7 @@ func (s *Server) fetchChunkFrom(ctx context.Context, node *risk.PutNode, before 
 		err = s.State.AddChunk(before, chunk)
 	}
 	if err != nil {
-		s.Log.Error("alarm", "error", fmt.Errorf("the part of the ledger before leaf %d that %s has sent: %w", before, node.API, err))
+		s.Log.Error("alarm", "error", fmt.Errorf("the part of the ledger before leaf %d, received from %s: %w", before, node.API, err))
 		return err
 	}
 	return nil

@@ -151,7 +151,7 @@ func onlySubject(q *check.Query, kind risk.Kind) int {
 // saveOnboarded saves the queued merchants, and creates questions about them. The caller must hold k.mu.
 func (k *Keeper) saveOnboarded() error {
 	if n := k.dropped.Swap(0); n > 0 {
-		k.Log.Warn("checks for onboarding came too quickly, so some merchants are not compared with cases; name them with risknet inbox watch", "merchants", n)
+		k.Log.Warn("onboarding checks arrived too quickly, so some merchants were not compared with reported cases; add them with risknet inbox watch", "merchants", n)
 	}
 	var merchants []merchant
 	var records []shared.Record

@@ -149,7 +149,7 @@ func (k *Keeper) saveQuestions(questions []*apiv1.MerchantLink) error {
 			continue
 		}
 		if openCount++; openCount > maxOpenQuestions {
-			k.Log.Warn("too many questions about merchants that have moved are open, so further ones wait; see risknet link list", "open", maxOpenQuestions)
+			k.Log.Warn("too many open questions about merchants that have changed acquirer, so new questions are postponed; see risknet link list", "open", maxOpenQuestions)
 			return nil
 		}
 		if err := k.save(question, byEachNode); err != nil {

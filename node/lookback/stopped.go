@@ -82,7 +82,7 @@ func (s *StoppedPayments) Run(ctx context.Context) error {
 			continue
 		}
 		if err := s.searchAfterChange(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot make alerts about payments that can go on after a change of rules; the node tries again", "error", err)
+			s.Log.Warn("cannot create alerts about payments that may proceed after a rule change; the node tries again", "error", err)
 		}
 	}
 	return nil

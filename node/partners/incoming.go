@@ -120,9 +120,9 @@ func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.box.Thread(m.About, d.Institution()).Messages
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
-		return tryLater("the clock of one of the two nodes is wrong: the message is of %s", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))
+		return tryLater("the clock of one of the two nodes is wrong: the message is dated %s", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))
 	case d.partnerBytes >= messages.MaxBytes:
-		return tryLater("there is no space for more messages of %s", d.from)
+		return tryLater("there is no space for more messages from %s", d.from)
 	case len(storedMessages) > 0 && !partner.HaveSameParties(storedMessages[0].PartnerMessage, m):
 		return errors.New("id: belongs to a hold or warning of other institutions")
 	case !partner.CanAddMessage(m, len(storedMessages)):
@@ -135,16 +135,16 @@ func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	case d.newThreads[m.About] || len(storedMessages) > 0 && partner.IsOpening(storedMessages[0].PartnerMessage):
 		return errors.New("id: belongs to another hold or warning")
 	case m.AtMs+partner.WarningAnswerPeriod.Milliseconds()+partner.Retention.Milliseconds() < now:
-		return errors.New("at_ms: is so long ago that the message would be deleted at once")
+		return errors.New("at_ms: is so far in the past that the message would be deleted immediately")
 	case d.partnerBytes >= messages.MaxBytes-d.allBytes:
-		return tryLater("there is no space for more holds and warnings of %s", d.from)
+		return tryLater("there is no space for more holds and warnings from %s", d.from)
 	}
 	unanswered, kind := &d.holds, "holds"
 	if m.What == partner.Warn {
 		unanswered, kind = &d.warnings, "warnings"
 	}
 	if *unanswered >= maxUnanswered {
-		return tryLater("%d %s of %s already wait for an answer here; call this institution", *unanswered, kind, d.from)
+		return tryLater("%d %s from %s already wait for an answer here; contact this institution", *unanswered, kind, d.from)
 	}
 	d.newThreads[m.About] = true
 	*unanswered++

@@ -153,7 +153,7 @@ func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
 		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",
-			"give the code of its acquirer beside the tokens of the merchant, in the field acquirer", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
+			"give the code of its acquirer along with the merchant's tokens, in the field acquirer", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
 		return nil
 	case code == "":
 		b.refuse("unknown_acquirer", fmt.Sprintf("no acquirer has the code %q", acquirer), fmt.Sprintf("机构代码表中没有收单机构代码“%s”", acquirer),

@@ -103,7 +103,7 @@ func (s *Service) loadNoiseSecret() ([]byte, error) {
 		err = env.WriteFile(path, secret)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("decisions: the secret for counts: %w", err)
+		return nil, fmt.Errorf("decisions: cannot load the secret for anonymizing counts: %w", err)
 	}
 	return secret, nil
 }

@@ -246,7 +246,7 @@ func (s *Service) Run(ctx context.Context) error {
 }
 
 // errMemoryLimit aborts a scan of the stored answers once it has reached the memory limit.
-var errMemoryLimit = errors.New("enough refusals")
+var errMemoryLimit = errors.New("too many refusals to count")
 
 // countLocalRefusals counts an institution's refusals from the answers and outcomes stored on this
 // node.
