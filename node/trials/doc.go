@@ -9,7 +9,7 @@
 //   - payments.go: merges multiple answers to one payment
 //   - trial.go: counts the payments that another rule set would have stopped
 //   - policy.go: re-weighs a payment's listings under another policy
-//   - again.go: re-evaluates payments against the current state
+//   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
 //   - refusals.go: counts refused payments by deciding reason and outcome
 //   - refusalcounts.go: sums refusals across the institution's nodes
@@ -17,5 +17,5 @@
 //   - networkrefusals.go: sums the members' refusal counts at the hub
 //   - stages.go: handles rule sets that are being rolled out in stages
 //   - tally.go: merges the results of several nodes
-//   - crowd.go: anonymizes results for other institutions
+//   - anonymizer.go: anonymizes results for other institutions
 package trials

@@ -126,7 +126,7 @@ var guards = map[string]bug{
 		"if i < 0 || !ed25519.Verify(", "if i < 0 || false && !ed25519.Verify(", "node/drafts", "TestOtherKeysCannotReadDrafts"},
 	"a new rule set takes two persons": {"risk/rulesforce.go",
 		"if s.net.Protocol < firstProtocolWithApproval || s.hubSigners() >= int(s.net.Threshold) {", "if true {", "risk", "TestNewRuleSetNeedsTwoKeys"},
-	"a small crowd is few": {"node/trials/crowd.go",
+	"a small crowd is few": {"node/trials/anonymizer.go",
 		"payees >= minPayees", "payees >= 0", "node/trials", "TestSmallCountIsReportedAsFew"},
 	"a path is for its roles": {"node/permissions.go",
 		"if err := a.mayUse(a.callerOfHTTP(r), pattern); err != nil {", "if err := error(nil); err != nil {", "testnet", "TestPermissionsOfEachRole"},

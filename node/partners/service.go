@@ -3,7 +3,7 @@
 // Messages are signed with the node's log key, because the ledger links that key to the
 // institution's name. Reporting keys are pseudonymous.
 //
-// - desk.go: signs and stores the institution's messages
+// - service.go: signs and stores the institution's messages
 // - holds.go, warnings.go: the API for the institution's staff and programs
 // - groups.go: asks for and answers several holds at once
 // - merchants.go: finds the merchant of an order
