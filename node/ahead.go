@@ -74,10 +74,10 @@ func commonSize(ctx context.Context, local *store.Store, remote *peerledger.Know
 	return low, nil
 }
 
-// visitLackedCommands calls visit for each accepted command in the local ledger that is missing
+// visitMissingCommands calls visit for each accepted command in the local ledger that is missing
 // from the remote ledger. It compares command ids rather than ledger entries (leaves), because the
 // same command can have a different result in each ledger.
-func visitLackedCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger, visit func(index uint64, leaf *risk.Leaf) error) error {
+func visitMissingCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger, visit func(index uint64, leaf *risk.Leaf) error) error {
 	size := local.Head().Size
 	common, err := commonSize(ctx, local, remote)
 	if err != nil || common == size {
@@ -106,11 +106,11 @@ func visitLackedCommands(ctx context.Context, local *store.Store, remote *peerle
 	return nil
 }
 
-// findLackedCommands returns an aheadError if the remote ledger is missing any command of the local
-// store, and nil otherwise.
-func findLackedCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger) (*aheadError, error) {
+// findMissingCommands returns an aheadError if the remote ledger is missing any command of the
+// local store, and nil otherwise.
+func findMissingCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger) (*aheadError, error) {
 	var alarm *aheadError
-	err := visitLackedCommands(ctx, local, remote, func(_ uint64, leaf *risk.Leaf) error {
+	err := visitMissingCommands(ctx, local, remote, func(_ uint64, leaf *risk.Leaf) error {
 		if alarm == nil {
 			alarm = &aheadError{since: time.UnixMilli(leaf.At)}
 		}
@@ -120,8 +120,8 @@ func findLackedCommands(ctx context.Context, local *store.Store, remote *peerled
 	return alarm, err
 }
 
-// maxSnapshotComparison is the timeout of verifyReplacement.
-const maxSnapshotComparison = 15 * time.Second
+// snapshotComparisonTimeout is the timeout of verifyReplacement.
+const snapshotComparisonTimeout = 15 * time.Second
 
 // verifyReplacement is called before a raft snapshot replaces this node's data. It returns an error
 // if the snapshot's ledger is missing commands of this node, or if the ledgers cannot be compared.
@@ -132,7 +132,7 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNo
 	if localHead.Size == 0 || localHead == snapshotHead {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), maxSnapshotComparison)
+	ctx, cancel := context.WithTimeout(context.Background(), snapshotComparisonTimeout)
 	defer cancel()
 	go func() {
 		select {
@@ -159,29 +159,29 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNo
 // compareWithAny compares the local ledger with the ledger identified by head. It reads that ledger
 // from all other nodes concurrently, and returns the first successful result.
 func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*risk.PutNode) (*aheadError, error) {
-	type answer struct {
+	type result struct {
 		alarm *aheadError
 		err   error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	others := slices.DeleteFunc(slices.Clone(nodes), func(n *risk.PutNode) bool { return n.Node == r.id })
-	answers := make(chan answer, len(others))
+	results := make(chan result, len(others))
 	for _, record := range others {
 		go func() {
 			remote := r.openPeerLedger(record, head)
 			defer remote.Close()
-			alarm, err := findLackedCommands(ctx, r.store, remote)
-			answers <- answer{alarm, err}
+			alarm, err := findMissingCommands(ctx, r.store, remote)
+			results <- result{alarm, err}
 		}()
 	}
 	errs := []error{errors.New("no other node has answered with its ledger")}
 	for range others {
-		a := <-answers
-		if a.err == nil {
-			return a.alarm, nil
+		res := <-results
+		if res.err == nil {
+			return res.alarm, nil
 		}
-		errs = append(errs, a.err)
+		errs = append(errs, res.err)
 	}
 	return nil, errors.Join(errs...)
 }
@@ -193,16 +193,16 @@ const (
 
 // watchAhead periodically compares the local ledger with the network's while this node's data is
 // not up to date. It raises an alarm if the network is missing commands.
-func (r *recovery) watchAhead(ctx context.Context, view *check.Checker) error {
+func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error {
 	var lastHead risk.Head
 	confirmations := 0
 	for env.Pause(ctx, aheadInterval) {
 		localHead := r.store.Head()
-		if loadError(&r.ahead) == nil && view.Age() < aheadInterval || localHead.Size == 0 {
+		if loadError(&r.ahead) == nil && checker.Age() < aheadInterval || localHead.Size == 0 {
 			confirmations = 0
 			continue
 		}
-		alarm, err := r.findLackedByNetwork(ctx, r.store)
+		alarm, err := r.findMissingFromNetwork(ctx, r.store)
 		switch {
 		case err != nil:
 			r.log.Debug("this node's ledger could not be compared with the network's", "error", err)
@@ -218,15 +218,15 @@ func (r *recovery) watchAhead(ctx context.Context, view *check.Checker) error {
 			r.raiseAheadAlarm(alarm)
 		}
 		if loadError(&r.ahead) != nil {
-			view.SetFresh(time.Time{}) // makes all answers stale
+			checker.SetFresh(time.Time{}) // makes all answers stale
 		}
 	}
 	return nil
 }
 
-// findLackedByNetwork compares the local store with the ledgers of the network's ready nodes. It
+// findMissingFromNetwork compares the local store with the ledgers of the network's ready nodes. It
 // returns nil if any of them contains all local commands.
-func (r *recovery) findLackedByNetwork(ctx context.Context, local *store.Store) (*aheadError, error) {
+func (r *recovery) findMissingFromNetwork(ctx context.Context, local *store.Store) (*aheadError, error) {
 	remotes, err := r.readyLedgers(ctx)
 	if err != nil {
 		return nil, err
@@ -251,13 +251,13 @@ func (r *recovery) findLackedByNetwork(ctx context.Context, local *store.Store) 
 	if longest == nil {
 		return nil, err
 	}
-	return findLackedCommands(ctx, local, longest)
+	return findMissingCommands(ctx, local, longest)
 }
 
-// findLackedWhileStopped is like findLackedByNetwork, but for a stopped node. If the store is
+// findMissingWhileStopped is like findMissingFromNetwork, but for a stopped node. If the store is
 // damaged, it uses the root hash saved in the anchor instead. The anchor is a set of files outside
 // the data directory that record the node's last position.
-func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, error) {
+func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, error) {
 	hasData, err := dirHasData(r.cfg.Data)
 	if err != nil || !hasData {
 		return nil, err
@@ -266,7 +266,7 @@ func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, err
 	if err == nil {
 		var alarm *aheadError
 		if local.Head().Size > 0 {
-			alarm, err = r.findLackedByNetwork(ctx, local)
+			alarm, err = r.findMissingFromNetwork(ctx, local)
 		}
 		err = errors.Join(err, local.Close())
 		if err == nil {
@@ -276,23 +276,23 @@ func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, err
 	if !errors.Is(err, store.ErrDamaged) {
 		return nil, err
 	}
-	anchored := r.anchor.load()
-	if anchored.Size == 0 {
+	lastPosition := r.anchor.load()
+	if lastPosition.Size == 0 {
 		return nil, nil
 	}
 	remotes, err := r.readyLedgers(ctx)
 	for _, remote := range remotes {
 		defer remote.Close()
-		if remote.Head.Size < anchored.Size {
+		if remote.Head.Size < lastPosition.Size {
 			continue
 		}
-		root, readErr := remote.RootAt(ctx, anchored.Size)
-		if readErr == nil && root == anchored.Root {
+		root, readErr := remote.RootAt(ctx, lastPosition.Size)
+		if readErr == nil && root == lastPosition.Root {
 			return nil, nil
 		}
 		err = errors.Join(err, readErr)
 	}
-	return nil, errors.Join(err, fmt.Errorf("the other nodes have a different ledger than this node had at %d leaves, and this node's ledger cannot be read", anchored.Size))
+	return nil, errors.Join(err, fmt.Errorf("the other nodes have a different ledger than this node had at %d leaves, and this node's ledger cannot be read", lastPosition.Size))
 }
 
 // verifyNothingIsLost returns nil if it is safe to rebuild this node from its peers. It returns an
@@ -300,7 +300,7 @@ func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, err
 // data is intact and has merely diverged, the error is errReopen, and the node restarts with its
 // data.
 func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrustedError) error {
-	alarm, err := r.findLackedWhileStopped(ctx)
+	alarm, err := r.findMissingWhileStopped(ctx)
 	if err != nil {
 		return fmt.Errorf("%w; it could not be verified that the other nodes have all data of this node: %w", untrusted, err)
 	}
@@ -316,8 +316,8 @@ func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrusted
 
 func (r *recovery) aheadFile() string { return filepath.Join(r.cfg.Data, "ahead") }
 
-// raiseAheadAlarm raises the alarm and persists it across restarts. It also removes the marker file
-// written by markUntrusted, so that the next start does not rebuild the node.
+// raiseAheadAlarm raises the alarm and persists it across restarts. It also removes the file that
+// marks the data as untrusted, so that the next start does not rebuild the node.
 func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 	var alarmErr error = alarm
 	if r.ahead.Swap(&alarmErr) != nil {
@@ -382,7 +382,7 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 	if problem := loadError(&r.otherLeader); errors.Is(problem, errTwoNetworks) {
 		return nil, problem // two networks exist; an operator must first choose one
 	}
-	evidence, err := r.askPeers(ctx)
+	peerStates, err := r.queryPeers(ctx)
 	if err != nil {
 		r.log.Debug("an impossible answer of another node is ignored", "error", err)
 	}
@@ -393,16 +393,16 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 	var voters, nonVoters []*peerledger.KnownLedger
 	for _, address := range r.known.addresses() {
 		nodeIdentity := Identity{Network: r.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
-		answer, ok := evidence[nodeIdentity]
-		if !ok || !answer.Ready || answer.Size == 0 || len(answer.Root) != len(risk.Hash{}) {
+		state, ok := peerStates[nodeIdentity]
+		if !ok || !state.Ready || state.Size == 0 || len(state.Root) != len(risk.Hash{}) {
 			continue
 		}
 		record, err := r.fetchNodeRecord(ctx, address)
 		if err != nil {
 			continue // outdated address, or the node just stopped
 		}
-		delete(evidence, nodeIdentity)
-		reader := r.openPeerLedger(record, risk.Head{Size: answer.Size, Root: risk.Hash(answer.Root)})
+		delete(peerStates, nodeIdentity)
+		reader := r.openPeerLedger(record, risk.Head{Size: state.Size, Root: risk.Hash(state.Root)})
 		if isVoter[nodeIdentity] {
 			voters = append(voters, reader)
 		} else {
@@ -425,13 +425,13 @@ func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*r
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxEvidenceTime)
+	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
 	defer cancel()
-	answer, err := apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
+	resp, err := apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range answer.Nodes {
+	for _, node := range resp.Nodes {
 		if node.Name == address.name && node.Institution == address.institution {
 			return &risk.PutNode{Name: address.name, Institution: address.institution, HTTP: node.Http}, nil
 		}

@@ -11,16 +11,16 @@ import (
 )
 
 // alarms returns this node's problems that require an operator. Each message says what to do.
-func (n *Node) alarms() (list []string) {
+func (n *Node) alarms() (messages []string) {
 	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.ClosedEpochAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.hasLeft(), loadError(&n.recovery.runsTwice), loadError(&n.recovery.ahead), loadError(&n.recovery.otherLeader)} {
 		if problem != nil {
-			list = append(list, problem.Error())
+			messages = append(messages, problem.Error())
 		}
 	}
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
-		list = append(list, problem.Error())
+		messages = append(messages, problem.Error())
 	}
-	return slices.Concat(list, n.rules.off.alarms(), n.replication.alarms())
+	return slices.Concat(messages, n.rules.off.alarms(), n.replication.alarms())
 }
 
 // loadError returns the stored error, or nil if none is stored.
@@ -36,9 +36,9 @@ func loadError(stored *atomic.Pointer[error]) error {
 // only on nodes of the hub, the institution that operates the network, because only the hub can
 // resolve them.
 func (n *Node) allAlarms() []string {
-	list := n.alarms()
+	messages := n.alarms()
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
-		list = append(list, noNetwork+problem.Error())
+		messages = append(messages, noNetwork+problem.Error())
 	}
 	errs := []error{loadError(&n.checkpoints.diverged), n.features.exceptions.OutdatedAlarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
 	if record := n.access.ownRecord(); record != nil {
@@ -49,14 +49,14 @@ func (n *Node) allAlarms() []string {
 	}
 	for _, problem := range errs {
 		if problem != nil {
-			list = append(list, problem.Error())
+			messages = append(messages, problem.Error())
 		}
 	}
 	institution, err := n.store.Institution(n.institution.reporter)
 	if err == nil && institution != nil && institution.Role == risk.RoleHub {
-		list = append(list, n.features.cluster.Warnings(context.Background())...)
+		messages = append(messages, n.features.cluster.Warnings(context.Background())...)
 	}
-	return list
+	return messages
 }
 
 func (n *Node) alarmMetrics() *alarms.Metric {

@@ -75,7 +75,7 @@ func (node *testNode) expectBrakeCounts(payments, stopped uint64) {
 //
 // Here a caller invents 50,000 payers and devices. Each payer makes one allowed payment, and one
 // payment that only the new rule set denies. The brake must ignore all of them.
-func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
+func TestBrakeIgnoresFakePayers(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
 	for n := range 8 {
@@ -110,19 +110,19 @@ func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
 
 // In this test, the node answers a check while the brake has reverted a rule. Given the name of
 // that rule, an auditor must be able to reproduce the answer from the ledger.
-func TestHistoricalReproducesBrakedRules(t *testing.T) {
+func TestPastCheckReproducesBrakedRules(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
 	node.activateLimit(100)
 	node.checker.Brake(node.checker.Load().Program.Hash(), []string{"too-large"})
 	original := node.checkPayment(500, newPayer(1), newShop(1))
-	historical, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
+	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)
 	}
 	checkAgain := func() *apiv1.CheckResponse {
 		t.Helper()
-		answer, err := historical.Check(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 500, Currency: "CNY", Phase: "in"}, Subjects: []*apiv1.Subject{newPayer(1), newShop(1)}})
+		answer, err := past.Check(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 500, Currency: "CNY", Phase: "in"}, Subjects: []*apiv1.Subject{newPayer(1), newShop(1)}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -131,52 +131,52 @@ func TestHistoricalReproducesBrakedRules(t *testing.T) {
 	if got := checkAgain(); got.Advice != "deny" || len(got.BrakedRules) > 0 {
 		t.Errorf("without the brake the answer is %s, with braked rules %v", got.Advice, got.BrakedRules)
 	}
-	if err := historical.BrakeRules([]string{"to-large"}); err == nil || err.Error() != `braked: rule set 2 has no rule "to-large"; copy the names from braked_rules of the answer` {
+	if err := past.BrakeRules([]string{"to-large"}); err == nil || err.Error() != `braked: rule set 2 has no rule "to-large"; copy the names from braked_rules of the answer` {
 		t.Errorf("a misspelt rule: %v", err)
 	}
-	if err := historical.BrakeRules(original.BrakedRules); err != nil {
+	if err := past.BrakeRules(original.BrakedRules); err != nil {
 		t.Fatal(err)
 	}
 	if got := checkAgain(); got.Advice != "allow" || original.Advice != "allow" || !slices.Equal(got.BrakedRules, original.BrakedRules) {
-		t.Errorf("the node answered %s with braked rules %v; Historical answers %s with %v", original.Advice, original.BrakedRules, got.Advice, got.BrakedRules)
+		t.Errorf("the node answered %s with braked rules %v; the replay answers %s with %v", original.Advice, original.BrakedRules, got.Advice, got.BrakedRules)
 	}
 }
 
 // Rule set 3 is active only at the bank, and set 2 everywhere else. The brake can revert rules of
 // set 3 to set 1.
-func TestHistoricalReproducesAStagedRuleSet(t *testing.T) {
+func TestPastCheckReproducesStagedRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
 	node.activateLimit(200)
 	node.command(node.hub, &risk.PutNode{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
 	node.command(node.hub, &risk.StageRules{Version: node.publishLimit(100), Stage: risk.RulesAtSomeInstitutions, StopLimit: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
-	historical, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
+	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectAnswers := func(when string, version uint32, want ...string) {
+	expectAnswers := func(step string, version uint32, want ...string) {
 		t.Helper()
 		for i, amount := range []int64{150, 500} {
-			answer, err := historical.Check(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount, Currency: "CNY", Phase: "in"}, Subjects: []*apiv1.Subject{newPayer(1), newShop(1)}})
+			answer, err := past.Check(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount, Currency: "CNY", Phase: "in"}, Subjects: []*apiv1.Subject{newPayer(1), newShop(1)}})
 			if err != nil || answer.Advice != want[i] || answer.RulesVersion != version {
-				t.Errorf("%s: the answer to a payment of %d is %v, %v; want %s by set %d", when, amount, answer, err, want[i], version)
+				t.Errorf("%s: the answer to a payment of %d is %v, %v; want %s by set %d", step, amount, answer, err, want[i], version)
 			}
 		}
 	}
 	expectAnswers("at another institution", 2, "allow", "deny")
-	if historical.AnswerAs("Bnak") == nil {
+	if past.AnswerAs("Bnak") == nil {
 		t.Error("a misspelt institution is accepted")
 	}
-	if err := historical.AnswerAs("Bank"); err != nil {
+	if err := past.AnswerAs("Bank"); err != nil {
 		t.Fatal(err)
 	}
 	expectAnswers("at the bank", 3, "deny", "deny")
 	for _, invalid := range []string{"too-large@x", "too-large@9"} {
-		if historical.BrakeRules([]string{invalid}) == nil {
+		if past.BrakeRules([]string{invalid}) == nil {
 			t.Errorf("%s is accepted", invalid)
 		}
 	}
-	if err := historical.BrakeRules([]string{"too-large@1"}); err != nil {
+	if err := past.BrakeRules([]string{"too-large@1"}); err != nil {
 		t.Fatal(err)
 	}
 	expectAnswers("at the bank, as in set 1", 3, "allow", "allow")

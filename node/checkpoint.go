@@ -257,7 +257,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 	replies := c.askAll(ctx, head, cosigners)
 	head.complete = len(replies) == len(cosigners)
 	if hasConflict(replies) {
-		replies = append(replies, c.askAll(ctx, head, c.withoutAsked(cosigners, filterVoters(nodes)))...)
+		replies = append(replies, c.askAll(ctx, head, c.remainingCandidates(cosigners, filterVoters(nodes)))...)
 	}
 	against, voters := 0, len(filterVoters(nodes))
 	for _, r := range replies {
@@ -307,7 +307,7 @@ func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosigne
 	lines = map[risk.ID]cosignerLine{}
 	if last == nil { // this process has just begun
 		var err error
-		if lines, err = c.savedLines(head.checkpoint); err != nil {
+		if lines, err = c.loadSavedSignatures(head.checkpoint); err != nil {
 			c.log.Warn("the last process's cosignatures cannot be read", "error", err)
 		}
 	}

@@ -20,13 +20,13 @@ const cleanBackupFile = "cleaning.backup"
 // disk. The node then starts as it does after [Restore]. If Clean is interrupted, it must be run
 // again.
 func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
-	file := filepath.Join(cfg.Data, cleanBackupFile)
-	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := writeCleanBackup(ctx, &cfg, file); err != nil {
+	backupPath := filepath.Join(cfg.Data, cleanBackupFile)
+	if _, err := os.Lstat(backupPath); errors.Is(err, fs.ErrNotExist) {
+		if err := writeCleanBackup(ctx, &cfg, backupPath); err != nil {
 			return info, err
 		}
 	}
-	backup, err := os.Open(file)
+	backup, err := os.Open(backupPath)
 	if err != nil {
 		return info, fmt.Errorf("data: %w", err)
 	}
@@ -41,17 +41,17 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 	if info, err = Restore(ctx, cfg, backup); err != nil {
 		return info, err
 	}
-	return info, os.Remove(file)
+	return info, os.Remove(backupPath)
 }
 
 // writeCleanBackup writes the backup atomically.
-func writeCleanBackup(ctx context.Context, cfg *Config, file string) error {
+func writeCleanBackup(ctx context.Context, cfg *Config, backupPath string) error {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	partPath := file + ".part"
+	partPath := backupPath + ".part"
 	partFile, err := os.OpenFile(partPath, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("data: %w", err)
@@ -66,7 +66,7 @@ func writeCleanBackup(ctx context.Context, cfg *Config, file string) error {
 	if err = errors.Join(err, partFile.Sync(), partFile.Close()); err != nil {
 		return errors.Join(err, os.Remove(partPath))
 	}
-	if err := os.Rename(partPath, file); err != nil {
+	if err := os.Rename(partPath, backupPath); err != nil {
 		return fmt.Errorf("data: %w", err)
 	}
 	return durable.SyncDir(cfg.Data)

@@ -18,10 +18,10 @@ func (c *clocks) countCompared() int {
 	return c.comparedCount
 }
 
-// differingClock returns the name of the voter whose clock disagrees with the local clock, and how
-// far that clock is ahead. The name is empty unless exactly one other voter's clock is known and
-// that clock disagrees.
-func (c *clocks) differingClock(now time.Time) (peerName string, ahead time.Duration) {
+// differingClock returns the name of the voter whose clock disagrees with the local clock, and its
+// offset, which is positive if that clock is ahead. The name is empty unless exactly one other
+// voter's clock is known and that clock disagrees.
+func (c *clocks) differingClock(now time.Time) (peerName string, offset time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	count := 0
@@ -29,24 +29,24 @@ func (c *clocks) differingClock(now time.Time) (peerName string, ahead time.Dura
 		reading, ok := c.readings[voter]
 		if age := now.Sub(reading.at); ok && age >= 0 && age < maxReadingAge {
 			count++
-			peerName, ahead = voter.name, reading.ahead
+			peerName, offset = voter.name, reading.ahead
 		}
 	}
-	if count != 1 || ahead.Abs() <= maxClockDifference {
+	if count != 1 || offset.Abs() <= maxClockDifference {
 		return "", 0
 	}
-	return peerName, ahead
+	return peerName, offset
 }
 
 // twoClocksAlarm returns an alarm if only two clocks are known and they disagree. Without a third
 // clock, the node cannot tell which is wrong.
 func (c *clocks) twoClocksAlarm() []string {
-	peerName, ahead := c.differingClock(c.now())
+	peerName, offset := c.differingClock(c.now())
 	if peerName == "" {
 		return nil
 	}
 	return []string{fmt.Sprintf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; set both by NTP",
-		c.cfg.Name, peerName, ahead.Abs().Round(time.Second))}
+		c.cfg.Name, peerName, offset.Abs().Round(time.Second))}
 }
 
 // explainTimeError adds a hint to err if err rejects a command as too old or too new. The hint says

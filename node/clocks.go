@@ -13,8 +13,8 @@ import (
 const maxClockDifference = 30 * time.Second
 
 const (
-	maxReadingAge = 10 * time.Second // older clock readings are ignored
-	maxVotersAge  = time.Second      // how long the list of voters is cached
+	maxReadingAge      = 10 * time.Second // older clock readings are ignored
+	voterCacheDuration = time.Second      // how long the list of voters is cached
 )
 
 // clocks detects clock skew. Every node sends its current time to the leader several times a
@@ -52,12 +52,12 @@ func (c *clocks) record(from clockOwner, otherTime, now time.Time) {
 	c.readings[from] = clockReading{otherTime.Sub(now), now}
 }
 
-// medianAhead returns how far the median of the voters' clocks is ahead of the local clock. If only
-// two clocks are known, the result is zero.
-func (c *clocks) medianAhead(now time.Time) time.Duration {
+// medianOffset returns how far the median of the voters' clocks is ahead of the local clock. If
+// only two clocks are known, the result is zero.
+func (c *clocks) medianOffset(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if age := now.Sub(c.votersAt); age < 0 || age >= maxVotersAge {
+	if age := now.Sub(c.votersAt); age < 0 || age >= voterCacheDuration {
 		c.voterClocks, c.votersAt = c.voterClocks[:0], now
 		for _, voter := range c.voters() {
 			c.voterClocks = append(c.voterClocks, clockOwner{voter.record.Institution, voter.record.Name})
@@ -88,12 +88,12 @@ func medianNearZero(list []time.Duration) time.Duration {
 // commonTime returns the median of the voters' clocks, which the leader sends to the other nodes.
 func (c *clocks) commonTime() commonTime {
 	now := c.now()
-	median := now.Add(c.medianAhead(now))
+	median := now.Add(c.medianOffset(now))
 	return commonTime{median, c.countCompared()}
 }
 
-// commonTime is the median of several clocks. It is zero if the leader runs an older release that
-// does not compare clocks.
+// commonTime is the median of several clocks. It is the zero value if the leader runs an older
+// release that does not compare clocks.
 type commonTime struct {
 	at     time.Time
 	clocks int // number of compared clocks
@@ -103,14 +103,14 @@ type commonTime struct {
 // and raises an alarm if it does not. requestedAt and answeredAt are the local times before and
 // after the request.
 func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredAt time.Time) bool {
-	ahead := time.Duration(0)
+	offset := time.Duration(0)
 	switch {
 	case leaderTime.at.Before(requestedAt):
-		ahead = requestedAt.Sub(leaderTime.at)
+		offset = requestedAt.Sub(leaderTime.at)
 	case leaderTime.at.After(answeredAt):
-		ahead = answeredAt.Sub(leaderTime.at)
+		offset = answeredAt.Sub(leaderTime.at)
 	}
-	if ahead.Abs() <= maxClockDifference {
+	if offset.Abs() <= maxClockDifference {
 		c.aheadNanos.Store(0)
 		if c.wrong.Swap(nil) != nil {
 			c.log.Info("this node's clock agrees with the others' again")
@@ -118,19 +118,19 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 		return true
 	}
 	relation := "ahead of"
-	if ahead < 0 {
+	if offset < 0 {
 		relation = "behind"
 	}
-	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Set it by NTP. Until then, answers carry the stale advice", ahead.Abs().Round(time.Second), relation)
+	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Set it by NTP. Until then, answers carry the stale advice", offset.Abs().Round(time.Second), relation)
 	if leaderTime.clocks == 2 {
-		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, answers carry the stale advice", ahead.Abs().Round(time.Second), relation)
+		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, answers carry the stale advice", offset.Abs().Round(time.Second), relation)
 	}
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new
 	// measurement contradicts it.
 	if previous := time.Duration(c.aheadNanos.Load()); leaderTime.clocks > 2 {
-		c.aheadNanos.Store(int64(ahead))
-	} else if (previous - ahead).Abs() > maxClockDifference {
+		c.aheadNanos.Store(int64(offset))
+	} else if (previous - offset).Abs() > maxClockDifference {
 		c.aheadNanos.Store(0)
 	}
 	if c.wrong.Swap(&err) == nil {

@@ -32,13 +32,13 @@ func TestMedianIgnoresOneWrongClock(t *testing.T) {
 		{"wrong clocks of nodes without a vote", map[string]time.Duration{"n2": 0, "n3": 0, "n4": hour, "n5": hour, "n6": hour}, []string{"n2", "n3"}, 0},
 	} {
 		c := &clocks{voters: newVoters(test.voters...)}
-		for name, ahead := range test.clocks {
-			c.record(clockOwner{"bank", name}, now.Add(ahead), now)
+		for name, offset := range test.clocks {
+			c.record(clockOwner{"bank", name}, now.Add(offset), now)
 		}
-		if got := c.medianAhead(now); got != test.want {
+		if got := c.medianOffset(now); got != test.want {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
-		if got := c.medianAhead(now.Add(time.Minute)); got != 0 {
+		if got := c.medianOffset(now.Add(time.Minute)); got != 0 {
 			t.Errorf("%s: a reading that is a minute old still counts: %v", test.name, got)
 		}
 	}

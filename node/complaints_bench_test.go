@@ -11,18 +11,18 @@ import (
 func BenchmarkDisputed(b *testing.B) {
 	node, firstListings := newNodeWithListings(b)
 	empty := risk.NewBody(nil)
-	for n, first := range firstListings {
+	for batch, first := range firstListings {
 		params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
-		for i := range min(risk.MaxItems, benchListed-n*risk.MaxItems) {
+		for i := range min(risk.MaxItems, benchListingCount-batch*risk.MaxItems) {
 			id := risk.ID{1}
-			binary.BigEndian.PutUint64(id[8:], uint64(n*risk.MaxItems+i))
+			binary.BigEndian.PutUint64(id[8:], uint64(batch*risk.MaxItems+i))
 			params.Filings = append(params.Filings, risk.Filing{Listing: risk.ListingID{Leaf: first.Leaf, Item: uint16(i)}, Complaint: id, Ground: risk.WrongFacts})
 			items, bodies = append(items, risk.Item{Op: risk.ItemSealedText, Commitment: empty.Commit()}), append(bodies, empty)
 		}
 		node.command(node.hub, params, items, bodies)
 	}
 	node.restoreFromBackup(b)
-	listed, clean := node.listedBatches(), node.batches(false)
+	listed, unlisted := node.listedBatches(), node.batches(false)
 	b.Run("hit", func(b *testing.B) { node.answerBatches(b, listed) })
-	b.Run("clean", func(b *testing.B) { node.answerBatches(b, clean) })
+	b.Run("clean", func(b *testing.B) { node.answerBatches(b, unlisted) })
 }

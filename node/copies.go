@@ -18,11 +18,11 @@ import (
 // only to the address in the node's membership record, so they cannot reach the clone. If the clone
 // were elected, the leader would be unreachable.
 //
-// So when a node claims a different address than its record, we ask the machine at the recorded
-// address whether it uses the new address too. If it does not, we reject raft messages from the new
-// address. See twice.go for clones that claim the same address.
+// So when a node claims a different address than its record, we ask the node at the recorded
+// address which raft address it uses. Unless it confirms the new address, we reject raft messages
+// from the new address. See twice.go for clones that claim the same address.
 
-// copies tracks nodes that may have been cloned and so be running twice.
+// copies tracks nodes that may be running twice because they were cloned.
 type copies struct {
 	mu            sync.Mutex
 	addressChecks map[claimedAddress]*addressCheck
@@ -45,17 +45,17 @@ type addressCheck struct {
 }
 
 const (
-	copyCheckInterval = 2 * time.Second
-	copyAlarmDuration = 30 * time.Second
-	maxAddressClaims  = 64
-	maxAddressChecks  = 8 // limits concurrent checks, since a peer can claim any address
+	cloneCheckInterval = 2 * time.Second
+	cloneAlarmDuration = 30 * time.Second
+	maxAddressClaims   = 64
+	maxAddressChecks   = 8 // limits concurrent checks, since a peer can claim any address
 )
 
 var errAddressUnverified = errors.New("it uses another address than its record has, and the node at the recorded address has not answered yet")
 
-// placementError returns an error if a peer may be a clone, in which case its raft messages are
+// cloneError returns an error if a peer may be a clone, in which case its raft messages are
 // rejected. It must not block.
-func (r *replication) placementError(peer consensus.Peer, server consensus.Server, address string) error {
+func (r *replication) cloneError(peer consensus.Peer, server consensus.Server, address string) error {
 	if server.Address != address {
 		if err := r.addressError(server.ID, address); err != nil {
 			return err
@@ -81,7 +81,7 @@ func (r *replication) addressError(server, address string) error {
 	}
 	now := time.Now()
 	check.lastMessageAt = now
-	if !check.isRunning && now.Sub(check.finishedAt) >= copyCheckInterval && c.runningChecks < maxAddressChecks {
+	if !check.isRunning && now.Sub(check.finishedAt) >= cloneCheckInterval && c.runningChecks < maxAddressChecks {
 		check.isRunning = true
 		c.runningChecks++
 		go r.checkAddress(key, check)
@@ -93,7 +93,7 @@ func (r *replication) addressError(server, address string) error {
 }
 
 func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
-	refusal := r.askRecordedAddress(key)
+	refusal := r.verifyClaimedAddress(key)
 	r.copies.mu.Lock()
 	defer r.copies.mu.Unlock()
 	r.copies.runningChecks--
@@ -104,10 +104,10 @@ func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
 	}
 }
 
-// askRecordedAddress asks the node at the recorded address for its raft address, and returns an
+// verifyClaimedAddress asks the node at the recorded address for its raft address, and returns an
 // error unless it matches the claimed address. Older releases do not report their address, so their
 // claims are accepted.
-func (r *replication) askRecordedAddress(key claimedAddress) error {
+func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	id, _, err := splitServer(key.server)
 	if err != nil {
 		return err
@@ -127,33 +127,33 @@ func (r *replication) askRecordedAddress(key claimedAddress) error {
 	if err != nil {
 		return err
 	}
-	answer, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
+	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s connects from the address %s, but its record has %s, where it does not answer. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
-	case answer.Raft == "" || answer.Raft == key.address:
+	case resp.Raft == "" || resp.Raft == key.address:
 		return nil
 	}
-	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor. The other nodes ignore it", record.Name, answer.Raft, key.address, key.address)
+	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor. The other nodes ignore it", record.Name, resp.Raft, key.address, key.address)
 }
 
 // alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address
 // and by its process id, only the address alarm is returned.
-func (c *copies) alarms() (list []string) {
+func (c *copies) alarms() (messages []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasAddressAlarm := map[risk.ID]bool{}
 	for key, check := range c.addressChecks {
-		if check.isReported && !check.isAccepted && time.Since(check.lastMessageAt) < copyAlarmDuration {
-			list = append(list, check.refusal.Error())
+		if check.isReported && !check.isAccepted && time.Since(check.lastMessageAt) < cloneAlarmDuration {
+			messages = append(messages, check.refusal.Error())
 			node, _, _ := splitServer(key.server) // cannot fail, because raft knows the server
 			hasAddressAlarm[node] = true
 		}
 	}
 	for node, history := range c.histories {
-		if history.isReported && !hasAddressAlarm[node] && time.Since(history.provenAt) < copyAlarmDuration {
-			list = append(list, history.duplicate.Error())
+		if history.isReported && !hasAddressAlarm[node] && time.Since(history.provenAt) < cloneAlarmDuration {
+			messages = append(messages, history.duplicate.Error())
 		}
 	}
-	return list
+	return messages
 }

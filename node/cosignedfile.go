@@ -14,8 +14,8 @@ import (
 )
 
 // A checkpoint is a signed statement of the size and root hash of a node's ledger. Other nodes
-// confirm it by cosigning it. Recovery from the loss of all voters requires this confirmation (see
-// lackeddata.go), but by then no other node may be left to sign. So each node saves its latest
+// confirm it by cosigning it. Restoring the network after all voters are lost requires a cosigned
+// checkpoint, but by then no other node may be left to sign one. So each node saves its latest
 // cosigned checkpoint to disk.
 
 // cosignedInterval is the minimum interval between writes of the file.
@@ -45,10 +45,10 @@ func (c *checkpoints) saveCosigned(head *signedHead) error {
 	return nil
 }
 
-// savedLines returns the signature lines of other institutions from the saved file, provided that
-// the file contains the given checkpoint. It verifies each signature against the signer's
-// registered key.
-func (c *checkpoints) savedLines(checkpoint ledger.Checkpoint) (map[risk.ID]cosignerLine, error) {
+// loadSavedSignatures returns the signature lines of other institutions from the saved file,
+// provided that the file contains the given checkpoint. It verifies each signature against the
+// signer's registered key.
+func (c *checkpoints) loadSavedSignatures(checkpoint ledger.Checkpoint) (map[risk.ID]cosignerLine, error) {
 	lines := map[risk.ID]cosignerLine{}
 	text, err := os.ReadFile(c.cosignedPath())
 	if errors.Is(err, os.ErrNotExist) {

@@ -22,10 +22,10 @@ func (m *Member) restart(state *testNode) *Member {
 }
 
 func TestCosignaturesSurviveARestart(t *testing.T) {
-	crowd := NewCrowd(t, 3, 3)
-	member := crowd.Members[0]
-	crowd.Round(time.Second)
-	restarted := member.restart(crowd.testNode)
+	cluster := NewFakeCluster(t, 3, 3)
+	member := cluster.Members[0]
+	cluster.Round(time.Second)
+	restarted := member.restart(cluster.testNode)
 	if err := restarted.runRound(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestCosignaturesSurviveARestart(t *testing.T) {
 		if err := os.WriteFile(member.cosignedPath(), damaged, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		restarted := member.restart(crowd.testNode)
+		restarted := member.restart(cluster.testNode)
 		if err := restarted.runRound(t.Context()); err != nil {
 			t.Errorf("with %s: %v", name, err)
 		}

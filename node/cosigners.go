@@ -10,16 +10,16 @@ import (
 )
 
 // In each round, a node asks other nodes to cosign its latest checkpoint, which is the size and
-// root hash of its ledger. Cosignatures serve to prove later that a leader gave a command a false
-// timestamp. Those of two other institutions are enough for this, so a node asks only a few peers
-// per round, even in a large network.
+// root hash of its ledger. If a leader gives a command a false timestamp, cosignatures from two
+// other institutions are enough to prove it. So a node asks only a few peers per round, even in a
+// large network.
 const (
-	// maxAskedInTurn is the number of peers asked per round. Peers are chosen round-robin in id
+	// maxPeersPerRound is the number of peers asked per round. Peers are chosen round-robin in id
 	// order, starting after the asking node, so the load is spread evenly.
-	maxAskedInTurn = 8
-	// maxAskedVoters is the number of additional voters that a voter asks per round. Non-voters ask
-	// no additional voters, so the load on voters does not grow with the network.
-	maxAskedVoters = 8
+	maxPeersPerRound = 8
+	// maxVotersPerRound is the number of additional voters that a voter asks per round. Non-voters
+	// ask no additional voters, so the load on voters does not grow with the network.
+	maxVotersPerRound = 8
 	// maxServedCosigners is the maximum number of cosignatures in a served checkpoint. The common
 	// parser, golang.org/x/mod/sumdb/note, accepts at most 100 signatures, and this limit leaves
 	// room for third parties to add theirs.
@@ -36,13 +36,13 @@ func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.P
 	}
 	voters := filterVoters(ring)
 	if slices.ContainsFunc(voters, func(r *risk.PutNode) bool { return r.Node == c.id }) {
-		cosigners = nextInRing(last, c.withoutAsked(nil, voters), maxAskedVoters)
+		cosigners = nextInRing(last, c.remainingCandidates(nil, voters), maxVotersPerRound)
 	}
-	inTurn := nextInRing(last, c.withoutAsked(cosigners, ring), maxAskedInTurn)
-	if len(inTurn) > 0 {
-		c.lastAsked = inTurn[len(inTurn)-1].Node
+	peers := nextInRing(last, c.remainingCandidates(cosigners, ring), maxPeersPerRound)
+	if len(peers) > 0 {
+		c.lastAsked = peers[len(peers)-1].Node
 	}
-	return append(cosigners, inTurn...)
+	return append(cosigners, peers...)
 }
 
 // nextInRing returns up to limit nodes that follow last in id order, wrapping around at the end.
@@ -58,10 +58,10 @@ func filterVoters(nodes []*risk.PutNode) []*risk.PutNode {
 	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Suffrage != risk.Voter })
 }
 
-// withoutAsked returns a copy of nodes without this node and without the cosigners already
+// remainingCandidates returns a copy of nodes that excludes this node and the nodes already
 // selected.
-func (c *checkpoints) withoutAsked(cosigners, nodes []*risk.PutNode) []*risk.PutNode {
-	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Node == c.id || slices.Contains(cosigners, r) })
+func (c *checkpoints) remainingCandidates(selected, nodes []*risk.PutNode) []*risk.PutNode {
+	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Node == c.id || slices.Contains(selected, r) })
 }
 
 // hasConflict reports whether any reply shows a ledger that differs from this node's. If so, the

@@ -21,7 +21,7 @@ import (
 // cosigners.
 func (m *Member) verifyCheckpoint(t *testing.T) (cosigners []string) {
 	t.Helper()
-	key, err := ledger.NewVerifier(crowdOrigin, m.Record.LogKey.Bytes[:])
+	key, err := ledger.NewVerifier(fakeClusterOrigin, m.Record.LogKey.Bytes[:])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,21 +40,21 @@ func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
 	for _, nodes := range []int{10, 100, 300} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			const rounds, voters = 3, 5
-			crowd := NewCrowd(t, nodes, voters)
+			cluster := NewFakeCluster(t, nodes, voters)
 			for range rounds {
-				crowd.AddLeaf(crowd.Members[0], crowd.Now())
-				crowd.Round(time.Second)
+				cluster.AddLeaf(cluster.Members[0], cluster.Now())
+				cluster.Round(time.Second)
 			}
 			var maxMade, maxReceived, total int64
-			for _, m := range crowd.Members {
-				if cosigners := m.verifyCheckpoint(t); len(cosigners) < min(nodes, maxAskedInTurn) {
-					t.Errorf("%s has %d cosignatures", m.Record.Name, len(cosigners))
+			for _, m := range cluster.Members {
+				if cosigners := m.verifyCheckpoint(t); len(cosigners) < min(nodes, maxPeersPerRound) {
+					t.Errorf("%s: got only %d cosignatures", m.Record.Name, len(cosigners))
 				}
 				maxMade, maxReceived, total = max(maxMade, m.Made.Load()), max(maxReceived, m.Received.Load()), total+m.Made.Load()
 			}
 			t.Logf("calls per node and round with %d nodes: on average %.1f, at most %.1f made and %.1f received",
 				nodes, float64(total)/float64(nodes*rounds), float64(maxMade)/rounds, float64(maxReceived)/rounds)
-			if maxMade > rounds*(maxAskedInTurn+voters-1) || maxReceived > 2*rounds*(maxAskedInTurn+voters-1) {
+			if maxMade > rounds*(maxPeersPerRound+voters-1) || maxReceived > 2*rounds*(maxPeersPerRound+voters-1) {
 				t.Errorf("in %d rounds, a node made %d calls and a node received %d calls", rounds, maxMade, maxReceived)
 			}
 		})
@@ -63,13 +63,13 @@ func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
 
 // Without new commands, the checkpoint stays the same, and eventually every node cosigns it. The
 // node must not serve all of the signatures, because parsers accept at most 100.
-func TestCheckpointLimitsItsSignatures(t *testing.T) {
+func TestCheckpointSignatureLimit(t *testing.T) {
 	t.Parallel()
-	crowd := NewCrowd(t, 120, 3)
-	member := crowd.Members[7]
+	cluster := NewFakeCluster(t, 120, 3)
+	member := cluster.Members[7]
 	cosigned := map[risk.ID]bool{}
 	for range 20 {
-		crowd.at = crowd.at.Add(recosignAfter + time.Second)
+		cluster.at = cluster.at.Add(recosignAfter + time.Second)
 		if err := member.runRound(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -78,11 +78,11 @@ func TestCheckpointLimitsItsSignatures(t *testing.T) {
 		}
 		member.verifyCheckpoint(t)
 	}
-	if len(cosigned) != len(crowd.Members) {
-		t.Errorf("in %d rounds, %d of %d nodes have cosigned", 20, len(cosigned), len(crowd.Members))
+	if len(cosigned) != len(cluster.Members) {
+		t.Errorf("in %d rounds, %d of %d nodes have cosigned", 20, len(cosigned), len(cluster.Members))
 	}
-	if cosigners := member.verifyCheckpoint(t); len(cosigners) != 1+maxServedCosigners || !slices.Contains(cosigners, peerledger.CosignerName(crowdOrigin, member.id)) {
-		t.Errorf("%d cosigned: %v", len(cosigners), cosigners)
+	if cosigners := member.verifyCheckpoint(t); len(cosigners) != 1+maxServedCosigners || !slices.Contains(cosigners, peerledger.CosignerName(fakeClusterOrigin, member.id)) {
+		t.Errorf("got %d cosigners %v, want this node and maxServedCosigners others", len(cosigners), cosigners)
 	}
 }
 
@@ -111,8 +111,7 @@ func TestSelectedCosignaturesCoverAllInstitutions(t *testing.T) {
 	}
 }
 
-// Cosigners are asked round-robin.
-func TestCosignersAreAskedInTurn(t *testing.T) {
+func TestCosignersAreChosenRoundRobin(t *testing.T) {
 	var records []*risk.PutNode
 	for i := range 50 {
 		records = append(records, &risk.PutNode{Node: risk.ID{byte(i * 5), 1}, Suffrage: risk.NonVoter})
@@ -126,7 +125,7 @@ func TestCosignersAreAskedInTurn(t *testing.T) {
 	}
 	for i, id := range order {
 		if id == c.id || i >= 49 && id != order[i-49] {
-			t.Fatalf("request %d goes to %s", i, id)
+			t.Fatalf("request %d goes to %s, which breaks the round-robin order", i, id)
 		}
 	}
 	// The order is stable when one node leaves and another joins.
@@ -138,27 +137,27 @@ func TestCosignersAreAskedInTurn(t *testing.T) {
 	}
 }
 
-// In each round, a voter asks maxAskedVoters other voters first, and then other nodes.
+// In each round, a voter asks maxVotersPerRound other voters first, and then other nodes.
 func TestVotersAlsoAskOtherVoters(t *testing.T) {
 	var records []*risk.PutNode
 	for i := range 40 {
 		records = append(records, &risk.PutNode{Node: risk.ID{byte(i), 1}, Suffrage: []risk.Suffrage{risk.Voter, risk.NonVoter}[i%2]})
 	}
 	c := &checkpoints{base: &base{id: records[0].Node}}
-	asked := map[risk.ID]bool{}
+	selected := map[risk.ID]bool{}
 	for range 19 {
 		cosigners := c.cosignersToAsk(records)
-		if len(cosigners) != maxAskedVoters+maxAskedInTurn {
-			t.Fatalf("got %d cosigners, want maxAskedVoters+maxAskedInTurn", len(cosigners))
+		if len(cosigners) != maxVotersPerRound+maxPeersPerRound {
+			t.Fatalf("got %d cosigners, want maxVotersPerRound+maxPeersPerRound", len(cosigners))
 		}
 		for i, r := range cosigners {
-			if asked[r.Node] = true; i < maxAskedVoters && r.Suffrage != risk.Voter {
-				t.Errorf("%s has no vote", r.Node)
+			if selected[r.Node] = true; i < maxVotersPerRound && r.Suffrage != risk.Voter {
+				t.Errorf("got non-voter %s, want a voter", r.Node)
 			}
 		}
 	}
-	if len(asked) != len(records)-1 {
-		t.Errorf("%d of %d were asked", len(asked), len(records)-1)
+	if len(selected) != len(records)-1 {
+		t.Errorf("got %d distinct cosigners, want %d", len(selected), len(records)-1)
 	}
 }
 
@@ -171,25 +170,25 @@ func TestDivergedNodesStopSigning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const voters = 5
-			crowd, otherHistory := NewCrowd(t, 60, voters), NewCrowd(t, 60, voters)
-			if crowd.ID() != otherHistory.ID() {
-				t.Fatal("the two crowds have different network ids")
+			cluster, fork := NewFakeCluster(t, 60, voters), NewFakeCluster(t, 60, voters)
+			if cluster.ID() != fork.ID() {
+				t.Fatal("the two clusters have different network ids")
 			}
-			crowd.AddLeaf(crowd.Members[0], crowd.Now())
-			otherHistory.AddLeaf(crowd.Members[1], crowd.Now()) // a different proposer
-			diverged := crowd.Members[voters:][:test.diverged]
+			cluster.AddLeaf(cluster.Members[0], cluster.Now())
+			fork.AddLeaf(cluster.Members[1], cluster.Now()) // a different proposer
+			diverged := cluster.Members[voters:][:test.diverged]
 			for _, m := range diverged {
-				m.useStateOf(otherHistory.testNode)
+				m.useStateOf(fork.testNode)
 			}
 			for range test.rounds {
-				crowd.Round(recosignAfter + time.Second)
+				cluster.Round(recosignAfter + time.Second)
 			}
-			for _, m := range crowd.Members {
+			for _, m := range cluster.Members {
 				if stopped := m.diverged.Load() != nil; stopped != slices.Contains(diverged, m) {
-					t.Errorf("%s has stopped: %v", m.Record.Name, stopped)
+					t.Errorf("%s: got stopped = %v, want the opposite", m.Record.Name, stopped)
 				}
-				if made := m.Made.Load(); made > int64(test.rounds*(maxAskedInTurn+voters)) {
-					t.Errorf("%s asked %d times", m.Record.Name, made)
+				if calls := m.Made.Load(); calls > int64(test.rounds*(maxPeersPerRound+voters)) {
+					t.Errorf("%s made too many calls: %d", m.Record.Name, calls)
 				}
 			}
 		})
@@ -198,17 +197,17 @@ func TestDivergedNodesStopSigning(t *testing.T) {
 
 // A response that contains 100 copies of a signature is ignored.
 func TestRepeatedCosignatureIsIgnored(t *testing.T) {
-	crowd := NewCrowd(t, 3, 3)
-	m := crowd.Members[0]
+	cluster := NewFakeCluster(t, 3, 3)
+	m := cluster.Members[0]
 	originalAsk := m.ask
 	m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
-		answer, err := originalAsk(ctx, record, note)
-		if err == nil && record.Node == crowd.Members[1].id {
-			answer.Line += strings.Repeat(answer.Line, 99)
+		resp, err := originalAsk(ctx, record, note)
+		if err == nil && record.Node == cluster.Members[1].id {
+			resp.Line += strings.Repeat(resp.Line, 99)
 		}
-		return answer, err
+		return resp, err
 	}
-	crowd.Round(time.Second)
+	cluster.Round(time.Second)
 	if cosigners := m.verifyCheckpoint(t); len(cosigners) != 2 {
 		t.Errorf("got cosigners %v, want 2", cosigners)
 	}
@@ -216,15 +215,15 @@ func TestRepeatedCosignatureIsIgnored(t *testing.T) {
 
 // A checkpoint request waits for a cosigner that is briefly busy, but not for a cosigner that is
 // down.
-func TestCheckpointWaitsForABusyCosigner(t *testing.T) {
+func TestCheckpointWaitsForBusyCosigner(t *testing.T) {
 	for name, test := range map[string]struct{ refusals, cosigners int }{"busy for one round": {1, 3}, "down": {1 << 30, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				crowd := NewCrowd(t, 3, 3)
-				m := crowd.Members[0]
+				cluster := NewFakeCluster(t, 3, 3)
+				m := cluster.Members[0]
 				originalAsk, refused := m.ask, 0
 				m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
-					if record.Node == crowd.Members[1].id && refused < test.refusals {
+					if record.Node == cluster.Members[1].id && refused < test.refusals {
 						refused++
 						return nil, fmt.Errorf("%s is busy", record.Name)
 					}
@@ -241,7 +240,7 @@ func TestCheckpointWaitsForABusyCosigner(t *testing.T) {
 					t.Error(err)
 				}
 				if head == nil || len(head.lines) != test.cosigners || duration >= checkpointPatience {
-					t.Errorf("after %s: %+v", duration, head)
+					t.Errorf("got unexpected checkpoint after %s: %+v", duration, head)
 				}
 			})
 		})

@@ -22,15 +22,15 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Crowd simulates many nodes, each from a different institution. They share the data and clock of
-// one testNode. Like real nodes, they cosign each other's ledger checkpoints, but through direct
-// calls instead of a network.
-type Crowd struct {
+// FakeCluster simulates many nodes, each from a different institution. They share the data and
+// clock of one testNode. Like real nodes, they cosign each other's ledger checkpoints, but through
+// direct calls instead of a network.
+type FakeCluster struct {
 	*testNode
 	Members []*Member
 }
 
-// Member is one node of a Crowd.
+// Member is one node of a FakeCluster.
 type Member struct {
 	*checkpoints
 	Record   *risk.PutNode
@@ -38,11 +38,12 @@ type Member struct {
 	Received atomic.Int64 // cosignature requests received
 }
 
-// NewCrowd returns a Crowd of the given size, whose first members are voters. Each member starts
-// its round-robin over cosigners at a random position, as if the nodes had different uptimes.
-func NewCrowd(t testing.TB, nodes, voters int) *Crowd {
+// NewFakeCluster returns a FakeCluster of the given size, whose first members are voters. Each
+// member starts its round-robin over cosigners at a random position, as if the nodes had different
+// uptimes.
+func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 	t.Helper()
-	c := &Crowd{testNode: newTestNode(t)}
+	c := &FakeCluster{testNode: newTestNode(t)}
 	rng := rand.New(rand.NewPCG(1, uint64(nodes)))
 	for i := range nodes {
 		var seed [ed25519.SeedSize]byte
@@ -71,37 +72,37 @@ func NewCrowd(t testing.TB, nodes, voters int) *Crowd {
 	return c
 }
 
-// useStateOf makes m use the store and checker of state.
-func (m *Member) useStateOf(state *testNode) {
-	m.store, m.checker = state.store, state.checker
-	m.recovery.anchor = &anchor{dir: m.cfg.Data, last: ledger.Anchor{Network: risk.Hash(state.net), Node: m.id}}
-	if err := m.recovery.useState(state.store); err != nil {
+// useStateOf makes m use the store and checker of node.
+func (m *Member) useStateOf(node *testNode) {
+	m.store, m.checker = node.store, node.checker
+	m.recovery.anchor = &anchor{dir: m.cfg.Data, last: ledger.Anchor{Network: risk.Hash(node.net), Node: m.id}}
+	if err := m.recovery.useState(node.store); err != nil {
 		panic(err)
 	}
 }
 
-func (c *Crowd) ask(ctx context.Context, caller *Member, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+func (c *FakeCluster) ask(ctx context.Context, caller *Member, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
 	for _, m := range c.Members {
 		if m.id == callee.Node {
 			caller.Made.Add(1)
 			m.Received.Add(1)
-			return m.cosign(ctx, caller.Record, crowdOrigin, note)
+			return m.cosign(ctx, caller.Record, fakeClusterOrigin, note)
 		}
 	}
-	return nil, fmt.Errorf("no node is %s", callee.Name)
+	return nil, fmt.Errorf("unknown node %s", callee.Name)
 }
 
-// crowdOrigin is the name of the crowd's ledger.
-const crowdOrigin = "net.example/log"
+// fakeClusterOrigin is the name of the cluster's ledger.
+const fakeClusterOrigin = "net.example/log"
 
 // Origin returns the name of the ledger.
-func (c *Crowd) Origin() string { return crowdOrigin }
+func (c *FakeCluster) Origin() string { return fakeClusterOrigin }
 
 // ID returns the id of the network.
-func (c *Crowd) ID() risk.Hash { return c.net }
+func (c *FakeCluster) ID() risk.Hash { return c.net }
 
 // AddLeaf appends a command to the ledger, with the given proposer and timestamp.
-func (c *Crowd) AddLeaf(proposer *Member, at time.Time) {
+func (c *FakeCluster) AddLeaf(proposer *Member, at time.Time) {
 	c.t.Helper()
 	key := ed25519.NewKeyFromSeed(binary.BigEndian.AppendUint64(make([]byte, 24), c.index+1))
 	signed, entry := c.sign(c.hub, &risk.AddKey{Reporter: c.bank.id, Key: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}}, nil, nil)
@@ -112,7 +113,7 @@ func (c *Crowd) AddLeaf(proposer *Member, at time.Time) {
 }
 
 // Round advances the clock and makes every node renew its checkpoint.
-func (c *Crowd) Round(duration time.Duration) {
+func (c *FakeCluster) Round(duration time.Duration) {
 	c.t.Helper()
 	c.at = c.at.Add(duration)
 	var group errgroup.Group
@@ -126,19 +127,19 @@ func (c *Crowd) Round(duration time.Duration) {
 }
 
 // Now returns the time of the shared clock.
-func (c *Crowd) Now() time.Time { return c.at }
+func (c *FakeCluster) Now() time.Time { return c.at }
 
 // Checkpoint returns the checkpoint that the node serves.
 func (m *Member) Checkpoint() []byte { return m.newest.Load().text() }
 
 // Ledgers serves each node's ledger over HTTP, under the path /NODE-NAME/.
-func (c *Crowd) Ledgers() http.Handler {
+func (c *FakeCluster) Ledgers() http.Handler {
 	mux := http.NewServeMux()
 	for _, m := range c.Members {
 		ledger := &routes{mux: http.NewServeMux()}
-		served := &ledgerhttp.Server{Env: &env.Env{Log: m.log}, State: m.store, Checkpoint: m.freshText,
+		server := &ledgerhttp.Server{Env: &env.Env{Log: m.log}, State: m.store, Checkpoint: m.freshText,
 			Head: func() risk.Head { return m.checker.Load().Head }}
-		served.Register(ledger)
+		server.Register(ledger)
 		mux.Handle("/"+m.Record.Name+"/", http.StripPrefix("/"+m.Record.Name, ledger.mux))
 	}
 	return mux

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/docs"
 )
 
-// panel is one panel of the Grafana dashboard in monitoring/dashboard.json. If a label list in one
-// of its queries is empty or ends in a comma, selectedNodes is appended to that list.
+// panel is one panel of the Grafana dashboard in monitoring/dashboard.json. In its queries, a label
+// selector that is empty or ends in a comma is completed with selectedNodes.
 type panel struct {
 	kind, title, unit string // kind "name" shows only the legend
 	width             int    // number of columns; a row has 24

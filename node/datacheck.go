@@ -19,9 +19,9 @@ import (
 // stored both in the data directory and in the anchor. The anchor is a separate directory that also
 // records the node's last log position.
 //
-// At startup, decideStart compares the two numbers, compareWithAnchor compares the log position
-// with the anchor, and compareWithPeer compares it with the position that peers last saw. If any
-// comparison fails, the data is untrusted.
+// At startup, the node compares the two numbers. It then compares its log position with the one in
+// the anchor, and with the one that its peers last saw. If any comparison fails, the data is
+// untrusted.
 
 // untrustedError explains why a node must not use its data. The node discards the data and begins a
 // new incarnation, but only once its peers have everything that it had.
@@ -40,31 +40,31 @@ type startPlan struct {
 	reason     string
 }
 
-// decideStart decides how to start, given the incarnations recorded in the anchor (anchored) and in
-// the data directory (stored). Either is nil if its file does not exist. decideStart calls next to
+// decideStart decides how to start, given the incarnations recorded in the anchor and in the data
+// directory. A nil incarnation means that its file does not exist. decideStart calls next to
 // allocate a new incarnation number.
-func decideStart(anchored, stored *incarnation, hasData, anchorEmpty bool, next func(after uint64) uint64) (startPlan, error) {
+func decideStart(inAnchor, inData *incarnation, hasData, anchorEmpty bool, next func(after uint64) uint64) (startPlan, error) {
 	switch {
-	case anchored == nil && stored == nil && !hasData:
+	case inAnchor == nil && inData == nil && !hasData:
 		return startPlan{number: next(0), startEmpty: true}, nil
-	case anchored == nil && !hasData:
-		return startPlan{number: next(stored.Number), startEmpty: true, reason: "the anchor is missing"}, nil
-	case anchored == nil:
+	case inAnchor == nil && !hasData:
+		return startPlan{number: next(inData.Number), startEmpty: true, reason: "the anchor is missing"}, nil
+	case inAnchor == nil:
 		return startPlan{number: next(0)}, &untrustedError{reason: "the anchor is missing, so it may be a copy or a backup"}
 	case !hasData && anchorEmpty:
-		return startPlan{number: anchored.Number, startEmpty: true}, nil
+		return startPlan{number: inAnchor.Number, startEmpty: true}, nil
 	case !hasData:
-		return startPlan{number: next(anchored.Number), startEmpty: true, reason: "the data is missing, and the anchor shows that there was some"}, nil
-	case stored == nil:
-		return startPlan{number: anchored.Number}, &untrustedError{reason: "it does not record which node it belongs to"}
-	case stored.Number < anchored.Number && anchorEmpty:
-		return startPlan{number: anchored.Number, startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
-	case stored.Number < anchored.Number:
-		return startPlan{number: next(anchored.Number), startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
-	case stored.Number > anchored.Number:
-		return startPlan{number: stored.Number}, &untrustedError{reason: "the anchor is older than the data", knownNumber: stored.Number}
+		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is missing, and the anchor shows that there was some"}, nil
+	case inData == nil:
+		return startPlan{number: inAnchor.Number}, &untrustedError{reason: "it does not record which node it belongs to"}
+	case inData.Number < inAnchor.Number && anchorEmpty:
+		return startPlan{number: inAnchor.Number, startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
+	case inData.Number < inAnchor.Number:
+		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
+	case inData.Number > inAnchor.Number:
+		return startPlan{number: inData.Number}, &untrustedError{reason: "the anchor is older than the data", knownNumber: inData.Number}
 	}
-	return startPlan{number: stored.Number}, nil
+	return startPlan{number: inData.Number}, nil
 }
 
 // openIdentity reads the anchor and the incarnation files. It begins a new incarnation if the node
@@ -73,13 +73,13 @@ func (r *recovery) openIdentity() error {
 	if err := finishRejoin(&r.cfg, r.log); err != nil {
 		return err
 	}
-	anchored, err := r.readOwnIncarnation("anchor", r.cfg.Anchor)
-	stored, storedErr := r.readOwnIncarnation("data", r.cfg.Data)
-	if err := errors.Join(err, storedErr); err != nil {
+	inAnchor, err := r.readOwnIncarnation("anchor", r.cfg.Anchor)
+	inData, dataErr := r.readOwnIncarnation("data", r.cfg.Data)
+	if err := errors.Join(err, dataErr); err != nil {
 		return err
 	}
-	if anchored != nil {
-		r.self.Number = anchored.Number
+	if inAnchor != nil {
+		r.self.Number = inAnchor.Number
 	}
 	if r.anchor, err = openAnchor(r.cfg.Anchor, r.self); err != nil {
 		return &untrustedError{reason: err.Error()}
@@ -91,7 +91,7 @@ func (r *recovery) openIdentity() error {
 	if err != nil {
 		return err
 	}
-	plan, err := decideStart(anchored, stored, hasData, r.anchor.isEmpty(), func(after uint64) uint64 { return nextNumber(after, r.now()) })
+	plan, err := decideStart(inAnchor, inData, hasData, r.anchor.isEmpty(), func(after uint64) uint64 { return nextNumber(after, r.now()) })
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (r *recovery) openIdentity() error {
 		return nil
 	}
 	r.anchor.reset(r.self)
-	if anchored == nil && stored == nil && len(r.founding.commands) > 0 {
+	if inAnchor == nil && inData == nil && len(r.founding.commands) > 0 {
 		if err := r.setFounder(!r.wasFounded()); err != nil {
 			return err
 		}
@@ -154,8 +154,8 @@ func dirHasData(dataPath string) (bool, error) {
 func (r *recovery) untrustedFile() string { return filepath.Join(r.cfg.Data, "doubt") }
 
 const (
-	asidePrefix = "aside-"
-	maxAside    = 2
+	asidePrefix  = "aside-"
+	maxSavedDirs = 2
 )
 
 // newIncarnation begins a new incarnation. It writes the number to the anchor, moves the old data
@@ -183,7 +183,7 @@ func newIncarnation(cfg *Config, self incarnation) error {
 }
 
 // putAside moves the current data into a separate directory for later inspection. It keeps at most
-// maxAside such directories, and deletes the oldest.
+// maxSavedDirs such directories, and deletes the oldest.
 func putAside(dataPath string, number uint64) error {
 	hasData, err := dirHasData(dataPath)
 	if err != nil || !hasData {
@@ -200,7 +200,7 @@ func putAside(dataPath string, number uint64) error {
 		}
 	}
 	slices.Sort(oldDirs) // numeric order, because the numbers are zero-padded
-	for len(oldDirs) >= maxAside {
+	for len(oldDirs) >= maxSavedDirs {
 		if err := os.RemoveAll(filepath.Join(dataPath, oldDirs[0])); err != nil {
 			return err
 		}

@@ -67,15 +67,15 @@ func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
 		err := compareWithAnchor(anchored, tc.logEnd, 30)
 		untrusted, isUntrusted := asUntrusted(err)
 		if isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
-			t.Errorf("%s: untrusted %v, want %v", name, err, tc.wantUntrusted)
+			t.Errorf("%s: got error %v, want untrusted = %v", name, err, tc.wantUntrusted)
 		}
 		if isUntrusted && untrusted.requiredLeaves != 40 {
-			t.Errorf("%s: the other nodes need %d leaves, want 40", name, untrusted.requiredLeaves)
+			t.Errorf("%s: got requiredLeaves %d, want 40", name, untrusted.requiredLeaves)
 		}
 	}
 }
 
-func TestServerIDHasNodeAndIncarnation(t *testing.T) {
+func TestServerIDRoundTrip(t *testing.T) {
 	id := risk.ID{0xab}
 	for _, number := range []uint64{1, 2, 77} {
 		node, got, err := splitServer(serverID(id, number))
@@ -109,11 +109,11 @@ func TestDamagedIncarnationFileIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnchorNeverGoesBack(t *testing.T) {
+func TestAnchorIsMonotonic(t *testing.T) {
 	dir := t.TempDir()
 	a, err := openAnchor(dir, *testIncarnation(1))
 	if err != nil || !a.isEmpty() {
-		t.Fatalf("the anchor of a new node is %v, %v", a, err)
+		t.Fatalf("got %v, %v; want an empty anchor", a, err)
 	}
 	for _, step := range []struct{ size, index, term uint64 }{{10, 12, 1}, {8, 11, 3}, {20, 25, 2}, {0, 0, 4}} {
 		if err := a.raise(step.size, ledger.Hash{byte(step.size)}, step.index, step.term); err != nil {
@@ -183,16 +183,16 @@ func TestNewIncarnationPutsOldDataAside(t *testing.T) {
 		}
 	}
 	savedDirs, _ := filepath.Glob(filepath.Join(cfg.Data, asidePrefix+"*"))
-	if len(savedDirs) != maxAside {
-		t.Fatalf("the old data is in %v, want %d directories", savedDirs, maxAside)
+	if len(savedDirs) != maxSavedDirs {
+		t.Fatalf("the old data is in %v, want %d directories", savedDirs, maxSavedDirs)
 	}
 	text, err := os.ReadFile(filepath.Join(savedDirs[len(savedDirs)-1], "state", "file"))
 	if err != nil || string(text) != "4" {
-		t.Errorf("the newest directory with old data has the file %q, %v", text, err)
+		t.Errorf("newest saved directory: got content %q, %v; want 4", text, err)
 	}
 	stored, err := readIncarnation(cfg.Data)
 	if err != nil || stored.Number != 5 {
-		t.Errorf("the data directory has the incarnation %+v, %v", stored, err)
+		t.Errorf("got incarnation %+v, %v; want number 5", stored, err)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestNextIncarnationIsNeverReused(t *testing.T) {
 	}
 	next, err := nextIncarnation(cfg)
 	if err != nil || next.Number < 7 {
-		t.Errorf("the next incarnation is %+v, %v", next, err)
+		t.Errorf("got incarnation %+v, %v; want a number of at least 7", next, err)
 	}
 	last := next.Number
 	if err := testIncarnation(last + 1<<40).write(cfg.Anchor); err != nil {

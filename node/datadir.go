@@ -57,13 +57,13 @@ func (d *dataDir) missingError() error {
 	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Mount it again, or leave it empty, and start the node: the others rebuild it", d.path)
 }
 
-// missingDataSeconds is how long a node keeps running after losing its data directory. The delay
-// lets another node become leader, and lets this node tell its peers why it is stopping.
-const missingDataSeconds = 4
+// missingDataGraceSeconds is how long a node keeps running after losing its data directory. The
+// delay lets another node become leader, and lets this node tell its peers why it is stopping.
+const missingDataGraceSeconds = 4
 
-// maxCloseTime is the timeout for closing the store. Without it, badger would retry forever on a
-// disk that refuses new files.
-const maxCloseTime = 30 * time.Second
+// closeStoreTimeout is the timeout for closing the store. Without it, badger would retry forever on
+// a disk that refuses new files.
+const closeStoreTimeout = 30 * time.Second
 
 // closeStore closes the store. If the last changes cannot be flushed, the next start replays them
 // from the raft log.
@@ -73,7 +73,7 @@ func closeStore(s *store.Store) error {
 	select {
 	case err := <-closed:
 		return err
-	case <-time.After(maxCloseTime):
-		return fmt.Errorf("%w: the state could not be written within %s; check the disk, then start again", consensus.ErrDisk, maxCloseTime)
+	case <-time.After(closeStoreTimeout):
+		return fmt.Errorf("%w: the state could not be written within %s; check the disk, then start again", consensus.ErrDisk, closeStoreTimeout)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // An answer to the node's own institution must carry an id, so that it can be looked up months
 // later. Every answer must carry a response code for payment hosts.
-func TestAnswerHasItsIDAndResponseCode(t *testing.T) {
+func TestAnswerHasIDAndResponseCode(t *testing.T) {
 	node := newTestNode(t)
 	node.cfg.ResponseCodes = DefaultConfig().ResponseCodes
 	node.creds = &Credentials{Identity: identity.Identity{Institution: "acme"}}
@@ -32,14 +32,14 @@ func TestAnswerHasItsIDAndResponseCode(t *testing.T) {
 		t.Errorf("id %q of %s: %v", answer.DecisionId, time.UnixMilli(id.Time()), err)
 	}
 	if answer.Advice != "allow" || answer.ResponseCode != "00" {
-		t.Errorf("got advice %s, response code %q", answer.Advice, answer.ResponseCode)
+		t.Errorf("got advice %s, response code %q; want allow, 00", answer.Advice, answer.ResponseCode)
 	}
 	if other := check("bank"); other.DecisionId != "" || other.ResponseCode != "00" {
 		t.Errorf("another institution got the id %q and the code %q", other.DecisionId, other.ResponseCode)
 	}
 	node.checker.SetFresh(node.at.Add(-time.Hour))
 	if stale := check("acme"); stale.Advice != "step_up" || stale.ResponseCode != "01" {
-		t.Errorf("got advice %s, response code %q", stale.Advice, stale.ResponseCode)
+		t.Errorf("got advice %s, response code %q; want step_up, 01", stale.Advice, stale.ResponseCode)
 	}
 }
 

@@ -121,7 +121,7 @@ func (n *Node) watchDisk(ctx context.Context) error {
 		if missing++; n.disk.missingData.Load() == nil {
 			missing = 0
 		}
-		if missing >= missingDataSeconds && n.replication.othersLead() {
+		if missing >= missingDataGraceSeconds && n.replication.isOtherNodeLeader() {
 			return fmt.Errorf("this node stops: %w", *n.disk.missingData.Load())
 		}
 		if !env.Pause(ctx, diskInterval) {

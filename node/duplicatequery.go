@@ -18,9 +18,9 @@ import (
 // its id.
 
 // sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm
-// if so. Each response contains a reading of the peer's logical clock, called a moment (see
-// nextMoment), which is saved in moments. The next request to that peer echoes the moment, which
-// proves that this process was still alive after it.
+// if so. Each response contains a reading of the peer's logical clock, called a moment. moments
+// holds the last one from each peer. The next request echoes it, to prove that this process was
+// still alive after that moment.
 func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -36,14 +36,14 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddre
 			if err != nil {
 				return
 			}
-			answer, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, request)
+			resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, request)
 			if err != nil {
 				return
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if moments[address] = answer.Moment; answer.Twice != "" {
-				duplicateErr = errors.New(answer.Twice)
+			if moments[address] = resp.Moment; resp.Twice != "" {
+				duplicateErr = errors.New(resp.Twice)
 			}
 		})
 	}
@@ -55,7 +55,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddre
 }
 
 // answerDuplicateQuery handles a request from sendDuplicateQuery.
-func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeStatusRequest, answer *apiv1.NodeStatusResponse) {
+func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeStatusRequest, resp *apiv1.NodeStatusResponse) {
 	grpcPeer, ok := peer.FromContext(ctx)
 	nodeIdentity, callerProcess := callerOf(ctx), parseProcess(req.Process)
 	if !ok || nodeIdentity.Role != RoleNode || callerProcess == (process{}) {
@@ -72,7 +72,7 @@ func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeS
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if history := c.historyOf(record.Node); isDuplicate && history.duplicate != nil {
-		answer.Twice = history.report(r.log).Error()
+		resp.Twice = history.report(r.log).Error()
 	}
-	answer.Moment = c.nextMoment()
+	resp.Moment = c.nextMoment()
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/node/escrows"
 )
 
-// openEscrows opens the escrow service. That service shares its signing key and clock with the
-// service for holds (package partners), which must already be open.
+// openEscrows opens the escrow service. f.partners, the service that puts payouts on hold, must
+// already be open, because the two share a signing key and a clock.
 func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (err error) {
 	holds := f.partners
 	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchants, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,

@@ -22,12 +22,12 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// maxEvidenceTime is how long a starting node waits for its peers. A peer that does not respond in
+// witnessTimeout is how long a starting node waits for its peers. A peer that does not respond in
 // time is considered down.
-const maxEvidenceTime = time.Second
+const witnessTimeout = time.Second
 
-// Witness tells a peer what this node knows: the last log position that it saw from the peer, its
-// own leader, and the state of its own ledger.
+// Witness returns the last log position that this node saw from the calling peer. The response also
+// includes this node's leader and ledger head.
 func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
 	if err := s.access.requireOwnID(callerOf(ctx), req.Node); err != nil {
 		return nil, err
@@ -45,8 +45,8 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 	}
 	// Confirm the quorum now, because the last contact may be several seconds old.
 	_, _, err := s.replication.readIndex(ctx, 0)
-	// After a split into two networks (see otherleader.go), no node is ready, although each network
-	// has a quorum. Witness still reports these nodes as ready.
+	// If the network has split in two, s.ready fails on every node, although both halves have a
+	// quorum. Report such a node as ready anyway.
 	hasTwoNetworks := errors.Is(loadError(&s.replication.recovery.otherLeader), errTwoNetworks)
 	resp.Ready = err == nil && (hasTwoNetworks || s.ready() == nil)
 	head := s.replication.head()
@@ -93,7 +93,7 @@ func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0
 // gatherEvidence calls Witness at all addresses concurrently, and returns one response per node.
 // refused is the number of peers that rejected the call because they do not know this node.
 func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
-	ctx, cancel := context.WithTimeout(ctx, maxEvidenceTime)
+	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
 	defer cancel()
 	answers, errs := make([]*peerEvidence, len(addresses)), make([]error, len(addresses))
 	var wg sync.WaitGroup
@@ -119,11 +119,11 @@ func callWitness(ctx context.Context, p *peers, self risk.ID, target nodeAddress
 		return nil, err
 	}
 	var peerInfo peer.Peer
-	answer, err := apiv1.NewPeersClient(conn).Witness(ctx, &apiv1.WitnessRequest{Node: self.String()}, grpc.Peer(&peerInfo))
+	resp, err := apiv1.NewPeersClient(conn).Witness(ctx, &apiv1.WitnessRequest{Node: self.String()}, grpc.Peer(&peerInfo))
 	if err != nil {
 		return nil, err
 	}
-	return &peerEvidence{WitnessResponse: answer, from: identityOf(&peerInfo)}, nil
+	return &peerEvidence{WitnessResponse: resp, from: identityOf(&peerInfo)}, nil
 }
 
 // logPosition identifies an entry of the raft log.
@@ -155,7 +155,7 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	if err := compareWithAnchor(anchored, logEnd, size); err != nil {
 		return err
 	}
-	evidence, err := r.askPeers(ctx)
+	evidence, err := r.queryPeers(ctx)
 	if err != nil {
 		r.log.Warn("an impossible answer of another node is ignored", "error", err)
 	}
@@ -167,9 +167,9 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	return nil
 }
 
-// askPeers calls Witness on all known peers. It drops impossible responses and describes them in
+// queryPeers calls Witness on all known peers. It drops impossible responses and describes them in
 // the returned error.
-func (r *recovery) askPeers(ctx context.Context) (map[Identity]peerEvidence, error) {
+func (r *recovery) queryPeers(ctx context.Context) (map[Identity]peerEvidence, error) {
 	evidence, _ := gatherEvidence(ctx, r.peers, r.id, r.known.addresses())
 	var errs []error
 	for from, answer := range evidence {
@@ -238,7 +238,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	var lastWarning time.Time
 	var keepReason error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
-		evidence, ignored := r.askPeers(ctx)
+		evidence, ignoredErr := r.queryPeers(ctx)
 		ready, needed := r.rebuildSources(evidence, untrusted.requiredLeaves)
 		if len(ready) >= needed {
 			lastReason := keepReason
@@ -254,7 +254,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 			wait = 5 * time.Second
 		} else if r.now().Sub(lastWarning) > 10*time.Second {
 			lastWarning = r.now()
-			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLeaves, "enough", needed, "found", ready, "ignored", ignored, "cure", adviceForTooFewVoters(len(ready) > 0))
+			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLeaves, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
 			return cmp.Or(keepReason, fmt.Errorf("%w; no majority of the other voters with at least %d leaves could be reached; start them first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLeaves))

@@ -94,11 +94,11 @@ func TestImpossibleAnswerIsRefused(t *testing.T) {
 // fakePeer returns a fixed response to Witness.
 type fakePeer struct {
 	apiv1.UnimplementedPeersServer
-	answer *apiv1.WitnessResponse
+	resp *apiv1.WitnessResponse
 }
 
 func (s fakePeer) Witness(context.Context, *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
-	return s.answer, nil
+	return s.resp, nil
 }
 
 // stoppedNode is a node that is not running. Tests can add fake peers that answer its requests.
@@ -146,17 +146,17 @@ func (n *stoppedNode) credentials(name string) *Credentials {
 	return creds
 }
 
-// addPeer starts a fake peer and adds it to the known peers. If answer is nil, calls to the peer
+// addPeer starts a fake peer and adds it to the known peers. If resp is nil, calls to the peer
 // fail.
-func (n *stoppedNode) addPeer(name string, voter bool, answer *apiv1.WitnessResponse) {
+func (n *stoppedNode) addPeer(name string, voter bool, resp *apiv1.WitnessResponse) {
 	n.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(atAPI))), grpc.ForceServerCodecV2(wire.NewCodec()))
-	if answer != nil {
-		apiv1.RegisterPeersServer(server, fakePeer{answer: answer})
+	if resp != nil {
+		apiv1.RegisterPeersServer(server, fakePeer{resp: resp})
 	}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
@@ -187,10 +187,10 @@ func (n *stoppedNode) openState() {
 	}
 }
 
-// A node writes a new term first to the anchor and then to its data. A crash between the two writes
-// leaves the data older than the anchor. A node with peers must distrust that data, but a single
-// node must be able to start.
-func TestSingleNodeStartsWithATermThatIsOnlyInTheAnchor(t *testing.T) {
+// A node writes a new raft term first to the anchor, a file outside the data directory, and then to
+// its data. A crash between the two writes leaves the data older than the anchor. A node with peers
+// must distrust that data, but a single node must be able to start.
+func TestAnchorTermAheadOfData(t *testing.T) {
 	for name, tc := range map[string]struct {
 		hasPeer       bool
 		logEnd        logPosition
@@ -218,7 +218,7 @@ func TestSingleNodeStartsWithATermThatIsOnlyInTheAnchor(t *testing.T) {
 	}
 }
 
-func TestDataIsGivenUpOnlyIfAMajorityHasIt(t *testing.T) {
+func TestRebuildRequiresMajority(t *testing.T) {
 	ready := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: testIncarnation(2).server()}
 	fewerLeaves := &apiv1.WitnessResponse{Ready: true, Size: 39}
 	notReady := &apiv1.WitnessResponse{Size: 40}
@@ -229,25 +229,25 @@ func TestDataIsGivenUpOnlyIfAMajorityHasIt(t *testing.T) {
 		voters, nonVoters []*apiv1.WitnessResponse
 		wantRebuilt       bool
 	}{
-		"both other voters":                                    {[]*apiv1.WitnessResponse{ready, ready}, nil, true},
-		"the only other voter":                                 {[]*apiv1.WitnessResponse{ready}, nil, true},
-		"three of four voters":                                 {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
-		"one of two voters, the other is down":                 {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
-		"one of two voters, the other has less data":           {[]*apiv1.WitnessResponse{exaggerated, fewerLeaves}, nil, false},
-		"one of two voters, the other is not ready":            {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
-		"two of four voters":                                   {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
-		"one of two voters, and a non-voter":                   {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
-		"the only other voter has an invalid answer":           {[]*apiv1.WitnessResponse{invalidServer}, nil, false},
-		"the only other voter has an impossible incarnation":   {[]*apiv1.WitnessResponse{impossibleNumber}, nil, false},
-		"two of three voters, the third has an invalid answer": {[]*apiv1.WitnessResponse{invalidServer, ready, ready}, nil, true},
+		"both other voters":                                      {[]*apiv1.WitnessResponse{ready, ready}, nil, true},
+		"the only other voter":                                   {[]*apiv1.WitnessResponse{ready}, nil, true},
+		"three of four voters":                                   {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
+		"one of two voters, the other is down":                   {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
+		"one of two voters, the other has less data":             {[]*apiv1.WitnessResponse{exaggerated, fewerLeaves}, nil, false},
+		"one of two voters, the other is not ready":              {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
+		"two of four voters":                                     {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
+		"one of two voters, and a non-voter":                     {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
+		"the only other voter has an invalid response":           {[]*apiv1.WitnessResponse{invalidServer}, nil, false},
+		"the only other voter has an impossible incarnation":     {[]*apiv1.WitnessResponse{impossibleNumber}, nil, false},
+		"two of three voters, the third has an invalid response": {[]*apiv1.WitnessResponse{invalidServer, ready, ready}, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)
-			for i, answer := range tc.voters {
-				n.addPeer(fmt.Sprintf("v%d", i+2), true, answer)
+			for i, resp := range tc.voters {
+				n.addPeer(fmt.Sprintf("v%d", i+2), true, resp)
 			}
-			for i, answer := range tc.nonVoters {
-				n.addPeer(fmt.Sprintf("o%d", i+2), false, answer)
+			for i, resp := range tc.nonVoters {
+				n.addPeer(fmt.Sprintf("o%d", i+2), false, resp)
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 			defer cancel()
@@ -268,9 +268,9 @@ func TestDataIsGivenUpOnlyIfAMajorityHasIt(t *testing.T) {
 
 // Impossible responses are ignored. A plausible response with a later term makes the data
 // untrusted.
-func TestInvalidAnswerDoesNotPreventAStart(t *testing.T) {
+func TestVerifyFreshnessIgnoresInvalidResponses(t *testing.T) {
 	for name, tc := range map[string]struct {
-		answer        *apiv1.WitnessResponse
+		resp          *apiv1.WitnessResponse
 		wantUntrusted bool
 	}{
 		"an invalid server id":      {&apiv1.WitnessResponse{Server: "garbage", Ready: true, Term: 9}, false},
@@ -280,7 +280,7 @@ func TestInvalidAnswerDoesNotPreventAStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)
-			n.addPeer("n2", true, tc.answer)
+			n.addPeer("n2", true, tc.resp)
 			n.openState()
 			defer n.store.Close()
 			err := n.recovery.verifyFreshness(t.Context(), logPosition{index: 5, term: 3})
@@ -294,12 +294,12 @@ func TestInvalidAnswerDoesNotPreventAStart(t *testing.T) {
 // A node counts once, even if it answers at several addresses.
 func TestPeerWithSeveralAddressesCountsOnce(t *testing.T) {
 	n := newStoppedNode(t)
-	answer := &apiv1.WitnessResponse{Ready: true, Size: 40}
-	n.addPeer("n2", true, answer)
-	n.addPeer("n2", true, answer)
+	resp := &apiv1.WitnessResponse{Ready: true, Size: 40}
+	n.addPeer("n2", true, resp)
+	n.addPeer("n2", true, resp)
 	n.others[0].Name = "n3" // n2 answers at this address too
 	n.addPeer("n4", true, nil)
-	evidence, err := n.recovery.askPeers(t.Context())
+	evidence, err := n.recovery.queryPeers(t.Context())
 	if ready, needed := n.recovery.rebuildSources(evidence, 40); err != nil || len(ready) != 1 || needed != 2 {
 		t.Errorf("ready %v, needed %d, %v; want only n2, and 2 needed", ready, needed, err)
 	}

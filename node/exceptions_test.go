@@ -12,11 +12,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution can override the node's advice for an IP prefix. To match the override, a client
-// must send a token for that prefix length, called a scope. The keyring tells clients which scopes
-// to send. So an override with a new scope requires a new keyring, and checks that use the old
-// keyring are rejected.
-func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
+// An institution can override the node's advice for an IP prefix. Clients send IP addresses as
+// hashes (tokens), one for each prefix length (scope) that their keyring lists. So an override with
+// a new prefix length requires a new keyring, and checks that use the old one are rejected.
+func TestNewExceptionScopeInvalidatesKeyring(t *testing.T) {
 	node := newTestNode(t)
 	ownCaller, otherCaller := node.creds.Identity, Identity{Institution: "other", Role: RoleMember}
 	keyringBefore, err := node.keys.Keyring(node.store, true)
@@ -56,7 +55,7 @@ func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
 		}
 	}
 	if len(keyringAfter.Scopes) != len(keyringBefore.Scopes)+1 || len(otherKeyring.Scopes) != len(keyringBefore.Scopes) || otherKeyring.ScopesVersion != keyringBefore.ScopesVersion {
-		t.Errorf("our keyring has the scopes %v, the keyring of others %v with version %d", keyringAfter.Scopes, otherKeyring.Scopes, otherKeyring.ScopesVersion)
+		t.Errorf("got own scopes %v, and other scopes %v with version %d; want only the own keyring to change", keyringAfter.Scopes, otherKeyring.Scopes, otherKeyring.ScopesVersion)
 	}
 	addException("203.0.114.0/24")
 	if got := check(ownCaller, keyringAfter.ScopesVersion); got != codes.OK {

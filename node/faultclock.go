@@ -24,33 +24,33 @@ func readClockOffset(faultControl string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	ahead, err := time.ParseDuration(strings.TrimSpace(string(text)))
+	offset, err := time.ParseDuration(strings.TrimSpace(string(text)))
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", clockOffsetFile(faultControl), err)
 	}
-	return ahead, nil
+	return offset, nil
 }
 
-// AdvanceClock advances the clock of a test node by duration, starting with the node's next start.
-// faultControl is the path of the node's fault injection socket.
+// AdvanceClock advances the clock of a test node by duration. The change takes effect when the node
+// next starts. faultControl is the path of the node's fault injection socket.
 func AdvanceClock(faultControl string, duration time.Duration) error {
-	ahead, err := readClockOffset(faultControl)
+	offset, err := readClockOffset(faultControl)
 	if err != nil {
 		return err
 	}
-	return SetClockOffset(faultControl, ahead+duration)
+	return SetClockOffset(faultControl, offset+duration)
 }
 
 // SetClockOffset is like [AdvanceClock], but replaces the current offset instead of adding to it.
-func SetClockOffset(faultControl string, ahead time.Duration) error {
-	return os.WriteFile(clockOffsetFile(faultControl), []byte(ahead.String()+"\n"), 0o600)
+func SetClockOffset(faultControl string, offset time.Duration) error {
+	return os.WriteFile(clockOffsetFile(faultControl), []byte(offset.String()+"\n"), 0o600)
 }
 
 // applyClockOffset adds the saved offset to e.Now.
 func (e *Environment) applyClockOffset(faultControl string) error {
-	ahead, err := readClockOffset(faultControl)
-	if now := e.Now; ahead != 0 {
-		e.Now = func() time.Time { return now().Add(ahead) }
+	offset, err := readClockOffset(faultControl)
+	if now := e.Now; offset != 0 {
+		e.Now = func() time.Time { return now().Add(offset) }
 	}
 	return err
 }

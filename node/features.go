@@ -41,7 +41,7 @@ type features struct {
 	shared       *shared.Store           // nil until the state is open
 	closedDays   *closeddays.Keeper
 	cluster      *cluster.Service
-	lookback     *lookback.Keeper // nil if this node keeps no journal
+	lookback     *lookback.Keeper // nil if this node does not record past checks
 	stopped      *lookback.StoppedPayments
 	inbox        *inbox.Keeper // nil until the state is open
 	links        *links.Keeper // nil until the state is open
@@ -74,11 +74,11 @@ func (n *Node) openFeatures() (err error) {
 	f.shared = shared.New(f.env)
 	f.closedDays = closeddays.New(f.env, n.store)
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
-		answer := n.Status()
+		resp := n.Status()
 		if req.Process != "" {
-			n.replication.answerDuplicateQuery(ctx, req, answer)
+			n.replication.answerDuplicateQuery(ctx, req, resp)
 		}
-		return answer
+		return resp
 	})
 	if f.lookback, err = lookback.Open(f.env, n.store, n.checker, n.disk.readOnlyReason); err != nil {
 		return err
@@ -140,7 +140,8 @@ func (c lazyCheckService) StrictestListingAdvice(ctx context.Context, req *apiv1
 }
 
 // openPartners opens the service that exchanges messages with other institutions. The service uses
-// the corrected clock, because recipients reject messages with a future timestamp.
+// the clock that is corrected for known skew, because recipients reject messages with a future
+// timestamp.
 func (n *Node) openPartners() (*partners.Service, error) {
 	e := *n.features.env
 	e.Now = func() time.Time {

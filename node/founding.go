@@ -178,7 +178,7 @@ const noNetwork = "this node has no network yet: "
 // acknowledged is on a majority of its voters. The founder cannot know any more who they were. But if no
 // node has anything, there was no network.
 func (r *recovery) verifyNoNetworkExists(ctx context.Context) error {
-	others := founders(r.founding.commands, r.id)
+	others := foundingPeers(r.founding.commands, r.id)
 	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(others))
 	var silent []string
 	for _, p := range others {

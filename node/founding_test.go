@@ -15,8 +15,8 @@ func TestFoundingFileOfAnotherNetworkIsRefused(t *testing.T) {
 	if err := os.WriteFile(path, file, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if list, err := loadFounding(path, signed.ID()); err != nil || len(list) != 2 {
-		t.Errorf("got %d commands, %v; want 2", len(list), err)
+	if commands, err := loadFounding(path, signed.ID()); err != nil || len(commands) != 2 {
+		t.Errorf("got %d commands, %v; want 2", len(commands), err)
 	}
 	if _, err := loadFounding(path, risk.Hash{1}); err == nil {
 		t.Error("the founding file of another network was accepted")
@@ -25,8 +25,8 @@ func TestFoundingFileOfAnotherNetworkIsRefused(t *testing.T) {
 		if err := os.WriteFile(path, file[:size], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if list, err := loadFounding(path, signed.ID()); err == nil && len(list) != 1 {
-			t.Errorf("a file of %d bytes was read as %d commands", size, len(list))
+		if commands, err := loadFounding(path, signed.ID()); err == nil && len(commands) != 1 {
+			t.Errorf("a file of %d bytes was read as %d commands", size, len(commands))
 		}
 	}
 }

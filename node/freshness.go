@@ -51,12 +51,12 @@ func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 	return at, ok
 }
 
-// freshen keeps the view's age up to date until ctx is done.
-func (n *Node) freshen(ctx context.Context) error {
+// trackFreshness keeps the view's age up to date until ctx is done.
+func (n *Node) trackFreshness(ctx context.Context) error {
 	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
 		if err := n.keys.Err(); err != nil {
 			if hasCaughtUp {
-				n.stop(err) // a token key that is still in use is missing
+				n.stop(err) // a required hash key is missing
 			}
 			return
 		}
@@ -71,19 +71,19 @@ func (n *Node) freshen(ctx context.Context) error {
 	return nil
 }
 
-// onReached is called when the view contains everything committed before the given time.
+// freshnessCallback is called when the view contains everything committed before the given time.
 // hasCaughtUp is true if no marks are pending.
-type onReached func(at time.Time, hasCaughtUp bool)
+type freshnessCallback func(at time.Time, hasCaughtUp bool)
 
-// followLeader polls the leader for marks until ctx is done, and calls reached whenever the view
+// followLeader polls the leader for marks until ctx is done, and calls onFresh whenever the view
 // reaches a mark.
-func (r *replication) followLeader(ctx context.Context, reached onReached) {
+func (r *replication) followLeader(ctx context.Context, onFresh freshnessCallback) {
 	var pending pendingMarks
 	for {
 		pause := r.cfg.Stale.AskEvery
-		if mark, isValid := r.askCommitMark(ctx, pending.lag(r.now())); !isValid {
+		if mark, isValid := r.fetchCommitMark(ctx, pending.lag(r.now())); !isValid {
 			pending = nil
-		} else if pending.add(mark); r.awaitMarks(ctx, &pending, reached) {
+		} else if pending.add(mark); r.awaitMarks(ctx, &pending, onFresh) {
 			pause = 0 // awaitMarks has already waited
 		}
 		if !env.Pause(ctx, pause) {
@@ -92,15 +92,16 @@ func (r *replication) followLeader(ctx context.Context, reached onReached) {
 	}
 }
 
-// markPoll is how often awaitMarks compares the view with the marks.
-const markPoll = 10 * time.Millisecond
+// markPollInterval is how often awaitMarks compares the view with the marks.
+const markPollInterval = 10 * time.Millisecond
 
 // awaitMarks waits until the view reaches all marks or the next request is due. It reports whether
 // marks are still pending.
-func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, reached onReached) (isBehind bool) {
-	// Use a deadline, not a number of polls: on a busy node, a pause can take ten times markPoll.
-	nextQuestion := time.Now().Add(r.cfg.Stale.AskEvery)
-	for i := 0; i == 0 || time.Now().Before(nextQuestion); i++ {
+func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, onFresh freshnessCallback) (isBehind bool) {
+	// Use a deadline, not a number of polls: on a busy node, a pause can take ten times
+	// markPollInterval.
+	deadline := time.Now().Add(r.cfg.Stale.AskEvery)
+	for i := 0; i == 0 || time.Now().Before(deadline); i++ {
 		index := r.viewIndex()
 		// Unlike the view, raft.Applied also counts raft's internal entries. But it reads the next
 		// log entry, which can be large, so call it only on every tenth iteration.
@@ -108,9 +109,9 @@ func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, rea
 			index = max(index, r.raft.Applied())
 		}
 		if at, ok := pending.reach(index); ok {
-			reached(at, len(*pending) == 0)
+			onFresh(at, len(*pending) == 0)
 		}
-		if len(*pending) == 0 || !env.Pause(ctx, markPoll) {
+		if len(*pending) == 0 || !env.Pause(ctx, markPollInterval) {
 			return false
 		}
 	}
@@ -121,10 +122,10 @@ func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, rea
 // snapshot, checks use the old view until the new lookup filter is built.
 func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
 
-// askCommitMark asks the leader for the commit index. isValid is false if the request fails or the
-// response cannot be trusted. For example, a leader whose commit index is below our applied index
-// must have a different history.
-func (r *replication) askCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
+// fetchCommitMark asks the leader for the commit index. isValid is false if the request fails or
+// the response cannot be trusted. For example, a leader whose commit index is below our applied
+// index must have a different history.
+func (r *replication) fetchCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
 	requestedAt, applied := r.now(), r.store.Position().Index
 	index, leaderTime, err := r.readIndex(ctx, lag)
 	isValid = err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&

@@ -7,7 +7,7 @@ import (
 
 // The leader commits ten entries per poll. The node always lags five polls behind, so it never
 // reaches the commit index from the latest poll.
-func TestAgeOfANodeThatStaysBehindDoesNotGrow(t *testing.T) {
+func TestConstantLagGivesConstantAge(t *testing.T) {
 	const step = 250 * time.Millisecond
 	var pending pendingMarks
 	start := time.Unix(1_800_000_000, 0)

@@ -10,9 +10,9 @@ import (
 
 func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 	n := newStoppedNode(t)
-	answer := &apiv1.WitnessResponse{Ready: true, Size: 40}
-	n.addPeer("n2", true, answer)
-	n.addPeer("n3", true, answer)
+	resp := &apiv1.WitnessResponse{Ready: true, Size: 40}
+	n.addPeer("n2", true, resp)
+	n.addPeer("n3", true, resp)
 	swapped := nodeAddress{"member", "n2", n.others[1].API} // n3's address
 	if got, _ := callWitness(t.Context(), n.peers, n.id, swapped); got != nil {
 		t.Errorf("dialing n2 at n3's address: got a response from %s, want none", got.from.Name)
@@ -32,7 +32,7 @@ func TestNodeMayAskOnlyAboutItself(t *testing.T) {
 	a.records.Store(&nodeRecords{nodes: map[Identity][]risk.ID{n2: {ownID}}})
 	for node, allowed := range map[string]bool{ownID.String(): true, otherID.String(): false, "": false} {
 		if err := a.requireOwnID(n2, node); (err == nil) != allowed {
-			t.Errorf("n2 asks about the node %q: %v", node, err)
+			t.Errorf("n2 asking about node %q: unexpected result %v", node, err)
 		}
 	}
 	impostor := n2

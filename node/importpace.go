@@ -12,9 +12,9 @@ import (
 const (
 	// minLagToPause is the follower lag at which the leader delays imports.
 	minLagToPause = 400 * time.Millisecond
-	// maxImportDelay limits the delay of one command. An importer sends eight commands of 512
-	// reports at a time, so even a follower that lies about its lag cannot slow an import below
-	// 4,000 reports a second.
+	// maxImportDelay limits the delay of one command. An import adds blacklist entries, called
+	// reports. It sends eight commands of 512 reports at a time, so even a follower that lies about
+	// its lag cannot slow an import below 4,000 reports a second.
 	maxImportDelay = time.Second
 	// minImportReports is the minimum number of reports for a command to count as part of an import.
 	minImportReports = 64
@@ -22,8 +22,8 @@ const (
 
 // importPace lets the leader delay imports while a follower lags behind. Raft waits only for a
 // majority, so without the delay a busy follower would fall further and further behind, until its
-// answers were stale. Commands that are not part of an import, such as single reports, lifts and
-// undos, are never delayed.
+// answers were stale. Commands that are not part of an import, such as single reports and removals,
+// are never delayed.
 type importPace struct {
 	pausedUntil atomic.Int64 // Unix nanoseconds
 }
@@ -31,7 +31,8 @@ type importPace struct {
 // recordLag records how long a follower has been waiting to apply committed entries. It ignores a
 // lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
 //
-// The pause is as long as the lag, up to maxImportDelay, so it lasts until the follower's next report.
+// The pause is as long as the lag, up to maxImportDelay, so it lasts until the follower next sends
+// its lag.
 func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
 	if minLagToPause <= lag && lag <= maxLag {
 		p.pausedUntil.Store(now.Add(min(lag, maxImportDelay)).UnixNano())
@@ -62,7 +63,8 @@ func (p *importPace) remainingPause(now time.Time) time.Duration {
 	return remaining
 }
 
-// isImportCommand reports whether a command makes many reports, or extends listings.
+// isImportCommand reports whether a command adds many blacklist entries, or extends the expiry of
+// existing ones.
 func isImportCommand(signed *risk.Signed) bool {
 	command, err := risk.DecodeCommand(signed.Header)
 	if err != nil {

@@ -26,25 +26,25 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 	report := risk.Item{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 99, Level: 2, List: risk.ListBlack, Expiry: 1}
 	lift := risk.Item{Op: risk.ItemLift, Target: risk.ListingID{Leaf: 1}}
 	for _, c := range []struct {
-		name      string
-		command   *risk.Signed
-		lag       time.Duration
-		lagsFor   time.Duration // the follower repeats its report for so long
-		wantDelay time.Duration
+		name        string
+		command     *risk.Signed
+		lag         time.Duration
+		lagDuration time.Duration // how long the follower keeps lagging
+		wantDelay   time.Duration
 	}{
 		{"import, follower is up to date", commandWithItems(t, report, 512), 100 * time.Millisecond, time.Minute, 0},
 		{"import, follower catches up", commandWithItems(t, report, 512), 500 * time.Millisecond, 300 * time.Millisecond, 750 * time.Millisecond},
 		{"import, follower always claims a lag", commandWithItems(t, report, 512), time.Second, time.Minute, maxImportDelay},
 		{"import, follower is stuck", commandWithItems(t, report, 512), time.Hour, time.Minute, 0},
-		{"single report", commandWithItems(t, report, 1), time.Second, time.Minute, 0},
-		{"many lifts", commandWithItems(t, lift, 512), time.Second, time.Minute, 0},
+		{"single entry", commandWithItems(t, report, 1), time.Second, time.Minute, 0},
+		{"many removals", commandWithItems(t, lift, 512), time.Second, time.Minute, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var pace importPace
 				start := time.Now()
-				for at := time.Duration(0); at < c.lagsFor; at += 250 * time.Millisecond {
-					defer time.AfterFunc(at, func() { pace.recordLag(time.Now(), c.lag, 30*time.Second) }).Stop()
+				for elapsed := time.Duration(0); elapsed < c.lagDuration; elapsed += 250 * time.Millisecond {
+					defer time.AfterFunc(elapsed, func() { pace.recordLag(time.Now(), c.lag, 30*time.Second) }).Stop()
 				}
 				synctest.Wait()
 				pace.wait(t.Context(), time.Now, c.command, maxImportDelay)

@@ -8,7 +8,7 @@ import (
 
 // Node n7 was replaced by a machine with a new id, which is now the leader. A new node has not yet
 // read the record of the new id, but must accept the leader during its initial sync.
-func TestNewNodeFollowsAServerWithoutARecord(t *testing.T) {
+func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 	node := newTestNode(t)
 	record := &risk.PutNode{Node: risk.ID{7}, Name: "n7", Institution: "hub", Raft: "a:1", API: "a:2", HTTP: "a:3", Suffrage: risk.Voter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
 	node.command(node.hub, record, nil, nil)

@@ -15,7 +15,7 @@ func TestTokenKeyFileIsReadStrictly(t *testing.T) {
 	}
 	got, err := LoadTokenKeys(path)
 	if err != nil || len(got) != 2 || got[0] != want[0] || got[1] != want[1] {
-		t.Errorf("read back %v, %v", got, err)
+		t.Errorf("got %v, %v; want the keys that were written", got, err)
 	}
 	for name, text := range map[string]string{"an empty file": "", "a short key": "1 abcd\n", "a non-numeric epoch": "x " + strings.Repeat("0", 64) + "\n"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

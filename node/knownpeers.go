@@ -46,11 +46,11 @@ func newKnownPeers(cfg *Config, self risk.ID, founding []*risk.Signed) *knownPee
 
 // save copies the list of peers from the store to both files.
 func (k *knownPeers) save() error {
-	list, err := k.fromStore()
-	if err != nil || len(list) == 0 {
+	peers, err := k.fromStore()
+	if err != nil || len(peers) == 0 {
 		return err
 	}
-	text, err := json.Marshal(list)
+	text, err := json.Marshal(peers)
 	if err != nil {
 		return err
 	}
@@ -72,37 +72,37 @@ func (k *knownPeers) fromStore() ([]knownPeer, error) {
 	if err != nil {
 		return nil, err
 	}
-	var list []knownPeer
+	var peers []knownPeer
 	for _, record := range nodes {
 		if record.Node != k.self {
-			list = append(list, knownPeerOf(record))
+			peers = append(peers, knownPeerOf(record))
 		}
 	}
-	return list, nil
+	return peers, nil
 }
 
 func readPeersFile(dir string) []knownPeer {
-	var list []knownPeer
+	var peers []knownPeer
 	text, err := os.ReadFile(filepath.Join(dir, peersFile))
-	if err != nil || json.Unmarshal(text, &list) != nil {
+	if err != nil || json.Unmarshal(text, &peers) != nil {
 		return nil
 	}
-	return list
+	return peers
 }
 
-// founders returns the peers registered by the network's first commands.
-func founders(founding []*risk.Signed, self risk.ID) []knownPeer {
-	var list []knownPeer
+// foundingPeers returns the peers registered by the network's first commands.
+func foundingPeers(founding []*risk.Signed, self risk.ID) []knownPeer {
+	var peers []knownPeer
 	for _, signed := range founding {
 		command, err := risk.DecodeCommand(signed.Header)
 		if err != nil {
 			continue
 		}
 		if p, ok := command.Params.(*risk.PutNode); ok && p.Node != self {
-			list = append(list, knownPeerOf(p))
+			peers = append(peers, knownPeerOf(p))
 		}
 	}
-	return list
+	return peers
 }
 
 // lists returns the peer lists from all sources, newest first: the two files, the store, and the
@@ -112,17 +112,17 @@ func (k *knownPeers) lists() (all [][]knownPeer) {
 		all = append(all, readPeersFile(dir))
 	}
 	if k.store != nil {
-		list, _ := k.fromStore() // on error, rely on the files
-		all = append(all, list)
+		peers, _ := k.fromStore() // on error, rely on the files
+		all = append(all, peers)
 	}
-	return append(all, founders(k.founding, k.self))
+	return append(all, foundingPeers(k.founding, k.self))
 }
 
 // newest returns the newest list that is not empty.
 func (k *knownPeers) newest() []knownPeer {
-	for _, list := range k.lists() {
-		if len(list) > 0 {
-			return list
+	for _, peers := range k.lists() {
+		if len(peers) > 0 {
+			return peers
 		}
 	}
 	return nil

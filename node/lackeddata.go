@@ -35,46 +35,46 @@ type MissingData struct {
 // MissingDataError returns an error if another node has proven that it has more data. In that case
 // the network must not be recovered from this node. The error says what to do instead.
 func (info *RecoverInfo) MissingDataError() error {
-	lacked := &info.ProvenData
+	missing := &info.ProvenData
 	switch {
-	case lacked.Node == "":
+	case missing.Node == "":
 		return nil
-	case lacked.Forked:
+	case missing.Forked:
 		return fmt.Errorf("data: the ledger of %s of %s has %d leaves, as nodes of %s confirm, and does not continue this node's: the histories differ since %s. Find out which ledger is the network's. To continue from the other node's, restore a backup of it here. To continue from this node's, add --without-it",
-			lacked.Node, lacked.Institution, lacked.Size, lacked.Confirmed, lacked.since())
+			missing.Node, missing.Institution, missing.Size, missing.Confirmed, missing.since())
 	}
 	return fmt.Errorf("data: %s of %s holds %d leaves, as nodes of %s confirm: %d more than this node, the first of %s. Add --fetch-from %s to fetch them first, or --without-it to lose them",
-		lacked.Node, lacked.Institution, lacked.Size, lacked.Confirmed, lacked.Leaves, lacked.since(), lacked.Node)
+		missing.Node, missing.Institution, missing.Size, missing.Confirmed, missing.Leaves, missing.since(), missing.Node)
 }
 
-func (lacked *MissingData) since() string {
-	if lacked.Since.IsZero() {
+func (missing *MissingData) since() string {
+	if missing.Since.IsZero() {
 		return "an unknown time"
 	}
-	return lacked.Since.UTC().Format("2006-01-02 15:04 UTC")
+	return missing.Since.UTC().Format("2006-01-02 15:04 UTC")
 }
 
-// findLackedData compares this node's data with the ledgers of all other running nodes.
-func (info *RecoverInfo) findLackedData(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) error {
+// findMissingData compares this node's data with the ledgers of all other running nodes.
+func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) error {
 	ledgers, err := fetchPeerLedgers(ctx, cfg, creds, s)
 	if err != nil {
 		return err
 	}
-	logged, err := commandsInLog(cfg, s)
+	unapplied, err := readUnappliedCommands(cfg, s)
 	if err != nil {
 		return err
 	}
 	for _, peerLedger := range ledgers {
 		defer peerLedger.Close()
-		extra := findExtraData(ctx, peerLedger, s, logged)
-		largest := &info.ProvenData
+		missing := findMissingInPeer(ctx, peerLedger, s, unapplied)
+		best := &info.ProvenData
 		if !peerLedger.IsCosigned() {
-			largest = &info.ClaimedData
+			best = &info.ClaimedData
 		}
 		// Prefer a ledger that extends ours over a forked ledger, because only the former can be
 		// fetched.
-		if extra.Node != "" && (largest.Node == "" || largest.Forked && !extra.Forked || largest.Forked == extra.Forked && extra.Size > largest.Size) {
-			*largest = extra
+		if missing.Node != "" && (best.Node == "" || best.Forked && !missing.Forked || best.Forked == missing.Forked && missing.Size > best.Size) {
+			*best = missing
 		}
 	}
 	return ctx.Err() // an interrupted comparison is incomplete
@@ -115,13 +115,13 @@ func fetchPeerLedgers(ctx context.Context, cfg *Config, creds *Credentials, s *s
 	return signedLedgers, nil
 }
 
-// loggedCommands is the set of hashes of commands that are in the raft log but not yet applied.
-type loggedCommands map[risk.Hash]bool
+// unappliedCommands is the set of hashes of commands that are in the raft log but not yet applied.
+type unappliedCommands map[risk.Hash]bool
 
-// commandsInLog returns the commands that are in the raft log but not yet applied. There can be
-// many after a crash. They are not lost, because recovery applies them first.
-func commandsInLog(cfg *Config, s *store.Store) (loggedCommands, error) {
-	commands := loggedCommands{}
+// readUnappliedCommands returns the commands that are in the raft log but not yet applied. There
+// can be many after a crash. They are not lost, because recovery applies them first.
+func readUnappliedCommands(cfg *Config, s *store.Store) (unappliedCommands, error) {
+	commands := unappliedCommands{}
 	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()), func(e consensus.Entry) error {
 		if e.Kind == consensus.Command {
 			if entry, err := risk.DecodeEntry(e.Data); err == nil { // invalid entries never reach the ledger
@@ -133,45 +133,45 @@ func commandsInLog(cfg *Config, s *store.Store) (loggedCommands, error) {
 	return commands, err
 }
 
-func (logged loggedCommands) has(leaf *risk.Leaf) bool {
-	return logged[risk.Hash(ledger.LeafHash(leaf.Header))]
+func (unapplied unappliedCommands) has(leaf *risk.Leaf) bool {
+	return unapplied[risk.Hash(ledger.LeafHash(leaf.Header))]
 }
 
-// findExtraData describes the commands in the peer's ledger l that are in neither the local store
-// nor the local raft log.
-func findExtraData(ctx context.Context, l *peerledger.SignedLedger, s *store.Store, logged loggedCommands) MissingData {
+// findMissingInPeer describes the commands in peerLedger that are in neither the local store nor
+// the local raft log.
+func findMissingInPeer(ctx context.Context, peerLedger *peerledger.SignedLedger, s *store.Store, unapplied unappliedCommands) MissingData {
 	localHead := s.Head()
-	lacked := MissingData{Node: l.Node.Name, Institution: l.Node.Institution, Size: l.Size, Confirmed: strings.Join(l.Cosigners, ", ")}
+	missing := MissingData{Node: peerLedger.Node.Name, Institution: peerLedger.Node.Institution, Size: peerLedger.Size, Confirmed: strings.Join(peerLedger.Cosigners, ", ")}
 	from := localHead.Size
-	switch relation, err := l.Compare(ctx, localHead, s.Hashes); {
-	case err != nil && l.Size > localHead.Size:
-		lacked.Leaves = l.Size - localHead.Size // the peer stopped responding
-		return lacked
+	switch relation, err := peerLedger.Compare(ctx, localHead, s.Hashes); {
+	case err != nil && peerLedger.Size > localHead.Size:
+		missing.Leaves = peerLedger.Size - localHead.Size // no response; assume that it extends our ledger
+		return missing
 	case err != nil, relation == peerledger.Equal, relation == peerledger.Shorter:
 		return MissingData{}
 	case relation == peerledger.Forked:
-		lacked.Forked = true
-		from = countCommonLeaves(ctx, l, localHead, s.Hashes)
-	case len(logged) > 0:
-		from = searchFirst(from, l.Size, func(index uint64) bool {
-			leaf, err := l.Leaf(ctx, index)
-			return err != nil || !logged.has(leaf)
+		missing.Forked = true
+		from = countCommonLeaves(ctx, peerLedger, localHead, s.Hashes)
+	case len(unapplied) > 0:
+		from = searchFirst(from, peerLedger.Size, func(index uint64) bool {
+			leaf, err := peerLedger.Leaf(ctx, index)
+			return err != nil || !unapplied.has(leaf)
 		})
 	}
-	if lacked.Leaves = l.Size - from; lacked.Leaves == 0 {
+	if missing.Leaves = peerLedger.Size - from; missing.Leaves == 0 {
 		return MissingData{} // all of them are in the raft log
 	}
-	if first, err := l.Leaf(ctx, from); err == nil {
-		lacked.Since = time.UnixMilli(first.At)
+	if first, err := peerLedger.Leaf(ctx, from); err == nil {
+		missing.Since = time.UnixMilli(first.At)
 	}
-	return lacked
+	return missing
 }
 
 // countCommonLeaves returns the length of the common prefix of two ledgers. A part that cannot be
 // read counts as different.
-func countCommonLeaves(ctx context.Context, l *peerledger.SignedLedger, localHead risk.Head, hashes ledger.HashReader) uint64 {
-	peerHashes := l.Hashes(ctx)
-	return searchFirst(1, min(localHead.Size, l.Size), func(size uint64) bool {
+func countCommonLeaves(ctx context.Context, peerLedger *peerledger.SignedLedger, localHead risk.Head, hashes ledger.HashReader) uint64 {
+	peerHashes := peerLedger.Hashes(ctx)
+	return searchFirst(1, min(localHead.Size, peerLedger.Size), func(size uint64) bool {
 		localRoot, err := ledger.RootAt(size, hashes)
 		peerRoot, readErr := ledger.RootAt(size, peerHashes)
 		return err != nil || readErr != nil || localRoot != peerRoot

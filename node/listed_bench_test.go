@@ -13,17 +13,18 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-const benchListed = 100_000
+const benchListingCount = 100_000
 
 func benchPhone(i int) string { return fmt.Sprintf("+86138%08d", i) }
 
-// newNodeWithListings returns a node with benchListed blacklisted phone numbers, and the id of the
-// first listing of each command. Every command except the last contains risk.MaxItems listings.
+// newNodeWithListings returns a node with benchListingCount blacklisted phone numbers, and the id
+// of the first listing of each command. Every command except the last contains risk.MaxItems
+// listings.
 func newNodeWithListings(b *testing.B) (node *testNode, firstListings []risk.ListingID) {
 	node = newTestNode(b)
-	for i := 0; i < benchListed; i += risk.MaxItems {
+	for i := 0; i < benchListingCount; i += risk.MaxItems {
 		var phones []string
-		for j := i; j < min(i+risk.MaxItems, benchListed); j++ {
+		for j := i; j < min(i+risk.MaxItems, benchListingCount); j++ {
 			phones = append(phones, benchPhone(j))
 		}
 		firstListings = append(firstListings, node.addListings(node.acq, 2, phones...))
@@ -71,8 +72,8 @@ func (node *testNode) listedBatches() (batches [][]byte) {
 				node.t.Fatal(err)
 			}
 			subject := &apiv1.Subject{Kind: "phone", Role: "payee"}
-			for _, a := range tokens {
-				subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Scope: wire.Scope(a.Scope), Epoch: uint32(a.Epoch), Token: a.Token[:]})
+			for _, lookup := range tokens {
+				subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Scope: wire.Scope(lookup.Scope), Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 			}
 			req.Checks = append(req.Checks, &apiv1.CheckRequest{ScopesVersion: keys.ScopesVersion, Subjects: []*apiv1.Subject{subject},
 				Payment: &apiv1.Payment{Amount: int64(i) * 17, Currency: "CNY", Phase: "in"}})
@@ -106,7 +107,7 @@ func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
 func BenchmarkListed(b *testing.B) {
 	node, _ := newNodeWithListings(b)
 	node.restoreFromBackup(b)
-	listed, clean := node.listedBatches(), node.batches(false)
+	listed, unlisted := node.listedBatches(), node.batches(false)
 	b.Run("hit", func(b *testing.B) { node.answerBatches(b, listed) })
-	b.Run("clean", func(b *testing.B) { node.answerBatches(b, clean) })
+	b.Run("clean", func(b *testing.B) { node.answerBatches(b, unlisted) })
 }

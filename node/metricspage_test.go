@@ -51,7 +51,7 @@ func risknetMetrics(t *testing.T) (list []metric) {
 	for d := range descs {
 		parts := descPattern.FindStringSubmatch(d.String())
 		if parts == nil {
-			t.Fatalf("%s has an unknown form", d)
+			t.Fatalf("cannot parse metric description %s", d)
 		}
 		help, err := strconv.Unquote(parts[2])
 		if err != nil {
@@ -116,7 +116,7 @@ func TestOperationsGuideUsesExistingMetrics(t *testing.T) {
 	}
 }
 
-func TestEachKindOfAlarmHasAnAlert(t *testing.T) {
+func TestEveryAlarmKindHasAlert(t *testing.T) {
 	var alerts []string
 	for _, a := range readAlerts(t) {
 		if kind, ok := strings.CutPrefix(a.Expr, `risknet_alarm{alarm="`); ok {

@@ -15,21 +15,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// crowdNetwork lets an auditor read the ledgers of a simulated network; see node.Crowd.
-type crowdNetwork struct {
+// fakeAuditNetwork lets an auditor read the ledgers of a simulated network; see node.FakeCluster.
+type fakeAuditNetwork struct {
 	audit.Network
 	t       *testing.T
 	address string
 }
 
-func (l crowdNetwork) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
+func (network fakeAuditNetwork) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
 	text, err := ledger.VerifierKey(key.Name(), n.LogKey.Bytes[:])
 	if err != nil {
-		l.t.Fatal(err)
+		network.t.Fatal(err)
 	}
-	log, err := audit.OpenLog(l.address+"/"+n.Name, text, l.TLS)
+	log, err := audit.OpenLog(network.address+"/"+n.Name, text, network.TLS)
 	if err != nil {
-		l.t.Fatal(err)
+		network.t.Fatal(err)
 	}
 	return log
 }
@@ -37,27 +37,27 @@ func (l crowdNetwork) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
 // The leader backdates a command by ten minutes. In a large network, only a few nodes cosign each
 // ledger checkpoint. Their signatures must still prove the backdating, even if the auditor reads
 // the ledger from the dishonest leader.
-func TestBackdatedStampIsProvenInALargeNetwork(t *testing.T) {
+func TestAuditorDetectsBackdatingInLargeNetwork(t *testing.T) {
 	t.Parallel()
-	crowd := node.NewCrowd(t, 300, 5)
-	server := httptest.NewUnstartedServer(crowd.Ledgers())
+	cluster := node.NewFakeCluster(t, 300, 5)
+	server := httptest.NewUnstartedServer(cluster.Ledgers())
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
-	nodes := crowdNetwork{audit.Network{TLS: server.Client().Transport.(*http.Transport).TLSClientConfig}, t, strings.TrimPrefix(server.URL, "https://")}
-	leader := crowd.Members[0]
+	nodes := fakeAuditNetwork{audit.Network{TLS: server.Client().Transport.(*http.Transport).TLSClientConfig}, t, strings.TrimPrefix(server.URL, "https://")}
+	leader := cluster.Members[0]
 	monitors := map[string]*audit.Monitor{}
-	for _, member := range []*node.Member{leader, crowd.Members[200]} {
-		key, err := ledger.NewVerifier(crowd.Origin(), member.Record.LogKey.Bytes[:])
+	for _, member := range []*node.Member{leader, cluster.Members[200]} {
+		key, err := ledger.NewVerifier(cluster.Origin(), member.Record.LogKey.Bytes[:])
 		if err != nil {
 			t.Fatal(err)
 		}
-		monitor := &audit.Monitor{Log: nodes.Ledger(member.Record, key), Network: crowd.ID(), Dir: t.TempDir(), Nodes: nodes, Now: crowd.Now}
+		monitor := &audit.Monitor{Log: nodes.Ledger(member.Record, key), Network: cluster.ID(), Dir: t.TempDir(), Nodes: nodes, Now: cluster.Now}
 		monitors[member.Record.Name] = monitor
 		defer monitor.Close()
 	}
 	pollMonitors := func() map[string][]audit.Alarm {
-		crowd.Round(time.Second)
+		cluster.Round(time.Second)
 		alarmsByNode := map[string][]audit.Alarm{}
 		for name, m := range monitors {
 			alarms, err := m.Poll(t.Context())
@@ -73,17 +73,17 @@ func TestBackdatedStampIsProvenInALargeNetwork(t *testing.T) {
 			t.Errorf("the monitor at %s raises alarms about an honest network: %v", name, alarms)
 		}
 	}
-	crowd.AddLeaf(leader, crowd.Now().Add(-10*time.Minute))
+	cluster.AddLeaf(leader, cluster.Now().Add(-10*time.Minute))
 	for name, alarms := range pollMonitors() {
 		if len(alarms) != 1 {
-			t.Fatalf("the monitor at %s raises the alarms %v, want one", name, alarms)
+			t.Fatalf("monitor at %s: got alarms %v, want one", name, alarms)
 		}
-		finding, err := audit.VerifyEvidence(alarms[0].Evidence, crowd.ID(), alarms[0].Leaf)
+		finding, err := audit.VerifyEvidence(alarms[0].Evidence, cluster.ID(), alarms[0].Leaf)
 		if err != nil {
 			t.Fatalf("the evidence of the monitor at %s for %q: %v", name, alarms[0].Text, err)
 		}
 		if finding.Kind != audit.Backdated || !slices.Equal(finding.Accused, []string{leader.Record.Name}) {
-			t.Errorf("the monitor at %s proves %s", name, finding.Text)
+			t.Errorf("monitor at %s: got finding %s, want backdating by the leader", name, finding.Text)
 		}
 	}
 }

@@ -21,12 +21,12 @@ import (
 // leader.
 
 var (
-	errTwoNetworks = errors.New("two networks run under one name")
-	errUnconfirmed = errors.New("too few of the voters that this node knows confirm it") // "it" is the other leader
+	errTwoNetworks       = errors.New("two networks run under one name")
+	errLeaderUnconfirmed = errors.New("too few of the voters that this node knows confirm it") // "it" is the other leader
 )
 
 const (
-	leaderInterval      = 3 * time.Second
+	leaderCheckInterval = 3 * time.Second
 	leaderConfirmations = 4 // consecutive equal results before an alarm
 )
 
@@ -49,7 +49,7 @@ func (r *replication) confirmedLeader(ctx context.Context) (followedLeader, bool
 func (r *replication) watchLeaders(ctx context.Context) error {
 	alarm := &r.recovery.otherLeader
 	lastText, sameResults := "", 0
-	for env.Pause(ctx, leaderInterval) {
+	for env.Pause(ctx, leaderCheckInterval) {
 		conflict, text := r.compareLeaders(ctx), ""
 		if conflict != nil {
 			text = conflict.Error()
@@ -91,7 +91,7 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 			errTwoNetworks, strings.Join(names, " and "))
 	case before.leader == "" && r.isLeftOut(otherLeader):
 		return fmt.Errorf("this node is not part of the network now: %s leads, and %w; %s",
-			r.nodeName(otherLeader), errUnconfirmed, adviceForTooFewVoters(true))
+			r.nodeName(otherLeader), errLeaderUnconfirmed, adviceForTooFewVoters(true))
 	}
 	return nil
 }
@@ -101,17 +101,17 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (leader string) {
 	voters := slices.DeleteFunc(slices.Clone(r.recovery.known.newest()), func(p knownPeer) bool { return !p.Voter })
 	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(voters))
-	for _, answer := range evidence {
-		if answer.Ready && answer.Leader != "" && answer.Leader != ownLeader && (leader == "" || cmp.Less(answer.Leader, leader)) {
-			leader = answer.Leader
+	for _, resp := range evidence {
+		if resp.Ready && resp.Leader != "" && resp.Leader != ownLeader && (leader == "" || cmp.Less(resp.Leader, leader)) {
+			leader = resp.Leader
 		}
 	}
 	return leader
 }
 
 // isLeftOut reports whether the network was recovered without this node. It assumes so if leader is
-// not in this node's raft configuration, unless the alarm raised in ahead.go already covers the
-// situation.
+// not in this node's raft configuration. It returns false if this node has commands that the
+// network lacks, because that case has its own alarm.
 func (r *replication) isLeftOut(leader string) bool {
 	servers := r.raft.Servers()
 	isServer := func(id string) bool {

@@ -9,7 +9,7 @@ import (
 
 // Clients keep a table of the methods that they may call on other institutions' nodes. The table
 // must match the permissions that nodes enforce.
-func TestClientsKnowTheCallsOfOtherInstitutions(t *testing.T) {
+func TestClientMethodTableMatchesPermissions(t *testing.T) {
 	for _, row := range permissions {
 		if row.listener() != atAPI || !strings.HasPrefix(row.Door, "/") {
 			continue

@@ -77,8 +77,9 @@ func (o *ownInstitution) reportingID() risk.ID {
 	return o.learned.id
 }
 
-// loadLearned uses the learned reporter id to find out whether the institution has left the network.
-func (o *ownInstitution) loadLearned(s *store.Store) error {
+// loadDepartureStatus uses the learned reporter id to find out whether the institution has left the
+// network.
+func (o *ownInstitution) loadDepartureStatus(s *store.Store) error {
 	id := o.reportingID()
 	if id.IsZero() {
 		return nil

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// growInterval is how often the table of habits is allowed to grow. A habit is the usual range
-	// of a subject's payment amounts.
-	growInterval = time.Second
-	// compareInterval is how often to check that the counters retain as much history as the active
-	// rules need.
-	compareInterval = time.Minute
+	// habitGrowthInterval is how often the table of habits is allowed to grow. A habit is the usual
+	// range of a subject's payment amounts.
+	habitGrowthInterval = time.Second
+	// memoryCheckInterval is how often to check that the counters retain as much history as the
+	// active rules need.
+	memoryCheckInterval = time.Minute
 )
 
 // paymentMemory monitors the in-memory counters of each subject's recent payments. The counters
@@ -29,14 +29,14 @@ type paymentMemory struct {
 }
 
 func (m *paymentMemory) run(ctx context.Context) error {
-	dynamics := m.checker.VelocityCounters()
-	if dynamics == nil {
+	counters := m.checker.VelocityCounters()
+	if counters == nil {
 		return nil
 	}
 	var lastComparison time.Time
-	for env.Pause(ctx, growInterval) {
-		dynamics.GrowHabits()
-		if now := m.now(); now.Sub(lastComparison).Abs() >= compareInterval {
+	for env.Pause(ctx, habitGrowthInterval) {
+		counters.GrowHabits()
+		if now := m.now(); now.Sub(lastComparison).Abs() >= memoryCheckInterval {
 			lastComparison = now
 			m.compare()
 		}

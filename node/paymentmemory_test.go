@@ -16,7 +16,7 @@ import (
 // The rules in industry.Source look back 30 days, but this node has memory for only a few minutes
 // of payments. It must raise the alarm once, and its answers must warn that a rule saw too few
 // payments.
-func TestNodeThatForgetsPaymentsTooEarlyRaisesAnAlarm(t *testing.T) {
+func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
 	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
 	if err != nil {

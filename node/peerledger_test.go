@@ -13,21 +13,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// crowdLedger is an HTTP transport that serves the ledger of one node of a Crowd.
-type crowdLedger struct {
-	crowd *Crowd
-	name  string
+// ledgerTransport is an HTTP transport that serves the ledger of one node of a FakeCluster.
+type ledgerTransport struct {
+	cluster *FakeCluster
+	name    string
 }
 
-func (s crowdLedger) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s ledgerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.URL.Path = "/" + s.name + r.URL.Path
-	answer := httptest.NewRecorder()
-	s.crowd.Ledgers().ServeHTTP(answer, r)
-	return answer.Result(), nil
+	recorder := httptest.NewRecorder()
+	s.cluster.Ledgers().ServeHTTP(recorder, r)
+	return recorder.Result(), nil
 }
 
-func (c *Crowd) records() (all []*risk.PutNode) {
+func (c *FakeCluster) records() (all []*risk.PutNode) {
 	for _, m := range c.Members {
 		all = append(all, m.Record)
 	}
@@ -35,7 +35,7 @@ func (c *Crowd) records() (all []*risk.PutNode) {
 }
 
 // headAt returns the ledger's size and root hash as of the given size.
-func (c *Crowd) headAt(size uint64) risk.Head {
+func (c *FakeCluster) headAt(size uint64) risk.Head {
 	c.t.Helper()
 	root, err := ledger.RootAt(size, c.store.Hashes)
 	if err != nil {
@@ -44,55 +44,55 @@ func (c *Crowd) headAt(size uint64) risk.Head {
 	return risk.Head{Size: size, Root: risk.Hash(root)}
 }
 
-func TestCompareReturnsTheRelationOfTwoLedgers(t *testing.T) {
-	crowd := NewCrowd(t, 4, 3)
-	movedNode := *crowd.Members[3].Record
+func TestPeerLedgerCompare(t *testing.T) {
+	cluster := NewFakeCluster(t, 4, 3)
+	movedNode := *cluster.Members[3].Record
 	for i := range 300 { // more than one tile of 256 leaves
 		movedNode.API = fmt.Sprintf("192.0.2.1:%d", 8000+i)
-		crowd.command(crowd.hub, &movedNode, nil, nil)
+		cluster.command(cluster.hub, &movedNode, nil, nil)
 	}
-	crowd.Round(time.Second)
-	p := &peerledger.Client{Node: crowd.Members[3].Record, HTTP: &http.Client{Transport: crowdLedger{crowd, "n4"}}}
-	peerLedger, err := p.Checkpoint(t.Context(), crowdOrigin, crowd.records())
-	if err != nil || peerLedger.Size != crowd.store.Head().Size || len(peerLedger.Cosigners) != 3 {
-		t.Fatalf("the checkpoint is %+v, %v", peerLedger, err)
+	cluster.Round(time.Second)
+	p := &peerledger.Client{Node: cluster.Members[3].Record, HTTP: &http.Client{Transport: ledgerTransport{cluster, "n4"}}}
+	peerLedger, err := p.Checkpoint(t.Context(), fakeClusterOrigin, cluster.records())
+	if err != nil || peerLedger.Size != cluster.store.Head().Size || len(peerLedger.Cosigners) != 3 {
+		t.Fatalf("got checkpoint %+v, %v; want the full size and 3 cosigners", peerLedger, err)
 	}
 	for range 3 {
-		crowd.AddLeaf(crowd.Members[0], crowd.Now())
+		cluster.AddLeaf(cluster.Members[0], cluster.Now())
 	}
-	forged := crowd.headAt(peerLedger.Size - 20)
+	forged := cluster.headAt(peerLedger.Size - 20)
 	forged.Root[0]++
 	for _, test := range []struct {
 		name      string
 		localHead risk.Head
 		want      peerledger.Relation
 	}{
-		{"a backup of a week ago", crowd.headAt(peerLedger.Size - 290), peerledger.Longer},
-		{"one leaf less", crowd.headAt(peerLedger.Size - 1), peerledger.Longer},
+		{"290 leaves fewer", cluster.headAt(peerLedger.Size - 290), peerledger.Longer},
+		{"one leaf fewer", cluster.headAt(peerLedger.Size - 1), peerledger.Longer},
 		{"an empty ledger", risk.Head{}, peerledger.Longer},
-		{"the same size", crowd.headAt(peerLedger.Size), peerledger.Equal},
-		{"three leaves more", crowd.store.Head(), peerledger.Shorter},
+		{"the same size", cluster.headAt(peerLedger.Size), peerledger.Equal},
+		{"three leaves more", cluster.store.Head(), peerledger.Shorter},
 		{"another history", forged, peerledger.Forked},
 	} {
-		if got, err := peerLedger.Compare(t.Context(), test.localHead, crowd.store.Hashes); err != nil || got != test.want {
+		if got, err := peerLedger.Compare(t.Context(), test.localHead, cluster.store.Hashes); err != nil || got != test.want {
 			t.Errorf("%s: got relation %d, %v; want %d", test.name, got, err, test.want)
 		}
 	}
 	for _, index := range []uint64{0, 255, 256, peerLedger.Size - 1} {
-		want, err := crowd.store.Leaf(index)
+		want, err := cluster.store.Leaf(index)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if leaf, err := peerLedger.Leaf(t.Context(), index); err != nil || string(leaf.Encode()) != string(want) {
-			t.Errorf("leaf %d is %+v, %v", index, leaf, err)
+			t.Errorf("leaf %d: got %+v, %v; want the stored leaf", index, leaf, err)
 		}
 	}
 }
 
 // A node could forge a ledger and have its own institution's nodes cosign it. So only a cosignature
 // from another institution counts as proof.
-func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
-	c := NewCrowd(t, 4, 3)
+func TestIsCosignedRequiresAnotherInstitution(t *testing.T) {
+	c := NewFakeCluster(t, 4, 3)
 	c.Members[2].Record.Institution = c.Members[3].Record.Institution
 	c.Round(time.Second)
 	text, record := string(c.Members[3].Checkpoint()), c.Members[3].Record
@@ -102,11 +102,11 @@ func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
 		for line := range strings.Lines(lines) {
 			name := strings.Fields(line)[1]
 			for _, id := range ids {
-				if name == peerledger.CosignerName(crowdOrigin, id) {
+				if name == peerledger.CosignerName(fakeClusterOrigin, id) {
 					selected += line
 				}
 			}
-			if name == crowdOrigin {
+			if name == fakeClusterOrigin {
 				selected += line
 			}
 		}
@@ -122,15 +122,15 @@ func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
 		{"cosigned by another node of the same institution", keepCosignatures(record.Node, c.Members[2].Record.Node), false},
 		{"cosigned by a node of another institution", keepCosignatures(c.Members[0].Record.Node), true},
 	} {
-		l, err := peerledger.Open(test.note, crowdOrigin, c.records(), record)
+		l, err := peerledger.Open(test.note, fakeClusterOrigin, c.records(), record)
 		if err != nil || l.IsCosigned() != test.wantProven {
 			t.Errorf("%s: proven %v, %v", test.name, l != nil && l.IsCosigned(), err)
 		}
 	}
-	if l, err := peerledger.Open([]byte(text), crowdOrigin, []*risk.PutNode{record}, record); err != nil || l.IsCosigned() {
+	if l, err := peerledger.Open([]byte(text), fakeClusterOrigin, []*risk.PutNode{record}, record); err != nil || l.IsCosigned() {
 		t.Errorf("cosigned by nodes without a record: %+v, %v", l, err)
 	}
-	if l, err := peerledger.Open([]byte(text), crowdOrigin, c.records(), c.Members[0].Record); err == nil {
+	if l, err := peerledger.Open([]byte(text), fakeClusterOrigin, c.records(), c.Members[0].Record); err == nil {
 		t.Errorf("the checkpoint of another node is accepted: %+v", l)
 	}
 }

@@ -47,7 +47,7 @@ func probe(t *testing.T, method, url string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-func TestProbesReturnOnlyTheState(t *testing.T) {
+func TestProbesRevealNoDetails(t *testing.T) {
 	p, address := openTestProbes(t)
 	for _, tc := range []struct {
 		name       string

@@ -36,7 +36,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		SnapshotThreshold: r.cfg.Raft.SnapshotThreshold,
 		SnapshotInterval:  r.cfg.Raft.SnapshotInterval,
 		Admit:             r.admitEntry,
-		Permit:            r.permitStep,
+		Permit:            r.validateConfigChange,
 		OnDropped:         r.onDropped,
 		Peer:              r.peerOf,
 		Vouch:             r.confirmLeader,
@@ -45,12 +45,12 @@ func (r *replication) startRaft(listener net.Listener) error {
 		Hold:              r.readOnlyReason,
 		Room:              r.disk.requireSpaceForState,
 		Unfit:             r.unfitToLead,
-		Placed:            r.placementError,
+		Placed:            r.cloneError,
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("data: %w", err)
 	}
-	machine := statemachine.New(r.store, r.env.Synced, r.acceptServers)
+	machine := statemachine.New(r.store, r.env.Synced, r.validateSnapshotServers)
 	machine.OnRefusal, machine.ValidateSnapshot = r.stopIfTooOld, r.recovery.verifyReplacement
 	raft, err := consensus.Start(cfg, machine)
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 // readOnlyReason returns the reason why this node rejects new commands, or nil.
 func (r *replication) readOnlyReason() error {
 	if loadError(&r.recovery.ahead) != nil {
-		return errAhead // instead of the alarm, whose text is too long
+		return errAhead // the full alarm text is too long here
 	}
 	return r.disk.readOnlyReason()
 }
@@ -74,8 +74,8 @@ func (r *replication) isEmpty() bool { return r.head().Size == 0 && len(r.raft.S
 
 func (r *replication) bootstrap() error { return r.raft.Bootstrap() }
 
-// othersLead reports whether another node is the leader.
-func (r *replication) othersLead() bool {
+// isOtherNodeLeader reports whether another node is the leader.
+func (r *replication) isOtherNodeLeader() bool {
 	leader, _ := r.raft.Leader()
 	return leader != "" && leader != r.recovery.self.server()
 }
@@ -107,8 +107,8 @@ const maxStampAhead = 30 * time.Second
 
 // admitEntry validates an entry before it is appended to the log. It rejects an entry that cannot
 // be decoded, is not stamped with the leader's id, or has a time too far in the future. The id lets
-// an auditor prove which leader issued a false timestamp. An entry that was rejected for its time
-// is accepted when the leader retries, once the local clock has caught up.
+// an auditor prove which leader issued a false timestamp. The leader retries rejected entries, so
+// an entry from the future is accepted once the local clock catches up.
 //
 // Signatures are not verified here. Package risk verifies them later, with the same result on every
 // node.

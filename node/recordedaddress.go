@@ -15,16 +15,15 @@ import (
 )
 
 const (
-	// recordInterval is how often a node compares its addresses with those in its membership
+	// addressCheckInterval is how often a node compares its addresses with those in its membership
 	// record.
-	recordInterval = 3 * time.Second
-	// alarmInterval is how often an unresolved alarm is repeated.
-	alarmInterval = 24 * time.Hour
-	// maxTranslationWait is how long after startup a node tolerates that its record and its
-	// configuration name different hosts. Network address translation (NAT) can explain the
-	// difference. But if the node is still not ready by then, the recorded address is probably
-	// wrong.
-	maxTranslationWait = 20 * time.Second
+	addressCheckInterval = 3 * time.Second
+	// alarmRepeatInterval is how often an unresolved alarm is repeated.
+	alarmRepeatInterval = 24 * time.Hour
+	// natGracePeriod is how long after startup a node tolerates different hosts in its record and
+	// its configuration. NAT can explain the difference, but if the node is still not ready by
+	// then, the recorded address is probably wrong.
+	natGracePeriod = 20 * time.Second
 )
 
 // watchRecord periodically verifies that this node is reachable at its recorded addresses, and that
@@ -37,7 +36,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 	}
 	startedAt, lastAlarm, lastText := r.now(), time.Time{}, ""
 	moments := map[nodeAddress]uint64{}
-	for env.Pause(ctx, recordInterval) {
+	for env.Pause(ctx, addressCheckInterval) {
 		if ready() != nil {
 			r.sendDuplicateQuery(ctx, moments)
 		} else {
@@ -50,7 +49,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 		addressErr := r.compareAddresses(ctx, record, r.now().Sub(startedAt), ready)
 		r.wrongAddress.Store(&addressErr)
 		err := errors.Join(addressErr, r.creds.CheckHosts(hostsOf(record)))
-		if err == nil || ctx.Err() != nil || err.Error() == lastText && r.now().Sub(lastAlarm) < alarmInterval {
+		if err == nil || ctx.Err() != nil || err.Error() == lastText && r.now().Sub(lastAlarm) < alarmRepeatInterval {
 			continue
 		}
 		lastAlarm, lastText = r.now(), err.Error()
@@ -68,7 +67,7 @@ func (r *recovery) compareAddresses(ctx context.Context, record *risk.PutNode, u
 	for _, port := range []struct{ key, listen, recorded string }{
 		{"raft", r.cfg.Listen.Raft, record.Raft}, {"api", r.cfg.Listen.API, record.API}, {"http", r.cfg.Listen.HTTP, record.HTTP},
 	} {
-		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (uptime < maxTranslationWait || ready() == nil) || r.isReachedAt(ctx, port.recorded) {
+		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (uptime < natGracePeriod || ready() == nil) || r.isReachableAt(ctx, port.recorded) {
 			continue
 		}
 		mismatches = append(mismatches, fmt.Sprintf("listen.%s is %s, and the others look for this node at %s", port.key, port.listen, port.recorded))
@@ -97,8 +96,8 @@ func sameHost(a, b string) bool {
 	return hostA == hostB
 }
 
-// isReachedAt reports whether dialing address reaches this node.
-func (r *recovery) isReachedAt(ctx context.Context, address string) bool {
+// isReachableAt reports whether dialing address reaches this node.
+func (r *recovery) isReachableAt(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	conn, err := r.env.Dial(ctx, address)

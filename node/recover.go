@@ -67,7 +67,7 @@ func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Stor
 	if info.Asked, err = askAllNodes(ctx, cfg, creds, s); err != nil || info.Asked.Live {
 		return err
 	}
-	return info.findLackedData(ctx, cfg, creds, s)
+	return info.findMissingData(ctx, cfg, creds, s)
 }
 
 func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {

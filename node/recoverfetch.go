@@ -109,30 +109,30 @@ func peerNames(nodes []*risk.PutNode, self string) string {
 	return strings.Join(names, ", ")
 }
 
-// extendsLocalLedger reports whether l is a strict extension of the local ledger. It returns an
-// error if no other institution has cosigned l, or if the ledgers have forked.
-func extendsLocalLedger(ctx context.Context, l *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
-	if !l.IsCosigned() {
-		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust it, %s", l.Node.Name, manualAdvice)
+// extendsLocalLedger reports whether peerLedger is a strict extension of the local ledger. It
+// returns an error if no other institution has cosigned it, or if the ledgers have forked.
+func extendsLocalLedger(ctx context.Context, peerLedger *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
+	if !peerLedger.IsCosigned() {
+		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust it, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
-	relation, err := l.Compare(ctx, s.Head(), s.Hashes)
+	relation, err := peerLedger.Compare(ctx, s.Head(), s.Hashes)
 	if err == nil && relation == peerledger.Forked {
-		err = fmt.Errorf("the ledger of %s does not continue this node's, because the histories differ. If that ledger is the network's, %s", l.Node.Name, manualAdvice)
+		err = fmt.Errorf("the ledger of %s does not continue this node's, because the histories differ. If that ledger is the network's, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
 	return relation == peerledger.Longer, err
 }
 
-const manualAdvice = "have its institution make a backup of it (risknet node backup), move the directories state and raft out of the data directory here, restore that backup (risknet node restore) and recover again"
+const manualRecoveryAdvice = "have its institution make a backup of it (risknet node backup), move the directories state and raft out of the data directory here, restore that backup (risknet node restore) and recover again"
 
 // copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
-// returns an error if the result does not match the signed size and root hash in l.
-func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, creds *Credentials, file, newState string) error {
+// returns an error if the result does not match the signed size and root hash in peerLedger.
+func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Config, creds *Credentials, file, newState string) error {
 	archive, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer archive.Close()
-	if err := downloadState(ctx, l.Node, creds, &reservingFile{archive, uint64(cfg.Disk.Reserve)}); err != nil {
+	if err := downloadState(ctx, peerLedger.Node, creds, &reservingFile{archive, uint64(cfg.Disk.Reserve)}); err != nil {
 		return err
 	}
 	if _, err := archive.Seek(0, io.SeekStart); err != nil {
@@ -149,8 +149,8 @@ func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, cre
 	if err != nil {
 		return err
 	}
-	if info.Size != l.Size || info.Root != risk.Hash(l.Root) {
-		return fmt.Errorf("it sent a state of %d leaves with root %s, and other nodes have confirmed %d leaves with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, l.Size, risk.Hash(l.Root))
+	if info.Size != peerLedger.Size || info.Root != risk.Hash(peerLedger.Root) {
+		return fmt.Errorf("it sent a state of %d leaves with root %s, and other nodes have confirmed %d leaves with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.PermissionDenied:
-			return fmt.Errorf("its program is older and does not send its state to other nodes; %s", manualAdvice)
+			return fmt.Errorf("its program is older and does not send its state to other nodes; %s", manualRecoveryAdvice)
 		case err != nil:
 			return fmt.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}

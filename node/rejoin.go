@@ -21,9 +21,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If the network has lost some of a node's commands (see ahead.go), an operator can make the node
-// join again with `risknet node rejoin`. The code in this file sets the node's data aside, and
-// lists the commands that must be submitted again.
+// If the network was restored from a backup that lacks some of a node's commands, an operator can
+// make the node join again with `risknet node rejoin`. The code in this file sets the node's data
+// aside, and lists the commands that must be submitted again.
 
 // MissingCommand is an accepted command of this node's institution that is missing from the network.
 type MissingCommand struct {
@@ -97,7 +97,7 @@ func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	if err != nil {
 		return info, err
 	}
-	record, err := decideRejoin(&cfg, &info)
+	record, err := commitRejoin(&cfg, &info)
 	if err != nil {
 		return info, err
 	}
@@ -124,14 +124,14 @@ func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error
 	return &info, err
 }
 
-// decideRejoin saves the commands that must be submitted again, and then commits to the rejoin by
+// commitRejoin saves the commands that must be submitted again, and then commits to the rejoin by
 // writing a rejoinRecord.
-func decideRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
+func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 	self, err := nextIncarnation(cfg)
 	if err != nil {
 		return nil, err
 	}
-	if err := removeUndecided(cfg.Data); err != nil {
+	if err := removeUncommittedRejoins(cfg.Data); err != nil {
 		return nil, err
 	}
 	record := &rejoinRecord{Number: self.Number, Commands: info.Commands, Others: info.Others}
@@ -139,7 +139,7 @@ func decideRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 		return nil, err
 	}
 	if len(info.OwnCommands) > 0 {
-		if err := writeLacked(filepath.Join(record.savedDir(cfg), unreportedFile), info.OwnCommands); err != nil {
+		if err := writeMissingCommands(filepath.Join(record.savedDir(cfg), unreportedFile), info.OwnCommands); err != nil {
 			return nil, err
 		}
 	}
@@ -180,7 +180,7 @@ func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.
 		return fmt.Errorf("the data cannot be compared with the network's, because %w; start the other nodes first", err)
 	}
 	defer longest.Close()
-	return visitLackedCommands(ctx, r.store, longest, func(index uint64, leaf *risk.Leaf) error {
+	return visitMissingCommands(ctx, r.store, longest, func(index uint64, leaf *risk.Leaf) error {
 		info.Commands++
 		command, err := risk.DecodeCommand(leaf.Header)
 		if err != nil {
@@ -234,7 +234,7 @@ func (r *recovery) longestLedger(ctx context.Context) (*peerledger.KnownLedger, 
 	return longest, nil
 }
 
-func writeLacked(path string, commands []MissingCommand) error {
+func writeMissingCommands(path string, commands []MissingCommand) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

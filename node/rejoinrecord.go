@@ -18,7 +18,7 @@ import (
 // the record is the commit point: after a crash, the next node start or the next Rejoin completes
 // the remaining steps.
 type rejoinRecord struct {
-	Number   uint64         `json:"number"` // number of the node's next incarnation; see datacheck.go
+	Number   uint64         `json:"number"` // generation number of the node's new data
 	Done     bool           `json:"done"`   // no steps remain
 	Commands int            `json:"commands"`
 	Others   []MissingCount `json:"others,omitempty"`
@@ -26,7 +26,7 @@ type rejoinRecord struct {
 
 const (
 	rejoinFile     = "rejoin.json"
-	keptPrefix     = "kept-" // unlike "aside-" directories, these are never deleted
+	keptPrefix     = "kept-" // directories with old data; kept indefinitely
 	unreportedFile = "unreported.ndjson"
 )
 
@@ -112,8 +112,8 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 		func() error { return removeHead(cfg.Anchor) },
 		func() error { return os.MkdirAll(record.savedDir(cfg), 0o700) },
 	}
-	for _, part := range incarnationDirs {
-		steps = append(steps, move(filepath.Join(cfg.Data, part), filepath.Join(record.savedDir(cfg), part)))
+	for _, dirName := range incarnationDirs {
+		steps = append(steps, move(filepath.Join(cfg.Data, dirName), filepath.Join(record.savedDir(cfg), dirName)))
 	}
 	return append(steps,
 		move(filepath.Join(record.savedDir(cfg), unreportedFile), record.unreportedPath(cfg)),
@@ -163,9 +163,9 @@ func finishRejoin(cfg *Config, log *slog.Logger) error {
 	return nil
 }
 
-// removeUndecided cleans up after a Rejoin that was interrupted before its commit point, the
-// writing of the rejoinRecord.
-func removeUndecided(dataPath string) error {
+// removeUncommittedRejoins cleans up after a Rejoin that was interrupted before its commit point,
+// the writing of the rejoinRecord.
+func removeUncommittedRejoins(dataPath string) error {
 	entries, err := os.ReadDir(dataPath)
 	if err != nil {
 		return err

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// newDecidedRejoin sets up a node whose Rejoin was interrupted right after writing its record. One
-// command must be submitted again.
-func newDecidedRejoin(t *testing.T) (*Config, *rejoinRecord) {
+// newCommittedRejoin sets up a node whose Rejoin was interrupted right after writing its record.
+// One command must be submitted again.
+func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	t.Helper()
 	cfg := newIncarnationConfig(t, 1)
 	for _, name := range []string{"doubt", "ahead"} {
@@ -19,7 +19,7 @@ func newDecidedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 			t.Fatal(err)
 		}
 	}
-	record, err := decideRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []MissingCommand{{Leaf: 7}}, Others: []MissingCount{{Reporter: "other", Commands: 2}}})
+	record, err := commitRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []MissingCommand{{Leaf: 7}}, Others: []MissingCount{{Reporter: "other", Commands: 2}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,18 +38,18 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 		return fmt.Errorf("the data is in %s", info.SavedDir)
 	}
 	if info.Server == "" || info.Commands != 3 || len(info.Others) != 1 || len(info.OwnCommands) != 1 || info.OwnCommands[0].Leaf != 7 {
-		return fmt.Errorf("the result is %+v", info)
+		return fmt.Errorf("got unexpected result %+v", info)
 	}
 	if _, err := os.Stat(info.File); err != nil {
 		return err
 	}
-	anchored, err := readIncarnation(cfg.Anchor)
+	inAnchor, err := readIncarnation(cfg.Anchor)
 	if err != nil {
 		return err
 	}
 	current, err := readIncarnation(cfg.Data)
-	if err != nil || current == nil || anchored == nil || *current != *anchored || current.Number < 2 {
-		return fmt.Errorf("incarnations %v and %v, %w", current, anchored, err)
+	if err != nil || current == nil || inAnchor == nil || *current != *inAnchor || current.Number < 2 {
+		return fmt.Errorf("incarnations %v and %v, %w", current, inAnchor, err)
 	}
 	remaining, err := filepath.Glob(filepath.Join(cfg.Data, "[ad]*")) // matches "ahead", "doubt" and "aside-…"
 	if err != nil || len(remaining) > 0 {
@@ -61,19 +61,19 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 // Rejoin is interrupted after each possible step. Both a second Rejoin and a node start must
 // complete it.
 func TestInterruptedRejoinIsFinished(t *testing.T) {
-	_, example := newDecidedRejoin(t)
+	_, example := newCommittedRejoin(t)
 	numSteps := len(example.steps(&Config{}))
 	for stepsDone := range numSteps + 1 {
 		for _, startNode := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%d of %d steps, start %v", stepsDone, numSteps, startNode), func(t *testing.T) {
-				cfg, record := newDecidedRejoin(t)
+				cfg, record := newCommittedRejoin(t)
 				for _, step := range record.steps(cfg)[:stepsDone] {
 					if err := step(); err != nil {
 						t.Fatal(err)
 					}
 				}
 				if _, err := CompareWithNetwork(t.Context(), *cfg); (err != nil) != (stepsDone < numSteps-1) {
-					t.Errorf("without --yes: %v", err)
+					t.Errorf("CompareWithNetwork: unexpected result %v", err)
 				}
 				if startNode {
 					if err := finishRejoin(cfg, slog.New(slog.DiscardHandler)); err != nil {
@@ -94,27 +94,27 @@ func TestInterruptedRejoinIsFinished(t *testing.T) {
 	}
 }
 
-func TestFilesOfAnUndecidedRejoinAreRemoved(t *testing.T) {
+func TestUncommittedRejoinIsCleanedUp(t *testing.T) {
 	cfg := newIncarnationConfig(t, 1)
-	undecidedDir := filepath.Join(cfg.Data, keptPrefix+"0000000000002")
-	if err := os.MkdirAll(undecidedDir, 0o700); err != nil {
+	staleDir := filepath.Join(cfg.Data, keptPrefix+"0000000000002")
+	if err := os.MkdirAll(staleDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(undecidedDir, unreportedFile), []byte(`{"le`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(staleDir, unreportedFile), []byte(`{"le`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := decideRejoin(cfg, &RejoinInfo{}); err != nil {
+	if _, err := commitRejoin(cfg, &RejoinInfo{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(undecidedDir); !os.IsNotExist(err) {
-		t.Errorf("%s is still there: %v", undecidedDir, err)
+	if _, err := os.Stat(staleDir); !os.IsNotExist(err) {
+		t.Errorf("%s is still there: %v", staleDir, err)
 	}
 }
 
 // The node was rebuilt after the record was written. The record is obsolete and must not affect the
 // new data.
 func TestRejoinIsNotRepeatedForALaterIncarnation(t *testing.T) {
-	cfg, record := newDecidedRejoin(t)
+	cfg, record := newCommittedRejoin(t)
 	if err := testIncarnation(record.Number + 1).write(cfg.Data); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ type replication struct {
 	disk        *disk
 	store       *store.Store
 	checker     *check.Checker
-	checkpoints *checkpoints // holds the key that signs promises
+	checkpoints *checkpoints // holds this node's signing key
 	secrets     []TokenKey
 	barredError func() error // fails if this node's institution must not lead
 
@@ -47,8 +47,8 @@ type replication struct {
 }
 
 // newReplication requires an open store. Call startRaft to start replicating.
-func newReplication(b *base, rec *recovery, d *disk, s *store.Store, view *check.Checker, checkpoints *checkpoints, secrets []TokenKey, barredError func() error) *replication {
-	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: view, checkpoints: checkpoints, secrets: secrets, barredError: barredError,
+func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []TokenKey, barredError func() error) *replication {
+	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, barredError: barredError,
 		raftReady: make(chan struct{}), nodesChanged: make(chan struct{}, 1), dropped: make(chan struct{}, 1)}
 	r.clocks = &clocks{base: b, voters: r.knownVoters}
 	r.copies.moments.Store(uint64(b.now().UnixNano())) // exceeds all values used before the restart
@@ -76,11 +76,11 @@ func (r *replication) unfitToLead() error {
 }
 
 // alarms returns the replication problems that require an operator.
-func (r *replication) alarms() (list []string) {
-	list = r.copies.alarms()
+func (r *replication) alarms() (messages []string) {
+	messages = r.copies.alarms()
 	if r.raft.Ready() {
-		list = append(list, r.clocks.twoClocksAlarm()...)
-		list = append(list, r.lastAlarms.Alarms()...)
+		messages = append(messages, r.clocks.twoClocksAlarm()...)
+		messages = append(messages, r.lastAlarms.Alarms()...)
 	}
-	return list
+	return messages
 }

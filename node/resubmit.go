@@ -97,7 +97,7 @@ func (r *replication) resubmitAll(ctx context.Context) error {
 		return err
 	}
 	for _, name := range names {
-		if err := r.resubmit(ctx, filepath.Join(r.resubmitDir(), name)); errors.Is(err, errNoLeaderAccepts) || ctx.Err() != nil {
+		if err := r.resubmit(ctx, filepath.Join(r.resubmitDir(), name)); errors.Is(err, errLeaderUnavailable) || ctx.Err() != nil {
 			return nil
 		} else if err != nil {
 			return err
@@ -106,10 +106,10 @@ func (r *replication) resubmitAll(ctx context.Context) error {
 	return nil
 }
 
-var errNoLeaderAccepts = errors.New("no leader accepts it now")
+var errLeaderUnavailable = errors.New("no leader accepts it now")
 
 // resubmit proposes the entry saved in file, and then deletes the file. If no leader is available,
-// it keeps the file and returns errNoLeaderAccepts.
+// it keeps the file and returns errLeaderUnavailable.
 func (r *replication) resubmit(ctx context.Context, file string) error {
 	payload, err := os.ReadFile(file)
 	if err != nil {
@@ -131,7 +131,7 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 	case err == nil:
 		r.log.Info("a promised command was removed from the log and has been proposed again", "command", entry.Signed.ID(), "leaf", receipt.Leaf)
 	case code == codes.Unavailable || code == codes.ResourceExhausted || code == codes.DeadlineExceeded || code == codes.Canceled:
-		return errNoLeaderAccepts
+		return errLeaderUnavailable
 	default:
 		r.log.Warn("a promised command is no longer accepted", "command", entry.Signed.ID(), "error", err)
 	}

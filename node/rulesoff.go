@@ -60,18 +60,18 @@ func (r *rulesOff) watch(ctx context.Context) error {
 
 // alarms returns an alarm for each disabled rule. The text is identical on every node, so that
 // operators can tell that the alarms of several nodes have the same cause.
-func (r *rulesOff) alarms() (list []string) {
+func (r *rulesOff) alarms() (messages []string) {
 	for _, rule := range r.checker.RulesOff() {
-		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
+		messages = append(messages, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
 	}
-	return list
+	return messages
 }
 
 // validateRule rejects a command that disables a nonexistent rule, for example because of a typo.
 // The state machine would accept the command, because it does not parse rule sets.
-func (r *replication) validateRule(p *risk.SwitchRule) error {
-	source, set, err := r.store.RuleSource(p.Version)
-	if err != nil || set == nil || p.Millis == 0 {
+func (r *replication) validateRule(params *risk.SwitchRule) error {
+	source, set, err := r.store.RuleSource(params.Version)
+	if err != nil || set == nil || params.Millis == 0 {
 		return nil // Millis == 0 re-enables the rule
 	}
 	parsed, err := rules.Parse(source)
@@ -80,10 +80,10 @@ func (r *replication) validateRule(p *risk.SwitchRule) error {
 	}
 	var ids []string
 	for _, rule := range parsed.Rules {
-		if rule.ID == p.Rule {
+		if rule.ID == params.Rule {
 			return nil
 		}
 		ids = append(ids, rule.ID)
 	}
-	return status.Errorf(codes.InvalidArgument, "rule: rule set %d has no rule %q%s", p.Version, p.Rule, rules.Suggest(p.Rule, ids))
+	return status.Errorf(codes.InvalidArgument, "rule: rule set %d has no rule %q%s", params.Version, params.Rule, rules.Suggest(params.Rule, ids))
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// permitStep validates one change of the raft configuration. It returns an error unless the change
-// is justified by the node records (the network's replicated membership list). It evaluates the
-// records as they will be once the pending entries are applied.
-func (r *replication) permitStep(before, after []consensus.Server, pending []consensus.Entry) error {
+// validateConfigChange validates one change of the raft configuration. It returns an error unless
+// the change is justified by the node records (the network's replicated membership list). It
+// evaluates the records as they will be once the pending entries are applied.
+func (r *replication) validateConfigChange(before, after []consensus.Server, pending []consensus.Entry) error {
 	nodes, err := r.store.PreviewNodes(statemachine.Entries(pending))
 	if err != nil {
 		r.stopIfTooOld(err)
@@ -23,7 +23,7 @@ func (r *replication) permitStep(before, after []consensus.Server, pending []con
 	if err := requireVoters(nodes, before, after); err != nil {
 		return err
 	}
-	return verifyStep(nodes, before, after)
+	return verifyAgainstRecords(nodes, before, after)
 }
 
 // requireVoters rejects a change that removes a voter if the remaining voters would not be a
@@ -49,18 +49,18 @@ func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) erro
 	return nil
 }
 
-// hasVote reports whether any server in list belongs to node and is a voter.
-func hasVote(list []consensus.Server, node risk.ID) bool {
-	return slices.ContainsFunc(list, func(s consensus.Server) bool {
+// hasVote reports whether any of servers belongs to node and is a voter.
+func hasVote(servers []consensus.Server, node risk.ID) bool {
+	return slices.ContainsFunc(servers, func(s consensus.Server) bool {
 		id, _, err := splitServer(s.ID)
 		return err == nil && s.Voter && id == node
 	})
 }
 
-// verifyStep returns an error if a change contradicts the node records. Removing a server is always
-// allowed, even if its node still has a record. This is necessary because a node that loses its
-// data rejoins under a new server id, and its old server must then be removed.
-func verifyStep(nodes []*risk.PutNode, before, after []consensus.Server) error {
+// verifyAgainstRecords returns an error if a change contradicts the node records. Removing a server
+// is always allowed, even if its node still has a record. This is necessary because a node that
+// loses its data rejoins under a new server id, and its old server must then be removed.
+func verifyAgainstRecords(nodes []*risk.PutNode, before, after []consensus.Server) error {
 	if len(nodes) == 0 {
 		return nil // the network is being founded
 	}
@@ -88,32 +88,32 @@ func verifyStep(nodes []*risk.PutNode, before, after []consensus.Server) error {
 	return nil
 }
 
-func findServer(list []consensus.Server, id string) (consensus.Server, bool) {
-	index := slices.IndexFunc(list, func(s consensus.Server) bool { return s.ID == id })
+func findServer(servers []consensus.Server, id string) (consensus.Server, bool) {
+	index := slices.IndexFunc(servers, func(s consensus.Server) bool { return s.ID == id })
 	if index < 0 {
 		return consensus.Server{}, false
 	}
-	return list[index], true
+	return servers[index], true
 }
 
-// hasAddress reports whether list already contains node at address. That address can differ from
+// hasAddress reports whether servers already contains node at address. That address can differ from
 // the recorded one: a node that moves keeps its old address while another node still uses the new
 // address.
-func hasAddress(list []consensus.Server, node risk.ID, address string) bool {
-	return slices.ContainsFunc(list, func(s consensus.Server) bool {
+func hasAddress(servers []consensus.Server, node risk.ID, address string) bool {
+	return slices.ContainsFunc(servers, func(s consensus.Server) bool {
 		id, _, err := splitServer(s.ID)
 		return err == nil && id == node && s.Address == address
 	})
 }
 
-// acceptServers validates a snapshot's raft configuration against the node records in the same
-// snapshot. A node without data accepts any configuration, because a recovered network may
+// validateSnapshotServers validates a snapshot's raft configuration against the node records in the
+// same snapshot. A node without data accepts any configuration, because a recovered network may
 // legitimately have a single server.
-func (r *replication) acceptServers(want consensus.Position, nodes []*risk.PutNode) error {
+func (r *replication) validateSnapshotServers(position consensus.Position, nodes []*risk.PutNode) error {
 	if r.head().Size == 0 {
 		return nil
 	}
-	servers, err := want.Servers()
+	servers, err := position.Servers()
 	if err != nil {
 		return err
 	}
@@ -159,6 +159,6 @@ func verifyServers(nodes []*risk.PutNode, current, servers []consensus.Server) e
 }
 
 func sameServers(a, b []consensus.Server) bool {
-	order := func(x, y consensus.Server) int { return strings.Compare(x.ID, y.ID) }
-	return slices.Equal(slices.SortedFunc(slices.Values(a), order), slices.SortedFunc(slices.Values(b), order))
+	byID := func(x, y consensus.Server) int { return strings.Compare(x.ID, y.ID) }
+	return slices.Equal(slices.SortedFunc(slices.Values(a), byID), slices.SortedFunc(slices.Values(b), byID))
 }

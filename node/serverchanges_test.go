@@ -40,12 +40,12 @@ func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 		{"add a new incarnation at the address of the old one", list(first, server(b, 1, "b:1", false)), list(first, server(b, 1, "b:1", false), server(b, 2, "b:1", false)), ""},
 		{"remove a node", list(first, server(b, 1, "b:2", false)), list(first), ""},
 	} {
-		err := verifyStep(nodes, test.before, test.after)
+		err := verifyAgainstRecords(nodes, test.before, test.after)
 		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: %v, want %q in it", test.name, err, test.says)
 		}
 	}
-	if err := verifyStep(nil, list(first), list(first, server(c, 1, "c:1", false))); err != nil {
+	if err := verifyAgainstRecords(nil, list(first), list(first, server(c, 1, "c:1", false))); err != nil {
 		t.Errorf("while the network is founded: %v", err)
 	}
 }

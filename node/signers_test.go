@@ -19,7 +19,7 @@ func TestSignersAreReused(t *testing.T) {
 		t.Error("the second call returned different signers")
 	}
 	if other, err := c.signersFor("other.example/log"); err != nil || other.signer.Name() != "other.example/log" {
-		t.Errorf("the signers of another origin sign as %v, %v", other, err)
+		t.Errorf("another ledger name: got %v, %v; want a signer with that name", other, err)
 	}
 	c.key[40] ^= 1
 	if _, err := c.signersFor("third.example/log"); err == nil {

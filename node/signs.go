@@ -12,33 +12,33 @@ import (
 // reports a finding about a payment, such as confirmed_fraud. The callback receives the node's last
 // decision about the payment and the new finding.
 //
-// A "sign" is a payment that suggests that the payer's card is stolen; rules count signs with
-// payer.signs_7d. A finding can turn a payment into a sign or clear it. The amount of a confirmed
-// fraud is also removed from the payer's usual amounts.
+// Rules can count a payer's payments that suggest a stolen card (payer.signs_7d). A finding can add
+// a payment to that count or remove it. The amount of a confirmed fraud is also removed from the
+// payer's usual amounts.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
-		dynamics := checker.VelocityCounters()
-		if dynamics == nil {
+		counters := checker.VelocityCounters()
+		if counters == nil {
 			return
 		}
 		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.LastFinding().GetResult()), parseFinding(result)
-		isSign, isFraud := blame.SuggestsStolenCard(stop, newFinding), newFinding == blame.OutcomeFraud
-		hasPassed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
+		suggestsTheft, isFraud := blame.SuggestsStolenCard(stop, newFinding), newFinding == blame.OutcomeFraud
+		wasAllowed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
 		subjects, _ := trials.AppendSubjects(nil, d)
 		for i := range subjects {
-			if isSign != blame.SuggestsStolenCard(stop, oldFinding) {
-				dynamics.SetStolenCardSign(&subjects[i], d.AtMs, isSign)
+			if suggestsTheft != blame.SuggestsStolenCard(stop, oldFinding) {
+				counters.SetStolenCardSign(&subjects[i], d.AtMs, suggestsTheft)
 			}
-			if hasPassed && isFraud != (oldFinding == blame.OutcomeFraud) {
-				dynamics.SetFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
+			if wasAllowed && isFraud != (oldFinding == blame.OutcomeFraud) {
+				counters.SetFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
 			}
 		}
 	}
 }
 
 // stopReason returns why an answer stopped its payment. An answer given after the payer has passed
-// an identity check still lists the original reasons, although it may let the payment pass. So a
-// rule about the amount counts only if the answer's own advice stops the payment.
+// an identity check still lists the original reasons, although it may let the payment pass. So an
+// amount rule counts as the cause only if the answer's own advice stops the payment.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {

@@ -35,7 +35,7 @@ func newOwnInstitution(b *base) *ownInstitution {
 // whether it was suspended or has left.
 func (o *ownInstitution) load(s *store.Store) error {
 	if o.reporter.IsZero() {
-		return o.loadLearned(s)
+		return o.loadDepartureStatus(s)
 	}
 	inst, err := s.Institution(o.reporter)
 	if err != nil {

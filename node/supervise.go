@@ -20,8 +20,8 @@ import (
 var errReopen = errors.New("the node is opened again")
 
 // Serve opens a node and runs it until ctx is done or the node fails. It reopens the node after a
-// recoverable failure. If opened is not nil, Serve calls it each time the node has been opened.
-func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, opened func(*Node)) error {
+// recoverable failure. If onOpen is not nil, Serve calls it each time the node has been opened.
+func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, onOpen func(*Node)) error {
 	log = alarms.RecordAlarms(log, env.withDefaults().Now)
 	probes, err := openProbes(cfg.Listen.Probe, env.withDefaults(), log)
 	if err != nil {
@@ -31,8 +31,8 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 	for {
 		n, err := New(ctx, cfg, env, log)
 		if err == nil {
-			if opened != nil {
-				opened(n)
+			if onOpen != nil {
+				onOpen(n)
 			}
 			probes.setReady(n.ready)
 			err = n.Run(ctx)
@@ -52,7 +52,7 @@ func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) er
 	select {
 	case err := <-raft.Failed():
 		if r.data.missingError() != nil {
-			env.Pause(ctx, missingDataSeconds*time.Second)
+			env.Pause(ctx, missingDataGraceSeconds*time.Second)
 		}
 		return r.handleFailure(err)
 	case err := <-r.fatal:
@@ -62,9 +62,9 @@ func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) er
 	}
 }
 
-// watchStart waits for the store's startup verification, and returns an error if the data is
-// damaged. Meanwhile the node answers payment checks but applies no commands.
-func (r *recovery) watchStart(ctx context.Context) error {
+// watchStartupVerification waits for the store's startup verification, and returns an error if the
+// data is damaged. Meanwhile the node answers payment checks but applies no commands.
+func (r *recovery) watchStartupVerification(ctx context.Context) error {
 	err := r.store.WaitForChecksums(ctx)
 	if err == nil || ctx.Err() != nil {
 		return nil
@@ -143,7 +143,7 @@ func (r *recovery) awaitRebuildSources(ctx context.Context, raft *consensus.Repl
 				voters++
 			}
 		}
-		evidence, _ := r.askPeers(ctx)
+		evidence, _ := r.queryPeers(ctx)
 		if ready, needed := r.rebuildSources(evidence, r.store.Head().Size); len(ready) >= max(needed, voters/2+1) {
 			return
 		}

@@ -44,9 +44,9 @@ type processHistory struct {
 const (
 	maxEarlierProcesses = 64
 	maxRecordedConns    = 16 // the per-peer limit of package consensus
-	// duplicateConnTime is how long a clone's connection stays open, so that the clone receives the
+	// cloneConnLifetime is how long a clone's connection stays open, so that the clone receives the
 	// error. If the clone reconnects afterwards, that proves that it is still alive.
-	duplicateConnTime = time.Second
+	cloneConnLifetime = time.Second
 )
 
 var errDuplicate = errors.New("another process of this node answers at the address of its record")
@@ -57,7 +57,7 @@ func (c *copies) nextMoment() uint64 { return c.moments.Add(1) }
 
 // recordAlive records that p was alive at some moment between began and ended. It reports whether p
 // has reappeared after a different process was seen.
-func (history *processHistory) recordAlive(p process, began, ended uint64) (hasReturned bool) {
+func (history *processHistory) recordAlive(p process, began, ended uint64) (hasReappeared bool) {
 	if p == history.newest {
 		history.lastAlive = ended
 		return false
@@ -71,9 +71,9 @@ func (history *processHistory) recordAlive(p process, began, ended uint64) (hasR
 		}
 		history.earlier[history.newest] = true
 	}
-	hasReturned = history.earlier[p]
+	hasReappeared = history.earlier[p]
 	history.newest, history.lastAlive = p, ended
-	return hasReturned
+	return hasReappeared
 }
 
 func (c *copies) historyOf(node risk.ID) *processHistory {
@@ -99,7 +99,7 @@ func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identi
 		r.copies.rememberConn(record.Node, conn.NetConn())
 		return false
 	}
-	time.AfterFunc(duplicateConnTime, func() { _ = conn.NetConn().Close() })
+	time.AfterFunc(cloneConnLifetime, func() { _ = conn.NetConn().Close() })
 	return true
 }
 
@@ -129,18 +129,18 @@ func (r *replication) findPeerRecord(matches func(*risk.PutNode) bool) *risk.Put
 }
 
 // isDuplicateProcess reports whether callerProcess differs from the process at the node's recorded
-// address. The caller is known to have been alive after afterMoment.
+// address. callerProcess is known to have been alive after the logical time afterMoment.
 func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNode, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
 	c := &r.copies
 	c.mu.Lock()
 	history := c.historyOf(record.Node)
-	hasReturned := history.recordAlive(callerProcess, afterMoment, c.nextMoment())
+	hasReappeared := history.recordAlive(callerProcess, afterMoment, c.nextMoment())
 	isRecorded := history.recorded == callerProcess
 	c.mu.Unlock()
 	if isRecorded {
 		return false
 	}
-	hasRecordedReturned, err := r.askRecordedProcess(ctx, record)
+	recordedHasReappeared, err := r.queryRecordedProcess(ctx, record)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil && !history.earlier[callerProcess] {
@@ -149,7 +149,7 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNo
 	if history.recorded == callerProcess {
 		return false
 	}
-	if hasReturned || hasRecordedReturned {
+	if hasReappeared || recordedHasReappeared {
 		history.provenAt = time.Now()
 		if err == nil {
 			history.setDuplicate(runsTwiceError(record, history.recorded, callerProcess, from))
@@ -158,9 +158,9 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNo
 	return true
 }
 
-// askRecordedProcess queries which process answers at the recorded address. It reports whether that
-// process has reappeared after a different process was seen.
-func (r *replication) askRecordedProcess(ctx context.Context, record *risk.PutNode) (hasReturned bool, err error) {
+// queryRecordedProcess queries which process answers at the recorded address. It reports whether
+// that process has reappeared after a different process was seen.
+func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.PutNode) (hasReappeared bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, serverPatience)
 	defer cancel()
 	conn, err := r.peers.dial(addressOf(record))
@@ -169,24 +169,24 @@ func (r *replication) askRecordedProcess(ctx context.Context, record *risk.PutNo
 	}
 	c := &r.copies
 	began := c.nextMoment()
-	answer, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
+	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	if err != nil {
 		return false, err
 	}
 	c.mu.Lock()
-	history, answering := c.historyOf(record.Node), parseProcess(answer.Process)
-	hasReturned = history.recordAlive(answering, began, c.nextMoment())
-	delete(history.earlier, answering)
+	history, responder := c.historyOf(record.Node), parseProcess(resp.Process)
+	hasReappeared = history.recordAlive(responder, began, c.nextMoment())
+	delete(history.earlier, responder)
 	var oldConns []net.Conn
-	if history.recorded != answering {
+	if history.recorded != responder {
 		oldConns, history.conns = history.conns, nil
 	}
-	history.recorded, history.assumed = answering, false
+	history.recorded, history.assumed = responder, false
 	c.mu.Unlock()
 	for _, conn := range oldConns {
 		_ = conn.Close() // a live process will reconnect
 	}
-	return hasReturned, nil
+	return hasReappeared, nil
 }
 
 func (history *processHistory) setDuplicate(err error) {
@@ -236,11 +236,11 @@ func (history *processHistory) report(log *slog.Logger) error {
 	return history.duplicate
 }
 
-// retryRecordedProcess repeats askRecordedProcess in the background if the recorded address has not
-// answered yet. The caller must hold copies.mu.
+// retryRecordedProcess repeats queryRecordedProcess in the background if the recorded address has
+// not answered yet. The caller must hold copies.mu.
 func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID) {
 	c := &r.copies
-	if !history.assumed || time.Since(history.askedAt) < copyCheckInterval || c.runningChecks >= maxAddressChecks {
+	if !history.assumed || time.Since(history.askedAt) < cloneCheckInterval || c.runningChecks >= maxAddressChecks {
 		return
 	}
 	record := r.findPeerRecord(func(record *risk.PutNode) bool { return record.Node == node })
@@ -250,7 +250,7 @@ func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID
 	history.askedAt = time.Now()
 	c.runningChecks++
 	go func() {
-		_, _ = r.askRecordedProcess(context.Background(), record) // a later call retries on failure
+		_, _ = r.queryRecordedProcess(context.Background(), record) // a later call retries on failure
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.runningChecks--

@@ -15,34 +15,34 @@ func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
 		seen []observation
 		want bool // result for the last observation
 	}{
-		"one process":               {[]observation{{a, 1, 2}, {a, 3, 4}}, false},
-		"two restarts":              {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {c, 7, 8}}, false},
-		"the first process returns": {[]observation{{a, 1, 2}, {b, 3, 4}, {a, 5, 6}}, true},
-		"the first process returns after two others":      {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
+		"one process":                 {[]observation{{a, 1, 2}, {a, 3, 4}}, false},
+		"two restarts":                {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {c, 7, 8}}, false},
+		"the first process reappears": {[]observation{{a, 1, 2}, {b, 3, 4}, {a, 5, 6}}, true},
+		"the first process reappears after two others":    {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
 		"two processes whose order is unknown":            {[]observation{{a, 1, 2}, {b, 3, 6}, {a, 5, 7}}, false},
-		"an older program, and then a newer one":          {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {b, 5, 6}}, false},
-		"a process returns after an older program":        {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {a, 5, 6}}, true},
-		"an older program, a newer one, and an older one": {[]observation{{oldRelease, 1, 2}, {a, 3, 4}, {oldRelease, 5, 6}}, false},
+		"an older release, and then a newer one":          {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {b, 5, 6}}, false},
+		"a process reappears after an older release":      {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {a, 5, 6}}, true},
+		"an older release, a newer one, and an older one": {[]observation{{oldRelease, 1, 2}, {a, 3, 4}, {oldRelease, 5, 6}}, false},
 		"a request that only proves an earlier moment":    {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
 	} {
-		history, hasReturned := &processHistory{earlier: map[process]bool{}}, false
+		history, hasReappeared := &processHistory{earlier: map[process]bool{}}, false
 		for _, observed := range test.seen {
-			hasReturned = history.recordAlive(observed.process, observed.began, observed.ended)
+			hasReappeared = history.recordAlive(observed.process, observed.began, observed.ended)
 		}
-		if hasReturned != test.want {
-			t.Errorf("%s: got hasReturned=%v", name, hasReturned)
+		if hasReappeared != test.want {
+			t.Errorf("%s: got hasReappeared=%v", name, hasReappeared)
 		}
 	}
 }
 
-func TestProcessIsReadFromTheProtocolName(t *testing.T) {
+func TestParseProcess(t *testing.T) {
 	p := process{1_766_387_402_123, 0x9f86d081884c7d65}
 	if offered := acceptedProtocols([]string{"h2", p.protocol()}); len(offered) != 1 || offered[0] != "risknet-process/1766387402123-9f86d081884c7d65" {
 		t.Errorf("the offered protocol is %q", offered)
 	}
 	for text, want := range map[string]process{p.String(): p, "": {}, "h2": {}, "1-": {}, "-1": {}, "1-x": {}, "1-2-3": {}} {
 		if got := parseProcess(text); got != want {
-			t.Errorf("%q is read as %v, want %v", text, got, want)
+			t.Errorf("parseProcess(%q) = %v, want %v", text, got, want)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// openStore opens the store. This node may first have run a release that was too old for the
-// network's protocol. Such a release ignores every command and leaves the store empty. openStore
-// detects this and replaces the store, so that the raft log is applied again from the beginning.
+// openStore opens the store. A release that is too old for the network's protocol ignores every
+// command and leaves the store empty. After an upgrade, openStore detects this and replaces the
+// store, so that the raft log is applied again from the beginning.
 func (n *Node) openStore() (err error) {
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
 		Network: n.network, Logger: n.log, OnCut: n.absorb, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}

@@ -12,7 +12,7 @@ import (
 
 // A node must stop if it joins a network whose protocol it does not support. Otherwise the leader
 // would resend the same first commands forever.
-func TestNodeStopsIfItsProgramIsTooOld(t *testing.T) {
+func TestNodeStopsIfBinaryIsTooOld(t *testing.T) {
 	n := newStoppedNode(t)
 	key, now := ed25519.NewKeyFromSeed(make([]byte, 32)), time.Now().UnixMilli()
 	public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
@@ -27,8 +27,8 @@ func TestNodeStopsIfItsProgramIsTooOld(t *testing.T) {
 	defer n.store.Close()
 	entry := &risk.Entry{At: now, Signed: founding}
 	r := &replication{base: &n.base, store: n.store}
-	if err := r.permitStep(nil, nil, []consensus.Entry{{Index: 1, Term: 1, Kind: consensus.Command, Data: entry.Encode()}}); err == nil {
-		t.Error("permitStep accepted the change")
+	if err := r.validateConfigChange(nil, nil, []consensus.Entry{{Index: 1, Term: 1, Kind: consensus.Command, Data: entry.Encode()}}); err == nil {
+		t.Error("validateConfigChange accepted the change")
 	}
 	select {
 	case stopErr := <-n.fatal:

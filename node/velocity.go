@@ -15,14 +15,14 @@ const (
 	// Velocity counters track the number and amount of each subject's recent payments. Their disk
 	// budget is velocityBytes, plus an allowance for each configured subject, payment and habit. A
 	// habit is a subject's usual range of amounts.
-	velocityBytes        = 64 << 20
-	velocityBytesSubject = 4 << 10
-	velocityBytesPayment = 64
-	velocityBytesHabit   = 128
+	velocityBytes           = 64 << 20
+	velocityBytesPerSubject = 4 << 10
+	velocityBytesPerPayment = 64
+	velocityBytesPerHabit   = 128
 
-	// memoryShare determines the default number of habits, which is chosen so that all counters
-	// together use 1/memoryShare of the node's memory.
-	memoryShare = 8
+	// memoryDivisor determines the default number of habits, which is chosen so that all counters
+	// together use 1/memoryDivisor of the node's memory.
+	memoryDivisor = 8
 )
 
 // openVelocity creates the velocity counters and opens their directory on disk. If the directory
@@ -32,20 +32,20 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	if c.Subjects == 0 {
 		return nil
 	}
-	dynamics := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
-	habits := cmp.Or(c.Habits, dynamics.HabitCapacity(n.env.Memory()/memoryShare))
-	dynamics.SetMaxHabits(habits)
+	counters := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
+	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/memoryDivisor))
+	counters.SetMaxHabits(habits)
 	if !c.Persist {
-		return dynamics
+		return counters
 	}
 	origin := sha256.Sum256(append(n.network[:], n.id[:]...))
 	var err error
-	n.rules.velocity, err = velocity.Open(filepath.Join(n.cfg.Data, "velocity"), dynamics, velocity.Options{
+	n.rules.velocity, err = velocity.Open(filepath.Join(n.cfg.Data, "velocity"), counters, velocity.Options{
 		Logger: n.log, Origin: binary.LittleEndian.Uint64(origin[:]), Hold: n.disk.readOnlyReason, Now: n.now,
-		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesSubject + int64(c.Payments)*velocityBytesPayment + int64(habits)*velocityBytesHabit,
+		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
 	})
 	if err != nil {
 		n.log.Error("alarm", "error", fmt.Errorf("the velocity counters start at zero, and cannot be saved for the next start: %w", err))
 	}
-	return dynamics
+	return counters
 }

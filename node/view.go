@@ -91,7 +91,7 @@ func BatchOf(cut store.TransactionChanges) check.Batch { return serving.BatchOf(
 
 // refreshKeys loads the token keys. It stops the node if the key of an open epoch is missing, because
 // checks would miss the listings of this epoch. A node that is still catching up may continue without the
-// key, because the epoch may have been closed since. freshen decides about it later.
+// key, because the epoch may have been closed since. trackFreshness decides about it later.
 func (n *Node) refreshKeys() {
 	if err := n.keys.Refresh(n.store); err != nil && n.checker.Age() <= n.cfg.Stale.MaxAge {
 		n.stop(err)

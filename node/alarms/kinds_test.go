@@ -17,9 +17,9 @@ func newRecordingLog(now *time.Time) (*slog.Logger, *alarmHistory) {
 	return log, historyOf(log)
 }
 
-func recentKinds(log *alarmHistory) (names []string) {
+func recentKinds(history *alarmHistory) (names []string) {
 	for i, kind := range kinds {
-		if log.isRecent(i) {
+		if history.isRecent(i) {
 			names = append(names, kind.name)
 		}
 	}
@@ -45,14 +45,14 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		{"an alarm's text in an info line", func(l *slog.Logger) { l.Info("alarm", "error", errors.New("the store is damaged")) }, nil},
 	} {
 		now := time.UnixMilli(1_750_000_000_000)
-		log, logged := newRecordingLog(&now)
+		log, history := newRecordingLog(&now)
 		c.log(log)
 		now = now.Add(59 * time.Minute)
-		if got := recentKinds(logged); !slices.Equal(got, c.want) {
+		if got := recentKinds(history); !slices.Equal(got, c.want) {
 			t.Errorf("%s: after 59 minutes: got %q, want %q", c.name, got, c.want)
 		}
-		if now = now.Add(time.Minute); len(recentKinds(logged)) > 0 {
-			t.Errorf("%s: after an hour: got %q, want none", c.name, recentKinds(logged))
+		if now = now.Add(time.Minute); len(recentKinds(history)) > 0 {
+			t.Errorf("%s: after an hour: got %q, want none", c.name, recentKinds(history))
 		}
 	}
 }
@@ -60,8 +60,8 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 // Reopening a node within the same process must not lose earlier alarms.
 func TestReopenedNodeKeepsTheLoggedAlarms(t *testing.T) {
 	now := time.UnixMilli(1_750_000_000_000)
-	log, logged := newRecordingLog(&now)
-	if reopened := RecordAlarms(log, time.Now); historyOf(reopened) != logged {
+	log, history := newRecordingLog(&now)
+	if reopened := RecordAlarms(log, time.Now); historyOf(reopened) != history {
 		t.Error("the reopened node has lost its earlier alarms")
 	}
 }

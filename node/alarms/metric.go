@@ -17,8 +17,8 @@ var alarmDescription = prometheus.NewDesc("risknet_alarm",
 	[]string{"alarm"}, nil)
 
 // NewMetric returns a Metric. Alarms about events are taken from log, which must come from
-// [RecordAlarms]. conditions must return the texts of the alarms about lasting conditions that
-// currently apply.
+// [RecordAlarms]. conditions must return the texts of the currently raised alarms about lasting
+// conditions, such as a full disk.
 func NewMetric(log *slog.Logger, conditions func() []string) *Metric {
 	return &Metric{history: historyOf(log), conditions: conditions}
 }

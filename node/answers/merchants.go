@@ -9,27 +9,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AnswersAbout returns the institution's stored answers for each transaction id. It searches this
-// node and siblings, which are other nodes of the institution. Unreachable nodes are skipped.
+// AnswersAbout returns the institution's stored answers to payment checks, for each transaction id.
+// It searches this node and siblings, which are other nodes of the institution. Unreachable nodes
+// are skipped.
 func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) (found [][]*apiv1.Decision, err error) {
-	for part := range slices.Chunk(transactions, maxOutcomes) {
-		wanted := make([]*apiv1.PaymentOutcome, len(part))
-		for i, id := range part {
-			wanted[i] = &apiv1.PaymentOutcome{TransactionId: id}
+	for batch := range slices.Chunk(transactions, maxOutcomes) {
+		payments := make([]*apiv1.PaymentOutcome, len(batch))
+		for i, id := range batch {
+			payments[i] = &apiv1.PaymentOutcome{TransactionId: id}
 		}
-		others, _, err := s.findPayments(ctx, siblings, wanted, s.Institution())
+		peerAnswers, _, err := s.findPayments(ctx, siblings, payments, s.Institution())
 		if err != nil {
 			return nil, err
 		}
-		answers := make([][]*apiv1.Decision, len(part))
-		copy(answers, others.Answers)
+		answers := make([][]*apiv1.Decision, len(batch))
+		copy(answers, peerAnswers.Answers)
 		if s.Archive != nil {
-			own, err := s.Archive.FindPayments(ctx, part, s.Institution())
+			local, err := s.Archive.FindPayments(ctx, batch, s.Institution())
 			if err != nil {
 				return nil, err
 			}
-			for i := range own {
-				answers[i] = append(answers[i], own[i].Answers...)
+			for i := range local {
+				answers[i] = append(answers[i], local[i].Answers...)
 			}
 		}
 		found = append(found, answers...)

@@ -6,6 +6,7 @@
 //
 //	open.go          opens the logs in which answers are recorded
 //	service.go       searches all nodes
+//	merchants.go     finds the answers about given payments or a given subject
 //	lateranswers.go  finds payments that were checked again later
 //	outcomes.go      records outcomes at all nodes
 package answers

@@ -52,17 +52,17 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	if err != nil {
 		return nil, err
 	}
-	recorded, err := s.recordLocally(ctx, req.Outcomes, caller.Institution, otherAnswers)
+	localResults, err := s.recordLocally(ctx, req.Outcomes, caller.Institution, otherAnswers)
 	if err != nil {
 		return nil, err
 	}
 	missingReasons := make([]string, len(req.Outcomes)) // why this node has no answer, per outcome
-	for i, local := range recorded {
+	for i, local := range localResults {
 		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: local.Decisions}
 		if s.Archive == nil {
 			missingReasons[i] = status.Convert(ErrDecisionsOff).Message()
 		}
-		if _, isNotKept := errors.AsType[*decisions.NotFoundError](local.Err); isNotKept {
+		if _, isNotFound := errors.AsType[*decisions.NotFoundError](local.Err); isNotFound {
 			missingReasons[i] = local.Err.Error()
 		} else if local.Err != nil {
 			response.Results[i].Error = local.Err.Error()
@@ -71,7 +71,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	if caller.IsNode {
 		return response, nil // the calling node reports unmatched outcomes itself
 	}
-	if err := s.reportToSiblings(ctx, siblings, req.Outcomes, caller.Institution, recorded, unreachable, response.Results); err != nil {
+	if err := s.reportToSiblings(ctx, siblings, req.Outcomes, caller.Institution, localResults, unreachable, response.Results); err != nil {
 		return nil, err
 	}
 	for i, result := range response.Results {
@@ -116,16 +116,16 @@ func (s *Service) tokenizeOutcomes(ctx context.Context, req *apiv1.ReportOutcome
 // matches the outcomes to otherAnswers.
 func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers decisions.PeerAnswers) ([]decisions.OutcomeResultWithPeers, error) {
 	if s.Archive != nil {
-		recorded, err := s.Archive.ReportWithPeers(ctx, outcomes, institution, otherAnswers)
-		return recorded, LookupError(err)
+		localResults, err := s.Archive.ReportWithPeers(ctx, outcomes, institution, otherAnswers)
+		return localResults, LookupError(err)
 	}
-	recorded := make([]decisions.OutcomeResultWithPeers, len(outcomes))
+	localResults := make([]decisions.OutcomeResultWithPeers, len(outcomes))
 	for i, o := range outcomes {
 		if answers := otherAnswers.Of(i); len(answers) > 0 {
-			recorded[i].PeerAnswers, recorded[i].Err = decisions.FindAnswersOf(o, answers)
+			localResults[i].PeerAnswers, localResults[i].Err = decisions.FindAnswersOf(o, answers)
 		}
 	}
-	return recorded, nil
+	return localResults, nil
 }
 
 // findPayments asks the other nodes for their answers that have the same transaction id as one of
@@ -180,14 +180,14 @@ func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request 
 
 // reportToSiblings forwards the outcomes to the institution's other nodes, and adds their replies
 // to results.
-func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, recorded []decisions.OutcomeResultWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
+func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, localResults []decisions.OutcomeResultWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
 	var forwarded []*apiv1.PaymentOutcome
 	var outcomeIndexes []int // index of the result for each forwarded outcome
 	for i, o := range outcomes {
-		if o.DecisionId != "" && recorded[i].Decisions == 0 {
+		if o.DecisionId != "" && localResults[i].Decisions == 0 {
 			forwarded, outcomeIndexes = append(forwarded, o), append(outcomeIndexes, i)
 		}
-		for _, d := range recorded[i].PeerAnswers {
+		for _, d := range localResults[i].PeerAnswers {
 			forwarded, outcomeIndexes = append(forwarded, &apiv1.PaymentOutcome{DecisionId: d.Id, Result: o.Result, AtMs: o.AtMs, Note: o.Note}), append(outcomeIndexes, i)
 		}
 	}

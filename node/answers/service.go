@@ -35,7 +35,7 @@ type Asker struct {
 }
 
 // Asker identifies the caller. Only a node may pass an institution other than its own.
-func (s *Service) Asker(ctx context.Context, institution string, thisNode bool) (Asker, error) {
+func (s *Service) Asker(ctx context.Context, institution string, onlyThisNode bool) (Asker, error) {
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleNode {
 		return Asker{cmp.Or(institution, caller.Institution), true, true}, nil
@@ -43,7 +43,7 @@ func (s *Service) Asker(ctx context.Context, institution string, thisNode bool) 
 	if institution != "" && institution != caller.Institution {
 		return Asker{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", caller.Institution)
 	}
-	return Asker{caller.Institution, thisNode, false}, nil
+	return Asker{caller.Institution, onlyThisNode, false}, nil
 }
 
 func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest) (*apiv1.Decision, error) {
@@ -96,7 +96,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 
 // LookupError converts an error of [decisions.Archive] to a gRPC error.
 func LookupError(err error) error {
-	if _, isNotKept := errors.AsType[*decisions.NotFoundError](err); isNotKept {
+	if _, isNotFound := errors.AsType[*decisions.NotFoundError](err); isNotFound {
 		return status.Error(codes.NotFound, err.Error())
 	}
 	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -190,8 +190,8 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 const SiblingTimeout = 2 * time.Second
 
 // callNodes calls other nodes concurrently. It returns their responses and the names of the
-// unreachable nodes. It skips nodes that run an older release, store no decisions, or lack the
-// requested decision.
+// unreachable nodes. It skips nodes that do not implement the method, store no decisions, or lack
+// the requested decision.
 func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
 	timeout := SiblingTimeout
 	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results

@@ -28,7 +28,7 @@ func newEnv() *env.Env {
 	return &env.Env{Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) }}
 }
 
-// newServiceWithAnswers returns a service that has stored one allow answer for payment T-1 per
+// newServiceWithAnswers returns a service that has stored one "allow" answer for payment T-1 per
 // institution. It also returns the answers' ids by institution.
 func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Service, ids map[string]string) {
 	t.Helper()
@@ -89,17 +89,17 @@ func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 					t.Errorf("the decision of %s: %v, %v", institution, d, err)
 				}
 			}
-			out, err := s.ReportOutcomes(c.caller, &apiv1.ReportOutcomesRequest{ThisNode: true, Institution: c.institution,
+			resp, err := s.ReportOutcomes(c.caller, &apiv1.ReportOutcomesRequest{ThisNode: true, Institution: c.institution,
 				Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {DecisionId: ids[c.wantInstitution], Result: "approved"}}})
-			if err != nil || out.Results[0].Decisions != 1 || out.Results[1].Decisions != 1 {
-				t.Errorf("ReportOutcomes: %v, %v", out, err)
+			if err != nil || resp.Results[0].Decisions != 1 || resp.Results[1].Decisions != 1 {
+				t.Errorf("ReportOutcomes: %v, %v", resp, err)
 			}
 		})
 	}
 }
 
 // Answers are stored without their derived Chinese texts, so a lookup must add those back.
-func TestAStoredAnswerIsReturnedWithItsChineseTexts(t *testing.T) {
+func TestLookupAddsChineseTexts(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme")
 	page, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true})
 	if err != nil || len(page.Decisions) != 1 || page.Decisions[0].Answer.Reasons[0].Exit.HowZh == "" {
@@ -119,25 +119,25 @@ func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 	for _, transactionID := range []string{"null", "0", "000000000000", "T-1"} {
 		outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: transactionID, Result: "confirmed_fraud"})
 	}
-	out, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: outcomes})
-	if err != nil || out.Results[3].Decisions != 1 {
-		t.Fatal(out, err)
+	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: outcomes})
+	if err != nil || resp.Results[3].Decisions != 1 {
+		t.Fatal(resp, err)
 	}
-	for _, result := range out.Results[:3] {
+	for _, result := range resp.Results[:3] {
 		if result.Decisions != 0 || !strings.Contains(result.Error, "give either the id of the decision or the transaction id") {
 			t.Error(result)
 		}
 	}
 }
 
-func TestErrorOfNodeWithoutDecisionsNamesTheSetting(t *testing.T) {
+func TestDecisionsOffErrorMentionsSetting(t *testing.T) {
 	s := &Service{Env: newEnv()}
 	_, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{ThisNode: true})
 	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "set decisions.keep") {
 		t.Error(err)
 	}
-	out, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
-	if err != nil || !strings.Contains(out.Results[0].Error, "set decisions.keep") {
-		t.Error(out, err)
+	resp, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
+	if err != nil || !strings.Contains(resp.Results[0].Error, "set decisions.keep") {
+		t.Error(resp, err)
 	}
 }

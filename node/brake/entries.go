@@ -7,14 +7,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IDs of inbox entries. ownEntryID covers the institution's own nodes. membersEntryID covers all
+// IDs of inbox entries. localEntryID covers the institution's own nodes. membersEntryID covers all
 // institutions, and exists only at the hub, which publishes the rules.
 const (
-	ownEntryID     = "rules-braked"
+	localEntryID   = "rules-braked"
 	membersEntryID = "members-braked"
 )
 
-var entryKinds = map[string]string{ownEntryID: "rules_braked", membersEntryID: "members_braked"}
+var entryKinds = map[string]string{localEntryID: "rules_braked", membersEntryID: "members_braked"}
 
 const (
 	doneState    = "done"  // the state of a closed entry
@@ -25,9 +25,9 @@ const (
 // when the node reverts it to its version in the previous rule set. reportedAt is in Unix
 // milliseconds.
 //
-// The entry is marked as new if the report adds a rule or concerns a different rule set. It is also
-// marked as new if it had ended and the report reopens it.
-func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, reportedAt int64, institutions int) error {
+// The entry is marked as needing action if the report adds a rule, concerns a different rule set,
+// or reopens the entry.
+func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, reportedAt int64, institutionCount int) error {
 	return k.inbox.Put(id, func(e *apiv1.InboxEntry) (needsAction bool) {
 		if e.RulesVersion != report.RulesVersion || e.Outcome == endedOutcome {
 			if reportedAt < e.SinceMs {
@@ -37,7 +37,7 @@ func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, reporte
 		}
 		merged := union(slices.Clone(e.Rules), report.Rules)
 		needsAction = len(merged) > len(e.Rules)
-		e.What, e.RulesVersion, e.Rules, e.SinceMs, e.Count = entryKinds[id], report.RulesVersion, merged, report.AtMs, uint32(institutions)
+		e.What, e.RulesVersion, e.Rules, e.SinceMs, e.Count = entryKinds[id], report.RulesVersion, merged, report.AtMs, uint32(institutionCount)
 		return needsAction
 	})
 }

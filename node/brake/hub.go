@@ -118,7 +118,8 @@ func (k *Keeper) sendToNode(ctx context.Context, node *risk.PutNode, report *api
 	return err
 }
 
-// hubNodes returns the reachable nodes of the hub. Only they accept an empty report.
+// hubNodes returns the reachable nodes of the hub. It finds them by sending an empty report, which
+// other nodes reject.
 func (k *Keeper) hubNodes(ctx context.Context) ([]*risk.PutNode, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -174,15 +175,15 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 	if err := k.records.Put(record); err != nil {
 		return err
 	}
-	combined, institutions := &apiv1.NoteBrakedRequest{RulesVersion: report.RulesVersion, AtMs: report.AtMs}, 0
+	combined, institutionCount := &apiv1.NoteBrakedRequest{RulesVersion: report.RulesVersion, AtMs: report.AtMs}, 0
 	for r := range k.records.All() {
 		memberReport := &apiv1.NoteBrakedRequest{}
 		if !strings.HasPrefix(r.ID, idPrefix) || memberReport.UnmarshalVT([]byte(r.Value)) != nil {
 			continue
 		}
-		institutions++
+		institutionCount++
 		combined.Rules, combined.AtMs = union(combined.Rules, memberReport.Rules), min(combined.AtMs, memberReport.AtMs)
 	}
 	slices.Sort(combined.Rules)
-	return k.updateEntry(membersEntryID, combined, k.Now().UnixMilli(), institutions)
+	return k.updateEntry(membersEntryID, combined, k.Now().UnixMilli(), institutionCount)
 }

@@ -10,8 +10,8 @@
 //   - entries.go: maintains the inbox entries
 //   - service.go: serves the RPCs that inspect and switch the brake
 //
-// The top-level package brake decides when a rule stops too many payments. Package check evaluates
-// the braked rules.
+// The separate package risknet/brake decides when a rule stops too many payments. Package check
+// evaluates the braked rules.
 package brake
 
 import (
@@ -82,9 +82,9 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 	return k, nil
 }
 
-// Follow starts watching the newest rule set in batch, if any. It also reapplies the brakes saved
-// for that set, for example before a restart. Follow runs after the checker has processed the
-// batch, on the goroutine that applies commands, so it must not block on disk I/O.
+// Follow starts watching the active rule set if batch contains rule sets. It also reapplies the
+// brakes saved for that set, for example before a restart. Follow runs after the checker has
+// processed the batch, on the goroutine that applies commands, so it must not block on disk I/O.
 func (k *Keeper) Follow(batch *check.Batch) {
 	if k == nil || len(batch.Rules) == 0 {
 		return

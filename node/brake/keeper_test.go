@@ -150,16 +150,17 @@ func newQuery(payer int) *check.Query {
 	return &check.Query{Payment: risk.Payment{Phase: risk.PhaseIn}, Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: risk.KindPhone, Token: token}}}}}
 }
 
-// allowPayments simulates one allowed payment for each payer in [from, to).
-func (node *testNode) allowPayments(from, to int) {
+// simulateAllowedPayments simulates one allowed payment for each payer in [from, to).
+func (node *testNode) simulateAllowedPayments(from, to int) {
 	for n := from; n < to; n++ {
 		node.RecordPayer(newQuery(n))
 	}
 }
 
-// stopPayments simulates one payment by each payer in [from, to), all stopped by the given rule. It
-// reports whether the rule is then braked, that is, reverted to its previous version.
-func (node *testNode) stopPayments(from, to int, rule string) (braked bool) {
+// simulateStoppedPayments simulates one payment by each payer in [from, to), all stopped by the
+// given rule. It reports whether the rule is then braked, that is, reverted to its previous
+// version.
+func (node *testNode) simulateStoppedPayments(from, to int, rule string) (braked bool) {
 	node.t.Helper()
 	for n := from; n < to; n++ {
 		node.CountPayment(&check.FirstDayPayment{Query: newQuery(n), Payer: 0, Payee: -1, TextHash: node.checker.Load().Program.Hash(), Stops: []string{rule}})
@@ -179,7 +180,7 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 		{"a set that does not compile here", func(b *check.Batch) {
 			b.Rules, b.FormerSet = append([]check.RuleSet{{Version: 3, Text: []byte("no set")}}, b.Rules...), b.Rules[0]
 		}, true},
-		{"the hub lets the set stop more", func(b *check.Batch) { b.StopLimit = 50_000 }, false},
+		{"the stop limit is raised", func(b *check.Batch) { b.StopLimit = 50_000 }, false},
 		{"another set becomes active", func(b *check.Batch) {
 			b.Rules, b.FormerSet = append([]check.RuleSet{newRuleSet(3, "large")}, b.Rules...), b.Rules[0]
 		}, false},
@@ -188,11 +189,11 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			node := newTestNode(t)
 			node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
-			node.allowPayments(0, 100)
+			node.simulateAllowedPayments(0, 100)
 			node.changeRules(func(b *check.Batch) {
 				b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 			})
-			if !node.stopPayments(0, 20, "large") || node.Alarm() == nil {
+			if !node.simulateStoppedPayments(0, 20, "large") || node.Alarm() == nil {
 				t.Fatalf("want a braked rule and an alarm, got alarm %v", node.Alarm())
 			}
 			node.changeRules(c.change)
@@ -210,15 +211,15 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 
 // A rule of set 2 is braked, and set 3 still contains the same rule. Set 3 must then be compared
 // with set 1, not with set 2. Finally, set 2 is reactivated and its rule is braked again.
-func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
+func TestBaselineSkipsSetWithBrakedRule(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	activateSecondSet := func(b *check.Batch) {
 		b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 	}
 	node.changeRules(activateSecondSet)
-	if !node.stopPayments(0, 20, "large") {
+	if !node.simulateStoppedPayments(0, 20, "large") {
 		t.Fatal("no rule was braked")
 	}
 	wantComparedWithFirstSet := func(step string, braked bool) {
@@ -232,7 +233,7 @@ func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 		b.Rules, b.FormerSet = append([]check.RuleSet{newRuleSet(3, "large", "new")}, b.Rules...), b.Rules[0]
 	})
 	wantComparedWithFirstSet("the next set", false)
-	if !node.stopPayments(20, 40, "large") {
+	if !node.simulateStoppedPayments(20, 40, "large") {
 		t.Error("the same rule was not braked in the next set")
 	}
 	node.stop()
@@ -245,10 +246,10 @@ func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 
 // The inbox entry advises restoring the previous rule set. It must close when another set becomes
 // active, or users would roll back the wrong set.
-func TestEntryIsAboutActiveRuleSet(t *testing.T) {
+func TestInboxEntryFollowsActiveRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	activate := func(version uint32) {
 		node.changeRules(func(b *check.Batch) {
 			b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(version, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
@@ -263,11 +264,11 @@ func TestEntryIsAboutActiveRuleSet(t *testing.T) {
 		}
 	}
 	activate(2)
-	node.stopPayments(0, 20, "new")
+	node.simulateStoppedPayments(0, 20, "new")
 	wantEntry("new 2 [new]")
 	activate(3)
 	wantEntry("done 2 [new]")
-	node.stopPayments(20, 40, "new")
+	node.simulateStoppedPayments(20, 40, "new")
 	wantEntry("new 3 [new]")
 	activate(2)
 	wantEntry("new 2 [new]")
@@ -275,13 +276,13 @@ func TestEntryIsAboutActiveRuleSet(t *testing.T) {
 
 func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 	node := newTestNode(t)
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	for _, restart := range []bool{false, true} {
 		if restart {
 			node.stop()
 			node.start()
 		}
-		if node.stopPayments(0, 100, "large") {
+		if node.simulateStoppedPayments(0, 100, "large") {
 			t.Fatalf("restart %v: payers first seen today caused a rule to be braked", restart)
 		}
 	}
@@ -293,7 +294,7 @@ func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 	node.changeRules(func(b *check.Batch) {
 		b.Rules, b.FormerSet, b.ActiveSince = append([]check.RuleSet{newRuleSet(3, "large")}, b.Rules...), b.Rules[0], node.now.UnixMilli()
 	})
-	if !node.stopPayments(0, 20, "large") {
+	if !node.simulateStoppedPayments(0, 20, "large") {
 		t.Error("payers of the day before are not known")
 	}
 	node.stop()
@@ -307,7 +308,7 @@ func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 func TestKnownPayersSurviveCrash(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	node.changeRules(func(b *check.Batch) {
 		b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 	})
@@ -315,14 +316,14 @@ func TestKnownPayersSurviveCrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	node.start()
-	if !node.stopPayments(0, 20, "new") {
+	if !node.simulateStoppedPayments(0, 20, "new") {
 		t.Error("the known payers were lost in the crash")
 	}
 }
 
 func TestDamagedPayersFileIsReplaced(t *testing.T) {
 	node := newTestNode(t)
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	node.stop()
 	file := filepath.Join(node.env.Config.Data, "payers")
 	data, err := os.ReadFile(file)
@@ -347,14 +348,14 @@ func TestInstitutionCanSwitchBrake(t *testing.T) {
 	node := newTestNode(t)
 	ctx := context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: "hub", Name: "operator"})
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
-	node.allowPayments(0, 100)
+	node.simulateAllowedPayments(0, 100)
 	if _, err := node.SwitchBrake(ctx, &apiv1.SwitchBrakeRequest{RulesVersion: 1, Off: true}); err == nil {
 		t.Error("the brake can be switched off for a set that it does not watch")
 	}
 	node.changeRules(func(b *check.Batch) {
 		b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 	})
-	if !node.stopPayments(0, 20, "new") {
+	if !node.simulateStoppedPayments(0, 20, "new") {
 		t.Fatal("no rule was braked")
 	}
 	if _, err := node.SwitchBrake(ctx, &apiv1.SwitchBrakeRequest{RulesVersion: 3, Off: true}); err == nil {
@@ -365,7 +366,7 @@ func TestInstitutionCanSwitchBrake(t *testing.T) {
 		if err != nil || (status.State == "off") != off || len(status.Rules) > 0 || len(node.checker.BrakedRules()) > 0 {
 			t.Errorf("off %v: %v, %v; braked rules: %v", off, status, err, node.checker.BrakedRules())
 		}
-		if braked := node.stopPayments(30, 50, "new"); braked == off {
+		if braked := node.simulateStoppedPayments(30, 50, "new"); braked == off {
 			t.Errorf("off %v: got braked = %v, want the opposite", off, braked)
 		}
 	}

@@ -30,9 +30,8 @@ const (
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
 	// forgetCycleDays is how many days it takes to clear the whole table of payers, at one part per
-	// day. A payer who was cleared is added again at their next payment. No payer may be remembered
-	// for longer than check.IdleMillis. The cycle is shorter than that, because payers seen on a
-	// rule set's first day enter the table a day late.
+	// day. A payer may be remembered for at most check.IdleMillis after their last payment. The
+	// cycle is slightly shorter, because a payer may enter the table up to a day late.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -94,7 +93,7 @@ func (p *payers) add(q *check.Query) {
 		table = p.known.Load()
 	}
 	s := &q.Subjects[payer]
-	for i := range s.Asked { // one token per hash key in use
+	for i := range s.Asked { // several while the hash key is rotated
 		if s.Asked[i].Kind == s.Kind {
 			table.Add(brake.TokenKey(s.Kind, &s.Asked[i].Token))
 		}
@@ -128,7 +127,7 @@ func (p *payers) has(s *check.Subject) bool {
 
 // startRuleSet is called when a rule set becomes active. If the first day of the previous set is
 // not over yet, the payers of that day become known now.
-func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
+func (p *payers) startRuleSet(hash risk.Hash, isFirstDay bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if hash != p.rulesHash {
@@ -136,7 +135,7 @@ func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
 		p.rulesHash = hash
 		p.mustSaveSoon.Store(true)
 	}
-	if firstDay && p.firstDay.Load() == nil {
+	if isFirstDay && p.firstDay.Load() == nil {
 		p.firstDay.Store(brake.NewPayers(p.known.Load().Slots()))
 	}
 }

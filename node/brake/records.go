@@ -75,12 +75,12 @@ func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
-	switches, err := k.state.RulesActivation()
+	activation, err := k.state.RulesActivation()
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
 	b.FormerSet, b.FormerRulesOff = check.RuleSet{Version: version, Text: source}, nil
-	for _, off := range switches.RulesOffAt(sha256.Sum256(source), b.Time) {
+	for _, off := range activation.RulesOffAt(sha256.Sum256(source), b.Time) {
 		b.FormerRulesOff = append(b.FormerRulesOff, check.RuleOff{Rule: off.Rule, Until: off.Until})
 	}
 	return nil
@@ -182,21 +182,21 @@ func (k *Keeper) publishRecord(record *apiv1.BrakeRecord) error {
 		return err
 	}
 	signal(k.hubSignal)
-	return k.updateEntry(ownEntryID, report, k.Now().UnixMilli(), 0)
+	return k.updateEntry(localEntryID, report, k.Now().UnixMilli(), 0)
 }
 
 // findAllRecords returns the BrakeRecords for a rule set from all of the institution's nodes.
-func (k *Keeper) findAllRecords(rulesHash []byte) (list []*apiv1.BrakeRecord) {
+func (k *Keeper) findAllRecords(rulesHash []byte) (records []*apiv1.BrakeRecord) {
 	for r := range k.records.All() {
 		if !strings.HasPrefix(r.ID, brakedPrefix) {
 			continue
 		}
 		if record, err := decodeRecord(r.Value); err == nil && string(record.RulesHash) == string(rulesHash) {
-			list = append(list, record)
+			records = append(records, record)
 		}
 	}
-	slices.SortFunc(list, func(a, b *apiv1.BrakeRecord) int { return strings.Compare(a.Node, b.Node) })
-	return list
+	slices.SortFunc(records, func(a, b *apiv1.BrakeRecord) int { return strings.Compare(a.Node, b.Node) })
+	return records
 }
 
 // union appends to list the elements of extra that it does not contain yet.

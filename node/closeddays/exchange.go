@@ -142,8 +142,8 @@ func offerDays(ctx context.Context, client apiv1.FiguresClient, days []*apiv1.Cl
 	return resp.GetWanted(), err
 }
 
-// fetchAll fetches all days up to end. It goes back to the very beginning, because reports include
-// totals since launch.
+// fetchAll fetches all days up to end. It starts at end and goes back to the earliest possible
+// date, because reports include all-time totals.
 func (k *Keeper) fetchAll(ctx context.Context, client apiv1.FiguresClient, peerInstitution string, end time.Time) error {
 	for ; end.Format(time.DateOnly) >= risk.EarlierTotalsDate; end = end.AddDate(0, 0, -maxDaySpan) {
 		if err := k.fetch(ctx, client, peerInstitution, end.AddDate(0, 0, 1-maxDaySpan).Format(time.DateOnly), end.Format(time.DateOnly)); err != nil {

@@ -76,8 +76,8 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 }
 
 // validateNew rejects a day if another user has already closed the same version. It accepts a
-// retry, which has the same closing time, and a version that was merely re-encrypted for other
-// readers.
+// retry, which has the same closing time, and a day with Again set, which was merely re-encrypted
+// for other readers.
 func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -80,11 +80,11 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 	resp := &apiv1.KeepDaysResponse{}
 	for i, day := range req.Days {
 		day.Institution = caller.Institution
-		wanted, err := k.days.put(day)
+		needsContent, err := k.days.put(day)
 		if err != nil {
 			return nil, err
 		}
-		if wanted {
+		if needsContent {
 			resp.Wanted = append(resp.Wanted, uint32(i))
 		}
 	}
@@ -98,8 +98,8 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 	return resp, nil
 }
 
-// maxUTCOffset is the offset of the time zone in which each day ends first. Until a day has ended
-// there, no institution can close it.
+// maxUTCOffset is the UTC offset of the earliest time zone. A day cannot be closed before it has
+// ended in that zone.
 const maxUTCOffset = 14 * time.Hour
 
 func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {
@@ -142,8 +142,8 @@ func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRe
 	return resp, nil
 }
 
-// ListDays returns the newest version of each day in a period. The hub and auditors get the days of all
-// institutions.
+// ListDays returns the newest version of each day in a period. Unless req.Own is set, the hub,
+// auditors and the institution's other nodes get the days of all institutions.
 func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*apiv1.ListDaysResponse, error) {
 	from, err := time.Parse(time.DateOnly, req.From)
 	if err != nil {

@@ -43,18 +43,18 @@ type testConn struct {
 
 func (c testConn) Invoke(ctx context.Context, method string, req, reply any, _ ...grpc.CallOption) error {
 	ctx = context.WithValue(ctx, callerKey{}, identity.Identity{Institution: c.from, Role: identity.RoleNode})
-	var answer proto.Message
+	var resp proto.Message
 	var err error
 	switch path.Base(method) {
 	case "KeepDays":
-		answer, err = c.to.KeepDays(ctx, proto.CloneOf(req.(*apiv1.KeepDaysRequest)))
+		resp, err = c.to.KeepDays(ctx, proto.CloneOf(req.(*apiv1.KeepDaysRequest)))
 	case "ListDays":
-		answer, err = c.to.ListDays(ctx, req.(*apiv1.ListDaysRequest))
+		resp, err = c.to.ListDays(ctx, req.(*apiv1.ListDaysRequest))
 	default:
 		err = status.Error(codes.Unimplemented, method)
 	}
 	if err == nil {
-		proto.Merge(reply.(proto.Message), answer)
+		proto.Merge(reply.(proto.Message), resp)
 	}
 	return err
 }
@@ -62,7 +62,7 @@ func (c testConn) Invoke(ctx context.Context, method string, req, reply any, _ .
 // newTestNodes returns four connected keepers: two of "member", one of the hub, and one of "other".
 func newTestNodes(t *testing.T) map[string]*Keeper {
 	nodes, records := map[string]*Keeper{}, []*risk.PutNode{}
-	for i, node := range []struct{ name, institution string }{{"one", "member"}, {"two", "member"}, {"hubs", "hub"}, {"other", "other"}} {
+	for i, node := range []struct{ name, institution string }{{"one", "member"}, {"two", "member"}, {"hub", "hub"}, {"other", "other"}} {
 		record := &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: node.name, Institution: node.institution}
 		records = append(records, record)
 		reporter := risk.ID{byte(i + 1)}
@@ -94,7 +94,7 @@ func TestDayIsReplicatedToSiblingAndHub(t *testing.T) {
 	if err := nodes["one"].exchangeAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	for node, want := range map[string][]string{"one": {"2026-12-03"}, "two": {"2026-12-03"}, "hubs": {"2026-12-03"}, "other": nil} {
+	for node, want := range map[string][]string{"one": {"2026-12-03"}, "two": {"2026-12-03"}, "hub": {"2026-12-03"}, "other": nil} {
 		files, err := nodes[node].days.latestVersions("2026-12-01", "2026-12-31", "")
 		if err != nil {
 			t.Fatal(err)
@@ -111,7 +111,7 @@ func TestDayIsReplicatedToSiblingAndHub(t *testing.T) {
 	}
 }
 
-func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
+func TestKeepDaysRejectsInvalidDays(t *testing.T) {
 	k, memberCtx := newTestNodes(t)["one"], callerContext(t, "member", identity.RoleMember)
 	if _, err := k.KeepDays(memberCtx, newDay("2026-12-05", noon)); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("unfinished day: got %v, want InvalidArgument", err)
@@ -130,7 +130,7 @@ func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
 }
 
 // A node with a new disk must get all past days back, even if they span more than one request.
-func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
+func TestAllDaysAreRestoredAfterDiskLoss(t *testing.T) {
 	nodes, want := newTestNodes(t), []string{risk.EarlierTotalsDate}
 	for _, daysAgo := range []int{3000, 2*maxDaySpan - 1, maxDaySpan, maxDaySpan - 1, maxDaySpan - 2, 1} {
 		want = append(want, noon.AddDate(0, 0, -daysAgo).Format(time.DateOnly))
@@ -140,7 +140,7 @@ func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // first the node fetches the days, then a peer sends them
+	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hub"}} { // "two" pulls the days; "one" pushes them to the hub
 		nodes[step.receiver].Config.Data = t.TempDir()
 		if err := nodes[step.caller].exchangeAll(t.Context()); err != nil {
 			t.Fatal(err)

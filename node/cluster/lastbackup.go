@@ -20,8 +20,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// lastBackupFile is stored in the data directory, so it is lost along with the node's data. Each
-// node tracks only its own backups.
+// lastBackupFile is the file in the data directory that lists this node's recent backups.
 const lastBackupFile = "backup.json"
 
 // backupTracker records when this node's last verified backup was made. Only the client can verify

@@ -25,12 +25,12 @@ import (
 type Service struct {
 	apiv1.UnimplementedClusterServer
 	*env.Env
-	state       *store.Store
-	localStatus func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
-	backupMu    sync.Mutex // one backup at a time
-	backups     *backupTracker
-	departures  departureIndex
-	slowCount   atomic.Bool // the last count of listings timed out
+	state         *store.Store
+	localStatus   func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
+	backupMu      sync.Mutex // one backup at a time
+	backups       *backupTracker
+	departures    departureIndex
+	countTimedOut atomic.Bool // the last count of listings timed out
 }
 
 // New returns a Service. localStatus must return the status of this node.
@@ -45,9 +45,9 @@ func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) 
 	return s.localStatus(ctx, req), nil
 }
 
-// countKey is a gRPC metadata key with which a caller asks for the number of listings in force in
-// the status response. Counting is opt-in because nodes poll each other often, and a million
-// listings take a second to count.
+// countKey is a gRPC metadata key. If a status request has it, the response includes the number of
+// active blacklist entries (listings). Counting is opt-in because nodes poll each other often, and
+// a million listings take a second to count.
 const countKey = "risknet-count"
 
 // countTimeout is how long a status request waits for the count, which takes 10 s for ten million
@@ -55,17 +55,17 @@ const countKey = "risknet-count"
 // them gets a count in time.
 const countTimeout = 300 * time.Millisecond
 
-// statusWithCount returns the status of this node. It includes the number of listings in force if
-// the count finishes in time.
+// statusWithCount returns the status of this node. It includes the number of active listings if the
+// count finishes in time.
 func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse {
 	nodeStatus := s.localStatus(ctx, &apiv1.NodeStatusRequest{})
 	timeout := countTimeout
-	if s.slowCount.Load() {
+	if s.countTimedOut.Load() {
 		timeout = time.Millisecond
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	defer func() { s.slowCount.Store(ctx.Err() != nil) }()
+	defer func() { s.countTimedOut.Store(ctx.Err() != nil) }()
 	if n, isReady := s.state.CountInForce(ctx, s.Now().UnixMilli()); isReady {
 		nodeStatus.InForce = &n
 	}

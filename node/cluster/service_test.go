@@ -35,7 +35,7 @@ func (n fakeNode) Invoke(_ context.Context, _ string, _, reply any, _ ...grpc.Ca
 	return nil
 }
 
-func TestStatusHasARowForEachNode(t *testing.T) {
+func TestStatusListsAllNodes(t *testing.T) {
 	chain := ledgertest.New(t)
 	var err error
 	if chain.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil {

@@ -47,11 +47,11 @@ type departureIndex struct {
 	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
 	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
 	lastRevocation uint64
-	lastExpiry     map[risk.ID]int64 // latest listing expiry per reporter, even if lifted
+	lastExpiry     map[risk.ID]int64 // when each reporter's last blacklist entry expires
 }
 
-// departuresTimeout limits how long one call scans the ledger. The next call resumes the scan.
-const departuresTimeout = 500 * time.Millisecond
+// ledgerScanTimeout limits how long one call scans the ledger. The next call resumes the scan.
+const ledgerScanTimeout = 500 * time.Millisecond
 
 // departureWarnings lists the cleanup still needed for institutions that have left. Until the
 // cleanup is done, those institutions still hold valid certificates and know the key with which
@@ -98,11 +98,11 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	case len(oldEpochs) == len(openEpochs):
 		tasks = append(tasks, "replace the token key, which it knows (risknet epoch new)")
 	case len(oldEpochs) > 0:
-		condition := "when all lists are imported again"
+		when := "when all lists are imported again"
 		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {
-			condition += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.FormatMillis(expiry)
+			when += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.FormatMillis(expiry)
 		}
-		tasks = append(tasks, fmt.Sprintf("close epoch %s, whose key it knows, %s (risknet epoch close)", strings.Join(oldEpochs, " and "), condition))
+		tasks = append(tasks, fmt.Sprintf("close epoch %s, whose key it knows, %s (risknet epoch close)", strings.Join(oldEpochs, " and "), when))
 	}
 	return tasks
 }
@@ -114,7 +114,7 @@ func (d *departureIndex) readNewLeaves(ctx context.Context, state *store.Store) 
 		d.firstLeaf, d.nextLeaf, d.lastRevocation = from, from, 0
 		d.suspendedAt, d.openedAt, d.lastExpiry = map[risk.ID]uint64{}, map[risk.Epoch]uint64{}, map[risk.ID]int64{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, departuresTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ledgerScanTimeout)
 	defer cancel()
 	for size := state.Head().Size; d.nextLeaf < size; d.nextLeaf++ {
 		if ctx.Err() != nil {

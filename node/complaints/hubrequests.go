@@ -22,9 +22,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A node forwards two kinds of request to the hub: complaints, and applications for a product such
-// as App payment. Requests are sealed, that is, encrypted for the hub's staff, so nodes cannot read
-// them. Every hub node stores a request until the staff decrypts it.
+// A node forwards two kinds of request to the hub, the institution that operates the network:
+// complaints, and applications for a payment product. Requests are sealed, that is, encrypted for
+// the hub's staff, so nodes cannot read them. Every hub node stores a request until the staff
+// decrypts it.
 //
 // The About field holds the topic of a request.
 
@@ -153,8 +154,8 @@ func (s *Service) sendToNode(ctx context.Context, node *risk.PutNode, req *apiv1
 	return apiv1.NewComplaintsClient(conn).KeepForHub(ctx, req)
 }
 
-// fileHint returns a suffix for error messages. It suggests handing over a file, which is possible
-// only for complaints.
+// fileHint returns a suffix for error messages. For a complaint, it suggests delivering the request
+// as a file instead.
 func fileHint(req *apiv1.PassToHubRequest) string {
 	if req.About == topicPermit {
 		return ""
@@ -213,12 +214,12 @@ func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest
 	if err := s.hubRequests.Remove(decryptedIDs...); err != nil {
 		return nil, err
 	}
-	waiting, err := s.waitingRequests()
+	pending, err := s.pendingRequests()
 	if err != nil {
 		return nil, err
 	}
 	resp, size := &apiv1.PassedToHubResponse{}, 0
-	for _, request := range waiting { // requests over the size limit are left for the next call
+	for _, request := range pending { // requests over the size limit are left for the next call
 		if request.About != req.About {
 			continue
 		}
@@ -232,33 +233,33 @@ func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest
 
 // enforceLimits returns an error if too many requests are already pending.
 func (s *Service) enforceLimits(request *apiv1.PassedComplaints) error {
-	waiting, err := s.waitingRequests()
+	pending, err := s.pendingRequests()
 	if err != nil {
 		return err
 	}
 	size, institutionCount := len(request.Sealed), 0
-	for _, other := range waiting {
+	for _, other := range pending {
 		if size += len(other.Sealed); other.Institution == request.Institution && other.About == request.About {
 			institutionCount++
 		}
 	}
-	if len(waiting) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
-		return status.Errorf(codes.ResourceExhausted, "sealed: the hub has not opened %d of your requests yet, and %d in all; wait until it has opened some, or hand over a file with --request", institutionCount, len(waiting))
+	if len(pending) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
+		return status.Errorf(codes.ResourceExhausted, "sealed: the hub has not opened %d of your requests yet, and %d in all; wait until it has opened some, or hand over a file with --request", institutionCount, len(pending))
 	}
 	return nil
 }
 
-// waitingRequests returns the pending requests, oldest first.
-func (s *Service) waitingRequests() (waiting []*apiv1.PassedComplaints, err error) {
+// pendingRequests returns the pending requests, oldest first.
+func (s *Service) pendingRequests() (pending []*apiv1.PassedComplaints, err error) {
 	for r := range s.hubRequests.All() {
 		request := &apiv1.PassedComplaints{}
 		if err := request.UnmarshalVT([]byte(r.Value)); err != nil {
 			return nil, env.InternalError(fmt.Errorf("complaints: %w", err))
 		}
-		waiting = append(waiting, request)
+		pending = append(pending, request)
 	}
-	slices.SortFunc(waiting, func(probe, b *apiv1.PassedComplaints) int {
-		return cmp.Or(cmp.Compare(probe.AtMs, b.AtMs), cmp.Compare(probe.Id, b.Id))
+	slices.SortFunc(pending, func(a, b *apiv1.PassedComplaints) int {
+		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Id, b.Id))
 	})
-	return waiting, nil
+	return pending, nil
 }

@@ -103,9 +103,9 @@ func (c testConn) Invoke(ctx context.Context, _ string, in, resp any, _ ...grpc.
 		c.receivers = append(c.receivers, c.institution)
 		c.mu.Unlock()
 	}
-	answer, err := c.nodes[c.institution].KeepForHub(ctx, req)
+	reply, err := c.nodes[c.institution].KeepForHub(ctx, req)
 	if err == nil {
-		resp.(*apiv1.PassToHubResponse).Node = answer.Node
+		resp.(*apiv1.PassToHubResponse).Node = reply.Node
 	}
 	return err
 }
@@ -119,8 +119,8 @@ func TestOnlyHubGetsRequest(t *testing.T) {
 	network := newTestNetwork(t, "member-1", "member-2", "member-3", "hub")
 	network.hangingNode = "member-2"
 	start := time.Now()
-	for _, about := range []string{"", topicPermit} {
-		resp, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed" + about), About: about})
+	for _, topic := range []string{"", topicPermit} {
+		resp, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed" + topic), About: topic})
 		if err != nil || resp.Node != "n4" {
 			t.Fatalf("got %v, %v; want node n4", resp, err)
 		}
@@ -136,21 +136,21 @@ func TestOnlyHubGetsRequest(t *testing.T) {
 		t.Errorf("got %v, %v; want the complaint from member-1", resp, err)
 	}
 	if got := slices.Sorted(maps.Keys(network.nodes["hub"].inbox.(fakeInbox))); !slices.Equal(got, []string{"complaints_passed", "products_asked"}) {
-		t.Errorf("the hub's inbox has %q", got)
+		t.Errorf("got inbox entries %q, want complaints_passed and products_asked", got)
 	}
 }
 
-func TestErrorNamesMissingHubNode(t *testing.T) {
+func TestPassToHubFailsWithoutHubNode(t *testing.T) {
 	network := newTestNetwork(t, "member-1", "member-2")
 	_, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed")})
 	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "its node.yaml lacks reporter") || len(network.receivers) != 0 {
-		t.Errorf("got %v, and %q got the request", err, network.receivers)
+		t.Errorf("got error %v and receivers %q, want FailedPrecondition and no receivers", err, network.receivers)
 	}
 }
 
 // An earlier release stored one file per request. Such requests must be returned until the hub
 // drops them.
-func TestRequestsOfOlderReleaseAreFound(t *testing.T) {
+func TestLegacyRequestFilesAreMigrated(t *testing.T) {
 	network := newTestNetwork(t, "hub")
 	hub := network.nodes["hub"]
 	dir, id := filepath.Join(hub.Config.Data, "complaints"), risk.Hash{7}.String()

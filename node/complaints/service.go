@@ -1,7 +1,7 @@
-// Package complaints answers calls about complaints, which are part of the replicated state:
+// Package complaints serves the API for complaints, with which people dispute a blacklist entry.
 //
-//   - service.go: reads complaints
-//   - hubrequests.go: passes new complaints to the hub, whose nodes store them until the hub's staff has decrypted them
+//   - service.go: reads complaints from the replicated state
+//   - hubrequests.go: forwards new complaints to the hub, which operates the network
 package complaints
 
 import (
@@ -117,8 +117,8 @@ func (s *Service) findLiveReporters() (liveReporters, error) {
 	return live, err
 }
 
-// effectiveState returns the state of a complaint. If the reporter should answer but is no longer
-// live, the state is Referred, so that the hub decides.
+// effectiveState returns the state of a complaint. If the complaint awaits a reply from a reporter
+// that is no longer live, the state is Referred, meaning that the hub decides.
 func (l liveReporters) effectiveState(c *risk.Complaint, now int64) risk.ComplaintState {
 	state := c.StateAt(now)
 	if (state == risk.Open || state == risk.MorePapers) && !l[c.Reporter] {
@@ -148,9 +148,9 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 		}
 		result.Steps = append(result.Steps, message)
 	}
-	// The hub always sees who filed the complaint. Others see it if the filer is not the hub,
-	// because the ledger reveals such a filer anyway. The reporter needs to know the filer in order
-	// to encrypt the answer for it.
+	// The hub always sees who filed the complaint. Other callers see the filer unless it is the
+	// hub. The ledger reveals those filers anyway, and the reporter must know the filer to encrypt
+	// its reply.
 	network, err := s.state.Network()
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleHub || err == nil && network != nil && complaint.Filer != network.Hub {
@@ -202,11 +202,11 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	passed := map[risk.ID]bool{}
+	forwarded := map[risk.ID]bool{}
 	if req.Passed && s.Caller(ctx).Institution == s.Institution() {
-		passed, _ = s.inbox.PassedComplaints()
+		forwarded, _ = s.inbox.PassedComplaints()
 	}
-	matches, err := s.newFilter(req, live, passed)
+	matches, err := s.newFilter(req, live, forwarded)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -257,7 +257,7 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 }
 
 // newFilter returns a function that reports whether a complaint matches the request.
-func (s *Service) newFilter(req *apiv1.ListComplaintsRequest, live liveReporters, passed map[risk.ID]bool) (func(c *risk.Complaint, now int64) bool, error) {
+func (s *Service) newFilter(req *apiv1.ListComplaintsRequest, live liveReporters, forwarded map[risk.ID]bool) (func(c *risk.Complaint, now int64) bool, error) {
 	reporter, err := env.ParseOptional(req.Reporter, env.ParseReporter)
 	if err != nil {
 		return nil, err
@@ -277,7 +277,7 @@ func (s *Service) newFilter(req *apiv1.ListComplaintsRequest, live liveReporters
 	return func(c *risk.Complaint, now int64) bool {
 		state := live.effectiveState(c, now)
 		return (len(states) > 0 && slices.Contains(states, state) || len(states) == 0 && !state.Closed()) &&
-			(req.Reporter == "" || c.Reporter == reporter || passed[c.ID]) && (req.Listing == "" || c.Listing == listing) &&
+			(req.Reporter == "" || c.Reporter == reporter || forwarded[c.ID]) && (req.Listing == "" || c.Listing == listing) &&
 			(req.DueBeforeMs == 0 || !state.Closed() && c.By < req.DueBeforeMs)
 	}, nil
 }
@@ -292,9 +292,9 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 		return nil, status.Errorf(codes.InvalidArgument, "listings: %d are given; at most %d are allowed", len(req.Listings), risk.MaxItems)
 	}
 	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // already validated with the configuration
-	waiting := map[string]bool{}
+	pendingListings := map[string]bool{}
 	if len(req.Listings) > 0 && s.Caller(ctx).Institution == s.Institution() {
-		_, waiting = s.inbox.PassedComplaints()
+		_, pendingListings = s.inbox.PassedComplaints()
 	}
 	for _, listingID := range req.Listings {
 		id, err := risk.ParseItemID(listingID)
@@ -312,7 +312,7 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 				return nil, env.InternalError(err)
 			}
 			refusal = riskErr.Kind.String()
-		} else if waiting[listingID] {
+		} else if pendingListings[listingID] {
 			refusal = risk.AlreadyExists.String()
 		}
 		resp.Reporters, resp.Refusals = append(resp.Reporters, reporter), append(resp.Refusals, refusal)

@@ -155,8 +155,8 @@ func (c *Config) validateStale() error {
 	if advice, err := risk.ParseAdvice(c.Stale.Advice); err != nil || advice == risk.Allow {
 		return fmt.Errorf("stale.advice: %q; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
 	}
-	if minMaxAge := 4 * c.Stale.AskEvery; c.Stale.MaxAge < minMaxAge {
-		return fmt.Errorf("stale.max_age: %s is too short; give %s or more, four times stale.ask_every", shortDuration(c.Stale.MaxAge), shortDuration(minMaxAge))
+	if lowerBound := 4 * c.Stale.AskEvery; c.Stale.MaxAge < lowerBound {
+		return fmt.Errorf("stale.max_age: %s is too short; give %s or more, four times stale.ask_every", shortDuration(c.Stale.MaxAge), shortDuration(lowerBound))
 	}
 	return nil
 }

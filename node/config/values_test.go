@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Configurations that are in use today must stay valid.
+// These configurations must stay valid, because existing nodes use them.
 func TestValidConfigsAreAccepted(t *testing.T) {
-	for text, applyWant := range map[string]func(*Config){
+	for text, setExpected := range map[string]func(*Config){
 		"limits:\n  # submit_wait: 5s\n":             func(*Config) {},
 		"journal: {keep: 0}":                         func(c *Config) { c.Journal.Keep = 0 },
 		"journal: {keep: 8640h, bytes: 2e9}":         func(c *Config) { c.Journal = Journal{360 * 24 * time.Hour, 2_000_000_000} },
@@ -42,7 +42,7 @@ func TestValidConfigsAreAccepted(t *testing.T) {
 	} {
 		got, err := parse("/d/node.yaml", []byte(validConfig+text), nil)
 		want, _ := parse("/d/node.yaml", []byte(validConfig), nil)
-		applyWant(&want)
+		setExpected(&want)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s\ngot  %+v, %v\nwant %+v", text, got, err, want)
 		}
@@ -51,40 +51,40 @@ func TestValidConfigsAreAccepted(t *testing.T) {
 
 func TestInvalidConfigsAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ extraText, env, wantErr string }{
-		"a wait without a unit":                       {extraText: "limits: {submit_wait: 5}", wantErr: "limits.submit_wait: 5 has no unit; write 5s"},
-		"a wait of 5 ns":                              {extraText: "limits: {submit_wait: 5ns}", wantErr: "limits.submit_wait: 5ns is too short; give 100ms or more"},
-		"a wait without a unit in a variable":         {env: "LIMITS_SUBMIT_WAIT=5", wantErr: "RISKNET_NODE_LIMITS_SUBMIT_WAIT: limits.submit_wait: 5 has no unit; write 5s"},
-		"a wait that is too short in a variable":      {env: "LIMITS_SUBMIT_WAIT=5us", wantErr: "limits.submit_wait: 5µs is too short"},
-		"a max_age of eleven years":                   {extraText: "stale: {max_age: 100000h}", wantErr: "stale.max_age: 100000h is too long; give 168h or less"},
-		"a long ask_every":                            {extraText: "stale: {ask_every: 10s}", wantErr: "stale.max_age: 30s is too short; give 40s or more"},
-		"a journal that keeps checks for 5 ms":        {extraText: "journal: {keep: 5ms}", wantErr: "journal.keep: 5ms; give 0 for no journal, or 1m to 87600h"},
-		"a journal of two bytes":                      {extraText: "journal: {bytes: 2}", wantErr: "journal.bytes: 2 is too little"},
-		"an import setting that is not a boolean":     {extraText: "imports: {stop: maybe}", wantErr: "imports.stop"},
-		"decisions kept for a minute":                 {extraText: "decisions: {keep: 1m}", wantErr: "decisions.keep: 1m; give 0 to keep none, or 1h to 87600h"},
-		"too many allowed answers a second":           {extraText: "decisions: {allowed: 1e9}", wantErr: "decisions.allowed: 1000000000; give 0 to 1000000"},
-		"keep_allowed longer than keep":               {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h; give 1h to 2h, which is decisions.keep"},
-		"keep_allowed without keep":                   {extraText: "decisions: {keep: 0, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h, and decisions.keep is 0, so that no answer is kept; take keep_allowed out"},
-		"a megabyte for decisions":                    {extraText: "decisions: {bytes: 1000000}", wantErr: "decisions.bytes: 1000000 is too little"},
-		"a code of three digits":                      {extraText: "response_codes: {limit: 061}", wantErr: "response_codes.limit: \"061\" is not a code of ISO 8583"},
-		"no code":                                     {extraText: "response_codes: {limit: ''}", wantErr: "response_codes.limit: \"\" is not a code of ISO 8583"},
-		"a code for deny that approves":               {extraText: "response_codes: {deny: 00}", wantErr: "response_codes.deny: \"00\" is the code for allowed payments too"},
-		"too many habits":                             {extraText: "dynamics: {habits: 1e12}", wantErr: "dynamics.habits: 1000000000000; give 0 to 134217728"},
-		"too many payments":                           {extraText: "dynamics: {payments: 1e12}", wantErr: "dynamics.payments: 1000000000000; give 0 to 1073741824"},
-		"a heartbeat without a unit":                  {extraText: "raft: {heartbeat: 300}", wantErr: "raft.heartbeat: 300 has no unit"},
-		"a lease longer than the heartbeat":           {extraText: "raft: {lease: 2s}", wantErr: "raft.lease: 2s is longer than raft.heartbeat, 600ms"},
-		"an election shorter than the heartbeat":      {extraText: "raft: {heartbeat: 2s}", wantErr: "raft.election: 600ms is shorter than raft.heartbeat, 2s"},
-		"trailing_bytes that overflow":                {extraText: "raft: {trailing_bytes: 9223372036854775808}", wantErr: "raft.trailing_bytes: "},
-		"2.5 streams":                                 {extraText: "limits: {streams: 2.5}", wantErr: "limits.streams: 2.5 is not a whole number"},
-		"too many streams":                            {extraText: "limits: {streams: 4294967297}", wantErr: "limits.streams: "},
-		"a message beyond gRPC":                       {extraText: "limits: {message: 4294967296}", wantErr: "limits.message: "},
-		"an address that is a boolean":                {extraText: "listen: {redis: true}", wantErr: "listen.redis: true means yes or no here"},
-		"a probe address that is no loopback address": {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; use an address such as 127.0.0.1`},
-		"a probe address without a host":              {env: "LISTEN_PROBE=:7005", wantErr: `listen.probe: "" is not a loopback address`},
-		"a probe address without a port":              {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
-		"a list instead of text":                      {extraText: "founding: [a, b]", wantErr: "founding: is a list"},
-		"a key with a dot":                            {extraText: "limits.submit_wait: 5s", wantErr: "limits.submit_wait: a name with a dot is not a key"},
-		"a repeated key":                              {extraText: "name: n2", wantErr: "name: is set twice"},
-		"a second document":                           {extraText: "---\nname: n2", wantErr: "a second document begins"},
+		"a wait without a unit":                   {extraText: "limits: {submit_wait: 5}", wantErr: "limits.submit_wait: 5 has no unit; write 5s"},
+		"a wait of 5 ns":                          {extraText: "limits: {submit_wait: 5ns}", wantErr: "limits.submit_wait: 5ns is too short; give 100ms or more"},
+		"a wait without a unit in a variable":     {env: "LIMITS_SUBMIT_WAIT=5", wantErr: "RISKNET_NODE_LIMITS_SUBMIT_WAIT: limits.submit_wait: 5 has no unit; write 5s"},
+		"a wait that is too short in a variable":  {env: "LIMITS_SUBMIT_WAIT=5us", wantErr: "limits.submit_wait: 5µs is too short"},
+		"a max_age of eleven years":               {extraText: "stale: {max_age: 100000h}", wantErr: "stale.max_age: 100000h is too long; give 168h or less"},
+		"a long ask_every":                        {extraText: "stale: {ask_every: 10s}", wantErr: "stale.max_age: 30s is too short; give 40s or more"},
+		"a journal that keeps checks for 5 ms":    {extraText: "journal: {keep: 5ms}", wantErr: "journal.keep: 5ms; give 0 for no journal, or 1m to 87600h"},
+		"a journal of two bytes":                  {extraText: "journal: {bytes: 2}", wantErr: "journal.bytes: 2 is too little"},
+		"an import setting that is not a boolean": {extraText: "imports: {stop: maybe}", wantErr: "imports.stop"},
+		"decisions kept for a minute":             {extraText: "decisions: {keep: 1m}", wantErr: "decisions.keep: 1m; give 0 to keep none, or 1h to 87600h"},
+		"too many allowed answers a second":       {extraText: "decisions: {allowed: 1e9}", wantErr: "decisions.allowed: 1000000000; give 0 to 1000000"},
+		"keep_allowed longer than keep":           {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h; give 1h to 2h, which is decisions.keep"},
+		"keep_allowed without keep":               {extraText: "decisions: {keep: 0, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h, and decisions.keep is 0, so that no answer is kept; take keep_allowed out"},
+		"a megabyte for decisions":                {extraText: "decisions: {bytes: 1000000}", wantErr: "decisions.bytes: 1000000 is too little"},
+		"a code of three digits":                  {extraText: "response_codes: {limit: 061}", wantErr: "response_codes.limit: \"061\" is not a code of ISO 8583"},
+		"no code":                                 {extraText: "response_codes: {limit: ''}", wantErr: "response_codes.limit: \"\" is not a code of ISO 8583"},
+		"the same code for deny and allow":        {extraText: "response_codes: {deny: 00}", wantErr: "response_codes.deny: \"00\" is the code for allowed payments too"},
+		"too many habits":                         {extraText: "dynamics: {habits: 1e12}", wantErr: "dynamics.habits: 1000000000000; give 0 to 134217728"},
+		"too many payments":                       {extraText: "dynamics: {payments: 1e12}", wantErr: "dynamics.payments: 1000000000000; give 0 to 1073741824"},
+		"a heartbeat without a unit":              {extraText: "raft: {heartbeat: 300}", wantErr: "raft.heartbeat: 300 has no unit"},
+		"a lease longer than the heartbeat":       {extraText: "raft: {lease: 2s}", wantErr: "raft.lease: 2s is longer than raft.heartbeat, 600ms"},
+		"an election shorter than the heartbeat":  {extraText: "raft: {heartbeat: 2s}", wantErr: "raft.election: 600ms is shorter than raft.heartbeat, 2s"},
+		"trailing_bytes that overflow":            {extraText: "raft: {trailing_bytes: 9223372036854775808}", wantErr: "raft.trailing_bytes: "},
+		"2.5 streams":                             {extraText: "limits: {streams: 2.5}", wantErr: "limits.streams: 2.5 is not a whole number"},
+		"too many streams":                        {extraText: "limits: {streams: 4294967297}", wantErr: "limits.streams: "},
+		"a message too large for gRPC":            {extraText: "limits: {message: 4294967296}", wantErr: "limits.message: "},
+		"an address that is a boolean":            {extraText: "listen: {redis: true}", wantErr: "listen.redis: true means yes or no here"},
+		"a probe address that is not loopback":    {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; use an address such as 127.0.0.1`},
+		"a probe address without a host":          {env: "LISTEN_PROBE=:7005", wantErr: `listen.probe: "" is not a loopback address`},
+		"a probe address without a port":          {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
+		"a list instead of text":                  {extraText: "founding: [a, b]", wantErr: "founding: is a list"},
+		"a key with a dot":                        {extraText: "limits.submit_wait: 5s", wantErr: "limits.submit_wait: a name with a dot is not a key"},
+		"a repeated key":                          {extraText: "name: n2", wantErr: "name: is set twice"},
+		"a second document":                       {extraText: "---\nname: n2", wantErr: "a second document begins"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := validConfig + c.extraText
@@ -99,7 +99,7 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 	}
 }
 
-func TestListInTheEnvironmentHasCommas(t *testing.T) {
+func TestEnvListIsCommaSeparated(t *testing.T) {
 	t.Setenv("RISKNET_NODE_SERVES", "member-2,member-3")
 	cfg, err := Load(writeConfig(t, validConfig+"serves: [member-4]\n"))
 	if err != nil || !reflect.DeepEqual(cfg.Serves, []string{"member-2", "member-3"}) {

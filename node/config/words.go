@@ -22,15 +22,15 @@ type Words struct {
 	Country []string `yaml:"country"`
 }
 
-func (c *Words) validate() error {
+func (w *Words) validate() error {
 	for _, setting := range []struct {
 		key         string
 		words       []string
 		isValid     func(string) bool
 		description string
 	}{
-		{"channel", c.Channel, isWord, "a word"}, {"scene", c.Scene, isWord, "a word"},
-		{"currency", c.Currency, risk.IsCurrency, "three capital letters"}, {"country", c.Country, risk.IsCountry, "two capital letters"},
+		{"channel", w.Channel, isWord, "a word"}, {"scene", w.Scene, isWord, "a word"},
+		{"currency", w.Currency, risk.IsCurrency, "three capital letters"}, {"country", w.Country, risk.IsCountry, "two capital letters"},
 	} {
 		for _, word := range setting.words {
 			if !setting.isValid(word) {
@@ -44,10 +44,10 @@ func (c *Words) validate() error {
 func isWord(text string) bool { return strings.TrimSpace(text) != "" && len(text) <= risk.MaxNameBytes }
 
 // Contains reports whether a word is configured for the field "payment.channel" or "payment.scene".
-func (c *Words) Contains(field, word string) bool {
-	words := c.Channel
+func (w *Words) Contains(field, word string) bool {
+	words := w.Channel
 	if field == "payment.scene" {
-		words = c.Scene
+		words = w.Scene
 	}
 	return slices.ContainsFunc(words, func(configured string) bool { return risk.SameWord(configured, word) })
 }

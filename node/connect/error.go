@@ -44,7 +44,7 @@ func httpStatus(code codes.Code) int {
 	return http.StatusInternalServerError
 }
 
-func writeError(w http.ResponseWriter, code int, st *status.Status) {
+func writeError(w http.ResponseWriter, httpCode int, st *status.Status) {
 	body := errorMessage{Code: connectCodes[st.Code()].name, Message: st.Message()}
 	if body.Code == "" {
 		body.Code = connectCodes[codes.Unknown].name
@@ -57,7 +57,7 @@ func writeError(w http.ResponseWriter, code int, st *status.Status) {
 		body.Details = append(body.Details, d)
 	}
 	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
+	w.WriteHeader(httpCode)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
 	_ = encoder.Encode(body)

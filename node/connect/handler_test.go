@@ -67,11 +67,11 @@ func TestConnectClientGetsAnswersAndErrors(t *testing.T) {
 	}
 }
 
-// The valid cases cover the JSON that various languages produce.
-func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
+// The valid cases include the number formats of several programming languages.
+func TestRequestValidation(t *testing.T) {
 	refuseBatches := func(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		if strings.HasSuffix(info.FullMethod, "/CheckBatch") {
-			return nil, status.Error(codes.PermissionDenied, "not you")
+			return nil, status.Error(codes.PermissionDenied, "access denied")
 		}
 		return next(ctx, req)
 	}
@@ -82,7 +82,7 @@ func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 		want                    string
 	}{
 		"a check":                            {"/risknet.v1.Checks/Check", "application/json; charset=utf-8", `{"payment":{"amount":"5"}}`, 200, `{"advice":"deny","listed":true,"size":"1152921504606846976","root":"AQ=="}`},
-		"names as in proto":                  {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"amount":5},"min_size":0}`, 200, `"advice":"deny"`},
+		"snake_case field names":             {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"amount":5},"min_size":0}`, 200, `"advice":"deny"`},
 		"a whole number as Python writes it": {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"amount":30000.0}}`, 200, `"advice":"deny"`},
 		"a whole number as Java writes it":   {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"amount":1.2345678E7}}`, 200, `"advice":"deny"`},
 		"a decimal amount":                   {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"amountDecimal":"12.50","amount":5}}`, 200, `"advice":"deny"`},
@@ -90,11 +90,11 @@ func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 		"a transaction id of null":           {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"transaction_id":null,"amount":5}}`, 200, `"advice":"deny"`},
 		"a misspelt field":                   {"/risknet.v1.Checks/Check", "application/json", "{\"payment\":\n{\"amout\":5}}", 400, `{"code":"invalid_argument","message":"request: (line 2:2): unknown field \"amout\""}`},
 		"a byte order mark":                  {"/risknet.v1.Checks/Check", "application/json", "\ufeff{\"payment\":{\"amount\":5}}", 200, `"advice":"deny"`},
-		"a body that is no JSON":             {"/risknet.v1.Checks/Check", "application/json", `amount=5`, 400, `invalid_argument`},
+		"a body that is not JSON":            {"/risknet.v1.Checks/Check", "application/json", `amount=5`, 400, `invalid_argument`},
 		"an empty body":                      {"/risknet.v1.Checks/Check", "application/json", ``, 400, `request: is empty; send {}`},
 		"a body that is too long":            {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"currency":"` + strings.Repeat("C", 1000) + `"}}`, 400, `longer than 1000 bytes; send less at a time, or raise limits.message`},
 		"a form":                             {"/risknet.v1.Checks/Check", "application/x-www-form-urlencoded", `{}`, 415, `send application/json`},
-		"a forbidden method":                 {"/risknet.v1.Checks/CheckBatch", "application/json", `{}`, 403, `{"code":"permission_denied","message":"not you"}`},
+		"a forbidden method":                 {"/risknet.v1.Checks/CheckBatch", "application/json", `{}`, 403, `{"code":"permission_denied","message":"access denied"}`},
 		"a stream":                           {"/risknet.v1.Checks/CheckStream", "application/json", `{}`, 404, `is not a method`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,16 +115,16 @@ func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 func TestTypeErrorIdentifiesField(t *testing.T) {
 	server := startServer(t, nil)
 	for name, c := range map[string]struct{ method, body, field, want string }{
-		"an amount with one decimal":   {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
-		"an amount in yuan":            {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
-		"an amount in yuan as text":    {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; give minor units`},
-		"an amount in dinar":           {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; give minor units`},
-		"an amount with leading zeros": {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has leading zeros; remove them`},
-		"a number that is too large":   {"Check", `{"payment":{"timeMs":99999999999999999999}}`, "payment.time_ms", "99999999999999999999 is too large"},
-		"a number for text":            {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "is not a string; write it in quotes"},
-		"a phone as a number":          {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "is not a string; write it in quotes"},
-		"text for a boolean":           {"Check", `{"no_subjects":"yes"}`, "no_subjects", "is not true or false; write one of them, without quotes"},
-		"a number for text in the second check": {"CheckBatch", "{\"checks\":[{\"subjects\":[{\"value\":\"é\"}],\"minSize\":\"1\"},\n {\"payment\":{\"channel\":\"二维码\",\"transaction_id\":12345}}]}",
+		"an amount with one decimal":    {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
+		"an amount in yuan":             {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
+		"an amount in yuan as text":     {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; give minor units`},
+		"an amount in dinar":            {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; give minor units`},
+		"an amount with leading zeros":  {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has leading zeros; remove them`},
+		"a number that is too large":    {"Check", `{"payment":{"timeMs":99999999999999999999}}`, "payment.time_ms", "99999999999999999999 is too large"},
+		"a number instead of a string":  {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "is not a string; write it in quotes"},
+		"a phone as a number":           {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "is not a string; write it in quotes"},
+		"a string instead of a boolean": {"Check", `{"no_subjects":"yes"}`, "no_subjects", "is not true or false; write one of them, without quotes"},
+		"a wrong type in the second check": {"CheckBatch", "{\"checks\":[{\"subjects\":[{\"value\":\"é\"}],\"minSize\":\"1\"},\n {\"payment\":{\"channel\":\"二维码\",\"transaction_id\":12345}}]}",
 			"checks[1].payment.transaction_id", "is not a string; write it in quotes"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -15,12 +15,12 @@ import (
 var (
 	amountWithPoint    = regexp.MustCompile(`"(amount|orderAmount|order_amount)"\s*:\s*"?([0-9]+\.[0-9]+)`)
 	amountInMajorUnits = regexp.MustCompile(`"\w*[aA]mount"\s*:\s*("?-?[0-9]+\.[0-9]{2,}"?)(?:[^0-9eE"]|$)`)
-	moneyServices      = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
+	strictServices     = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
 )
 
-// refuseMajorUnits rejects amounts that appear to be in yuan instead of fen.
-func refuseMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
-	for _, service := range moneyServices {
+// rejectMajorUnits rejects amounts that appear to be in yuan instead of fen.
+func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
+	for _, service := range strictServices {
 		if !strings.HasPrefix(path, service) {
 			continue
 		}

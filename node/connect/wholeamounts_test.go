@@ -16,7 +16,7 @@ import (
 // implemented".
 type fakeHolds struct{ apiv1.UnimplementedHoldsServer }
 
-func TestAmountsInYuanAreRefusedForHolds(t *testing.T) {
+func TestHoldsServiceRejectsDecimalAmounts(t *testing.T) {
 	h := connect.New(connect.Config{Codec: wire.NewCodec(), MaxBytes: 1000})
 	apiv1.RegisterHoldsServer(h, fakeHolds{})
 	s := httptest.NewServer(h)

@@ -9,9 +9,9 @@ import (
 )
 
 // Once a day, the hub (the institution that administers the network) asks how many payments the
-// active rules refused. The reply is called a daily answer. Daily answers are stored in the
-// questions log, but under their own index key, so that they do not count towards the limit on how
-// many questions the hub may ask.
+// active rules refused. The reply is called a daily answer. Daily answers share a log with the
+// hub's other questions. They have their own index key, so that they do not count towards the hub's
+// question limit.
 var dailyAnswerKey = hashKey('q', "daily answer")
 
 // RecordDailyAnswer stores a daily answer and reports whether it succeeded.

@@ -3,12 +3,12 @@
 // new rules on them.
 //
 // There are four logs on disk, in the format of package recordlog. Each log has a separate disk
-// quota, so the many allow answers never displace other records:
+// quota, so the many "allow" answers never displace other records:
 //
-//	allowed    answers with the advice allow, unless an identity check caused it
+//	allowed    "allow" answers, except those that resulted from an identity check
 //	advised    all other answers
 //	outcomes   how payments ended
-//	questions  the hub's questions about answers, and the replies
+//	questions  queries about past answers from the network's operator (the hub)
 //
 // A record is one byte for its kind, followed by its data. The first two logs also contain gap
 // records, which count the answers that could not be stored.

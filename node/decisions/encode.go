@@ -122,20 +122,20 @@ func (e *encoder) writeSubject(s *check.Subject) {
 	e.endMessage(start)
 }
 
-func (e *encoder) writeToken(kind risk.Kind, asked *risk.TokenLookup) {
+func (e *encoder) writeToken(kind risk.Kind, lookup *risk.TokenLookup) {
 	start := e.beginMessage(4)
-	if asked.Kind != kind {
-		e.writeText(1, asked.Kind.String())
+	if lookup.Kind != kind {
+		e.writeText(1, lookup.Kind.String())
 	}
-	if asked.Scope != (risk.Scope{}) {
+	if lookup.Scope != (risk.Scope{}) {
 		scope := e.beginMessage(2)
-		e.writeNumber(1, uint64(asked.Scope.Family))
-		e.writeNumber(2, uint64(asked.Scope.Length))
+		e.writeNumber(1, uint64(lookup.Scope.Family))
+		e.writeNumber(2, uint64(lookup.Scope.Length))
 		e.endMessage(scope)
 	}
-	e.writeNumber(3, uint64(asked.Epoch))
+	e.writeNumber(3, uint64(lookup.Epoch))
 	e.data = protowire.AppendTag(e.data, 4, protowire.BytesType)
-	e.data = protowire.AppendBytes(e.data, asked.Token[:])
+	e.data = protowire.AppendBytes(e.data, lookup.Token[:])
 	e.endMessage(start)
 }
 
@@ -152,8 +152,8 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 }
 
 // writeFacts writes the facts that the rules saw about a payment's subjects. name is the role or
-// kind of those subjects. It writes nothing if they have neither listings nor counted payments
-// (facts.Moves).
+// kind of those subjects. It writes nothing if they are not blacklisted and their payment counters
+// (facts.Moves) are all zero.
 func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	if !facts.Listed && facts.Moves == (rules.Velocity{}) {
 		return

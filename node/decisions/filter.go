@@ -45,7 +45,7 @@ const noOutcome = "none"
 // given as tokens (keyed hashes).
 func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, error) {
 	f := &Filter{req: req, transactionID: truncate(req.TransactionId), institution: institution, from: req.FromMs, to: cmp.Or(req.ToMs, math.MaxInt64), after: req.After, limit: Limit(req)}
-	if err := f.parseAdviceAndOutcome(); err != nil {
+	if err := f.parseCriteria(); err != nil {
 		return nil, err
 	}
 	if f.after != "" {
@@ -69,7 +69,7 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 	return f, nil
 }
 
-func (f *Filter) parseAdviceAndOutcome() (err error) {
+func (f *Filter) parseCriteria() (err error) {
 	if f.req.Advice != "" {
 		if f.advice, err = risk.ParseAdvice(f.req.Advice); err != nil {
 			return err
@@ -112,7 +112,7 @@ func validateSubject(subject *apiv1.Subject) error {
 	return nil
 }
 
-// includesAllowed reports whether answers with the advice allow can match.
+// includesAllowed reports whether "allow" answers can match.
 func (f *Filter) includesAllowed() bool { return f.advice <= risk.Allow }
 
 // mayMatch is a prefilter on the encoded record, ten times as fast as decoding it. It returns false
@@ -143,8 +143,8 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 	return err == nil && max(advice, settlement) >= f.advice
 }
 
-// matchesReason reports whether the answer's reasons include the filter's rule and the filter's
-// listing. A reason that covers several listings has them in its Matched field.
+// matchesReason reports whether the answer's reasons include the rule and the listing (blacklist
+// entry) that the filter asks for. A reason can refer to further listings in its Matched field.
 func (f *Filter) matchesReason(answer *apiv1.CheckResponse) bool {
 	hasReason := func(matches func(*apiv1.Reason) bool) bool { return slices.ContainsFunc(answer.GetReasons(), matches) }
 	return (f.req.Rule == "" || hasReason(func(r *apiv1.Reason) bool { return r.Rule == f.req.Rule })) &&

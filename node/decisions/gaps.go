@@ -21,14 +21,14 @@ type gapRecorder struct {
 	countedLost uint64 // the log's Lost count at the last call of record
 }
 
-// record writes a gap that ends at the time to, if any answers are missing. leftOut is the number
-// of answers that were deliberately skipped since the last call. If the gap cannot be written, a
-// later call retries.
-func (r *gapRecorder) record(to int64, leftOut uint64) {
+// record writes a gap that ends at time end, if any answers are missing. skipped is the number of
+// answers that were deliberately skipped since the last call. If the gap cannot be written, a later
+// call retries.
+func (r *gapRecorder) record(end int64, skipped uint64) {
 	lost := r.log.Stats().Lost
-	r.unrecorded += leftOut + lost - r.countedLost
+	r.unrecorded += skipped + lost - r.countedLost
 	if r.countedLost = lost; r.unrecorded > 0 {
-		written := r.log.Append(to, [2]uint64{gapKey}, Gap{r.from, to, r.unrecorded}.append(nil))
+		written := r.log.Append(end, [2]uint64{gapKey}, Gap{r.from, end, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
 			r.countedLost++ // the lost record was the gap itself, not an answer
@@ -36,11 +36,11 @@ func (r *gapRecorder) record(to int64, leftOut uint64) {
 		}
 		r.unrecorded = 0
 	}
-	r.from = to
+	r.from = end
 }
 
-// RecordGaps periodically writes gaps until ctx is done. Allow answers are skipped under high load.
-// Other answers are lost only if the disk is full or too slow.
+// RecordGaps periodically writes gaps until ctx is done. Under high load, some "allow" answers are
+// skipped. Other answers are lost only if the disk is full or too slow.
 func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	if r.logs == nil {
 		return nil
@@ -56,7 +56,7 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 		case <-ticker.C:
 		}
 		to := now().UnixMilli()
-		allowed.record(to, r.leftOutSinceGap.Swap(0))
+		allowed.record(to, r.skippedSinceGap.Swap(0))
 		advised.record(to, 0)
 	}
 	return nil

@@ -96,7 +96,7 @@ func TestGapsAreReadOnceForAllOutcomes(t *testing.T) {
 	}
 	for i, want := range []string{"500 answers of allow were not stored", "this node was too busy then"} {
 		if got := results[i].Err; got == nil || !strings.Contains(got.Error(), want) {
-			t.Errorf("%v, want %q", got, want)
+			t.Errorf("got %v, want %q", got, want)
 		}
 	}
 	if maxReads := gapCount + 20*len(outcomes); ctx.calls > maxReads {

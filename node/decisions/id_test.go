@@ -12,7 +12,7 @@ func TestIDContainsNodeAndTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if id.Time() != 0x0193f0e2a1b2 || id.Node() != NodePartOf(risk.ID{0xde, 0xad, 0xbe, 0xef, 1}) || id.String() != "0193f0e2a1b2deadbeef000000000007" {
-		t.Errorf("time %x, node %x, text %s", id.Time(), id.Node(), id)
+		t.Errorf("got unexpected time %x, node %x or text %s", id.Time(), id.Node(), id)
 	}
 	for _, text := range []string{"", "0193f0e2a1b2", "0193f0e2a1b2deadbeef00000000000x", "0193f0e2a1b2deadbeef00000000000700"} {
 		if _, err := ParseID(text); err == nil {

@@ -18,17 +18,17 @@ import (
 type Options struct {
 	Logger *slog.Logger
 	Keep   time.Duration // retention period
-	// KeepAllowed is the retention period of answers with the advice allow. Zero means Keep.
+	// KeepAllowed is the retention period of "allow" answers. Zero means Keep.
 	KeepAllowed time.Duration
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
 	Hold        func() error // returns an error if the disk is full
 }
 
-// Logs holds a node's four logs. Allowed stores the answers with the advice allow, and Advised
-// stores all stricter answers. An allow that results from the payer's identity check also goes to
-// Advised. Outcomes stores how payments ended. Questions stores the hub's questions
-// about past payments, with the institution's replies.
+// Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
+// Advised stores all stricter answers. An "allow" that results from the payer's identity check also
+// goes to Advised. Outcomes stores how payments ended. Questions stores queries about past payments
+// from the hub, which operates the network, together with the replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 
@@ -39,9 +39,9 @@ type Logs struct {
 // answers at 20,000 per second.
 const advisedQueueBytes = 64 << 20
 
-// minQuestionsBytes is the minimum disk quota of the Questions log. It has room for two days of
-// maximum-length questions at the highest rate at which the hub may ask. The node enforces that
-// rate by counting the last day's questions, so these must not be evicted.
+// minQuestionsBytes is the minimum disk quota of the Questions log. The node limits the hub's
+// questions per day by counting them in this log, so they must not be evicted early. The quota is
+// enough for two days of maximum-length questions.
 const minQuestionsBytes = 32 << 20
 
 // Open opens the logs in a directory.

@@ -23,10 +23,10 @@ type Archive struct {
 	// containsPersonalData reports whether a text contains a phone number, a card number or the
 	// like.
 	containsPersonalData func(string) bool
-	// OnFinding, if not nil, is called for each reported finding. A finding is an outcome such as
-	// confirmed_fraud, as opposed to the result of the authorization. d is the payment's last
-	// answer, and does not include the new outcome yet. OnFinding is not called if d already has a
-	// later finding.
+	// OnFinding, if not nil, is called when a finding is reported. A finding is a later judgement
+	// of a payment, such as confirmed_fraud, as opposed to approved or declined. d is the payment's
+	// last answer, and does not include the new finding yet. OnFinding is not called if d already
+	// has a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice
@@ -49,8 +49,8 @@ const (
 	// maxWork is the work budget of one List call, and amounts to some tens of milliseconds.
 	// Skipping a record that cannot match costs one unit.
 	maxWork = 100_000
-	// readWork is the cost of decoding a record.
-	readWork = 20
+	// decodeCost is the cost of decoding a record.
+	decodeCost = 20
 	// A search by time proceeds in short time slices. maxSliceWork is the work budget of one slice.
 	maxSliceWork     = 20_000
 	firstSliceMillis = int64(16)
@@ -63,7 +63,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notKeptError(ctx, newGapReader(id.Time()), id.Time(), "id: no answer of this id is kept")
+		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no answer of this id is kept")
 	}
 	if err != nil {
 		return nil, err
@@ -87,23 +87,23 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 	return nil, nil
 }
 
-// notKeptError returns the error for a missing answer that was given at answeredAt. Its text is
+// notFoundError returns the error for a missing answer that was given at answeredAt. Its text is
 // message, followed by the likely reason why the answer is missing.
-func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
+func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
 	reason := ""
 	lost, err := gaps.countMissing(ctx, a.logs.Advised, answeredAt, answeredAt+1)
 	if err != nil {
 		return err
 	}
-	switch leftOut, err := gaps.countMissing(ctx, a.logs.Allowed, answeredAt, answeredAt+1); {
+	switch skipped, err := gaps.countMissing(ctx, a.logs.Allowed, answeredAt, answeredAt+1); {
 	case err != nil:
 		return err
 	case lost > 0:
 		reason = "; it may be lost: the disk of this node had no space then, or was too slow"
-	case leftOut > 0:
+	case skipped > 0:
 		reason = "; it may have been an answer of allow: this node was too busy then to store all of them"
 	default:
-		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: keptFrom(a.logs.Allowed), AdvisedFromMs: keptFrom(a.logs.Advised)}
+		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: retainedSince(a.logs.Allowed), AdvisedFromMs: retainedSince(a.logs.Advised)}
 		if answeredAt < a.CompleteSince() {
 			reason = "; it may be too old: " + retention.KeptSince(apiv1.FormatMillis)
 		}
@@ -126,8 +126,9 @@ func (a *Archive) decodeDecision(record []byte) *apiv1.Decision {
 	return d
 }
 
-// keptFrom returns the time of a log's oldest record, or zero if the log has never removed any.
-func keptFrom(log *recordlog.Log) int64 {
+// retainedSince returns the time of a log's oldest record, or zero if the log has never removed
+// any.
+func retainedSince(log *recordlog.Log) int64 {
 	if s := log.Stats(); s.HasRemoved {
 		return s.Oldest
 	}
@@ -166,9 +167,9 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	if err != nil {
 		return nil, err
 	}
-	response := &apiv1.ListDecisionsResponse{Decisions: s.found, Next: s.next, AdvisedFromMs: keptFrom(a.logs.Advised)}
+	response := &apiv1.ListDecisionsResponse{Decisions: s.found, Next: s.next, AdvisedFromMs: retainedSince(a.logs.Advised)}
 	if f.includesAllowed() {
-		response.AllowedFromMs = keptFrom(a.logs.Allowed)
+		response.AllowedFromMs = retainedSince(a.logs.Allowed)
 	}
 	response.KeptFromMs = max(response.AllowedFromMs, response.AdvisedFromMs)
 	CutPage(response, f.limit)
@@ -204,13 +205,13 @@ func (s *search) add(ctx context.Context, record []byte) {
 	if !s.mayMatch(record) {
 		return
 	}
-	s.budget -= readWork
+	s.budget -= decodeCost
 	d := s.archive.decodeDecision(record)
 	if d == nil || !s.matches(d) {
 		return
 	}
 	if s.req.Outcome != "" {
-		s.budget -= readWork
+		s.budget -= decodeCost
 		if s.err = s.archive.addOutcomes(ctx, d); s.err != nil || !s.matchesOutcome(d) {
 			return
 		}
@@ -277,7 +278,7 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 			s.next = idText
 			return true, nil
 		}
-		s.budget -= readWork * readWork // findByKey searches every file of the log
+		s.budget -= decodeCost * decodeCost // findByKey searches every file of the log
 	}
 	return true, nil
 }
@@ -290,12 +291,12 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 	to := min(s.to, now+dayMillis)
 	for sliceMillis := max(firstSliceMillis, to-now); to > oldest; {
 		from := max(oldest, to-sliceMillis)
-		slice, reached, err := s.readSlice(ctx, from, to)
+		slice, stoppedAt, err := s.readSlice(ctx, from, to)
 		if err != nil {
 			return err
 		}
-		if reached > from { // too much work, so try a shorter slice
-			sliceMillis = max(1, (to-reached)/2)
+		if stoppedAt > from { // too much work, so try a shorter slice
+			sliceMillis = max(1, (to-stoppedAt)/2)
 			continue
 		}
 		s.found = append(s.found, slice.found...)
@@ -330,27 +331,27 @@ func (s *search) oldestTime() int64 {
 	return max(s.from, oldest)
 }
 
-// readSlice reads and sorts the matching answers in [from, to). On success, reached equals from. If
-// the work budget runs out, reached is the later time at which reading stopped, and the slice must
-// be discarded.
-func (s *search) readSlice(ctx context.Context, from, to int64) (slice *search, reached int64, err error) {
+// readSlice reads and sorts the matching answers in [from, to). It reads backwards, so on success
+// stoppedAt equals from. If the work budget runs out, stoppedAt is later than from, and the slice
+// must be discarded.
+func (s *search) readSlice(ctx context.Context, from, to int64) (slice *search, stoppedAt int64, err error) {
 	slice = &search{Filter: s.Filter, archive: s.archive, budget: maxSliceWork}
-	reached = from
+	stoppedAt = from
 	for _, log := range s.logs {
 		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
 			slice.add(ctx, record)
 			if slice.budget <= 0 && to-from > 1 {
-				reached = max(from+1, min(recordTime, to-1))
+				stoppedAt = max(from+1, min(recordTime, to-1))
 			}
-			return slice.err == nil && reached == from
+			return slice.err == nil && stoppedAt == from
 		})
-		if err = cmp.Or(err, slice.err); err != nil || reached > from {
-			return slice, reached, err
+		if err = cmp.Or(err, slice.err); err != nil || stoppedAt > from {
+			return slice, stoppedAt, err
 		}
 	}
 	s.budget -= maxSliceWork - slice.budget
 	slice.sort()
-	return slice, reached, nil
+	return slice, stoppedAt, nil
 }
 
 // firstIDAt returns the lowest possible id for a time. Used as a cursor, it selects the answers

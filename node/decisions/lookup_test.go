@@ -16,7 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// testNode is an Archive with a settable clock, now.
+// testNode is an Archive with a fake clock.
 type testNode struct {
 	*Archive
 	idPart NodePart
@@ -93,7 +93,7 @@ func joinTransactionIDs(list []*apiv1.Decision) string {
 
 func newToken(firstByte byte) []byte { return append([]byte{firstByte}, make([]byte, 15)...) }
 
-func TestEachFieldOfFilterIsApplied(t *testing.T) {
+func TestListAppliesEachFilterField(t *testing.T) {
 	node := newTestNode(t, "n1")
 	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
 	node.recordAnswer(t, startTime+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
@@ -123,7 +123,7 @@ func TestEachFieldOfFilterIsApplied(t *testing.T) {
 		"a rule":                         {&apiv1.ListDecisionsRequest{Rule: "night-limit"}, "T-2"},
 		"a part of a rule's name":        {&apiv1.ListDecisionsRequest{Rule: "night"}, ""},
 		"a listing":                      {&apiv1.ListDecisionsRequest{Listing: "12.0"}, "T-2"},
-		"another listing of a case":      {&apiv1.ListDecisionsRequest{Listing: "12.1"}, "T-2"},
+		"a listing in Matched":           {&apiv1.ListDecisionsRequest{Listing: "12.1"}, "T-2"},
 		"a subject":                      {&apiv1.ListDecisionsRequest{Subject: subject("merchant", "", 2)}, "T-2"},
 		"a subject in its role":          {&apiv1.ListDecisionsRequest{Subject: subject("merchant", "payee", 1)}, "T-2"},
 		"a subject in another role":      {&apiv1.ListDecisionsRequest{Subject: subject("merchant", "payer", 1)}, ""},
@@ -142,7 +142,7 @@ func TestEachFieldOfFilterIsApplied(t *testing.T) {
 	}
 }
 
-func TestErrorsNameWrongFilterField(t *testing.T) {
+func TestParseFilterReportsInvalidField(t *testing.T) {
 	for field, req := range map[string]*apiv1.ListDecisionsRequest{
 		"advice: ":                  {Advice: "refuse"},
 		"phase: ":                   {Phase: "later"},
@@ -163,21 +163,21 @@ func TestErrorsNameWrongFilterField(t *testing.T) {
 // A client that pages through the results gets each matching decision once and in order. This must
 // hold for any number of nodes, while new decisions arrive, and when log records are slightly out
 // of order.
-func TestPagesHaveEachAnswerOnce(t *testing.T) {
+func TestPagingReturnsEachDecisionOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		nodes := make([]*testNode, rapid.IntRange(1, 3).Draw(r, "nodes"))
 		for i := range nodes {
 			nodes[i] = newTestNode(t, fmt.Sprintf("n%d", i))
 		}
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(r, "seed"), 0))
-		spread := rapid.SampledFrom([]int64{1, 50, 10_000, 10_000_000}).Draw(r, "spread")
+		maxStepMillis := rapid.SampledFrom([]int64{1, 50, 10_000, 10_000_000}).Draw(r, "spread")
 		advices := []string{"allow", "allow", "allow", "step_up", "deny"}
 		var want []string
 		req := &apiv1.ListDecisionsRequest{Advice: rapid.SampledFrom([]string{"", "observe", "deny"}).Draw(r, "advice"), Limit: uint32(rapid.IntRange(1, 40).Draw(r, "limit"))}
 		matchingAdvices := map[string]string{"": "allow step_up deny", "observe": "step_up deny", "deny": "deny"}[req.Advice]
 		answeredAt := startTime
 		add := func(isWanted bool) {
-			answeredAt += random.Int64N(spread)
+			answeredAt += random.Int64N(maxStepMillis)
 			advice := advices[random.IntN(len(advices))]
 			id := nodes[random.IntN(len(nodes))].recordAnswer(t, answeredAt-random.Int64N(20), "acme", "T", advice)
 			if isWanted && strings.Contains(matchingAdvices, advice) {
@@ -190,7 +190,7 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 		var got []string
 		for calls := 0; ; calls++ {
 			if calls > 2_000 {
-				r.Fatal("the pages do not end")
+				r.Fatal("paging does not terminate")
 			}
 			var pages []*apiv1.ListDecisionsResponse
 			for _, n := range nodes {
@@ -217,7 +217,7 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 
 // Even if nothing matches, one call must not read all records. It must return an empty page with a
 // cursor.
-func TestPageIsReadInLimitedTime(t *testing.T) {
+func TestListRespectsWorkBudget(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(30_000) {
 		node.recordAnswer(t, startTime+i/10, "acme", "", "step_up")
@@ -237,12 +237,12 @@ func TestPageIsReadInLimitedTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if minCalls := 30_000 * readWork / (maxWork + maxSliceWork); calls < minCalls {
+	if minCalls := 30_000 * decodeCost / (maxWork + maxSliceWork); calls < minCalls {
 		t.Errorf("only %d calls read all records, despite a budget of %d each", calls, maxWork)
 	}
 }
 
-func TestPageCountsAnswersThatWereNotStored(t *testing.T) {
+func TestListCountsMissingAnswers(t *testing.T) {
 	node := newTestNode(t, "n1")
 	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
 	gap := Gap{From: startTime + 10_000, To: startTime + 20_000, Count: 7}
@@ -258,16 +258,16 @@ func TestPageCountsAnswersThatWereNotStored(t *testing.T) {
 		"a transaction":           {&apiv1.ListDecisionsRequest{TransactionId: "T-2"}, 7},
 		"the time before the gap": {&apiv1.ListDecisionsRequest{ToMs: startTime + 10_000}, 0},
 		"the time after the gap":  {&apiv1.ListDecisionsRequest{FromMs: startTime + 20_001}, 0},
-		"answers above allow":     {&apiv1.ListDecisionsRequest{Advice: "deny"}, 0},
+		"only denied payments":    {&apiv1.ListDecisionsRequest{Advice: "deny"}, 0},
 	} {
 		if got := node.list(t, c.req).LeftOut; got != c.want {
-			t.Errorf("%s: unexpected CountMissing %d", name, got)
+			t.Errorf("%s: got unexpected LeftOut %d", name, got)
 		}
 	}
 	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy then", startTime + 25_000: "is kept"} {
 		id, _ := ParseID(firstIDAt(answeredAt))
 		_, err := node.Get(t.Context(), id, "acme")
-		if _, isNotKept := errors.AsType[*NotFoundError](err); !isNotKept || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {
+		if _, isNotFound := errors.AsType[*NotFoundError](err); !isNotFound || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {
 			t.Errorf("%d: %v", answeredAt, err)
 		}
 	}
@@ -275,12 +275,12 @@ func TestPageCountsAnswersThatWereNotStored(t *testing.T) {
 
 // After answers were removed, both a page and the not-found error must say how far back the log
 // reaches.
-func TestPageShowsSinceWhenAnswersAreKept(t *testing.T) {
+func TestListReportsRetentionStart(t *testing.T) {
 	node := newTestNode(t, "n1")
 	oldID := node.recordAnswer(t, startTime, "acme", "T-1", "deny")
 	node.recordAnswer(t, startTime+60_000, "acme", "T-2", "allow")
 	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from != 0 {
-		t.Errorf("answers are kept since %d, although no answer was removed", from)
+		t.Errorf("got KeptFromMs %d, want 0", from)
 	}
 	node.now = startTime + 181*dayMillis
 	node.recordAnswer(t, node.now, "acme", "T-3", "deny")

@@ -89,11 +89,11 @@ type OutcomeResultWithPeers struct {
 // Report records the outcomes of an institution's payments. It returns a result for each outcome.
 func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string) ([]OutcomeResult, error) {
 	results, err := a.ReportWithPeers(ctx, outcomes, institution, PeerAnswers{})
-	list := make([]OutcomeResult, len(results))
+	localResults := make([]OutcomeResult, len(results))
 	for i, result := range results {
-		list[i] = result.OutcomeResult
+		localResults[i] = result.OutcomeResult
 	}
-	return list, err
+	return localResults, err
 }
 
 // PeerAnswers holds the answers that the institution's other nodes stored for the payments in a
@@ -117,23 +117,23 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]OutcomeResultWithPeers, error) {
 	a.reportLock.Lock()
 	defer a.reportLock.Unlock()
-	list, gaps := make([]OutcomeResultWithPeers, len(outcomes)), newGapReader(0)
+	results, gaps := make([]OutcomeResultWithPeers, len(outcomes)), newGapReader(0)
 	for i, o := range outcomes {
-		if list[i].Err = a.validateOutcome(o); list[i].Err == nil && peerAnswers.Faults[i] != "" {
-			list[i].Err = errors.New(peerAnswers.Faults[i])
+		if results[i].Err = a.validateOutcome(o); results[i].Err == nil && peerAnswers.Faults[i] != "" {
+			results[i].Err = errors.New(peerAnswers.Faults[i])
 		}
-		if list[i].Err != nil || peerAnswers.IsIncomplete && !identifiesPayment(o) {
+		if results[i].Err != nil || peerAnswers.IsIncomplete && !identifiesPayment(o) {
 			continue
 		}
 		var localAnswers []*apiv1.Decision
-		if localAnswers, list[i].PeerAnswers, list[i].Err = a.findAnswers(ctx, gaps, o, institution, peerAnswers.Of(i)); list[i].Err == nil {
-			list[i].Decisions, list[i].Err = a.recordForAnswers(ctx, localAnswers, o)
+		if localAnswers, results[i].PeerAnswers, results[i].Err = a.findAnswers(ctx, gaps, o, institution, peerAnswers.Of(i)); results[i].Err == nil {
+			results[i].Decisions, results[i].Err = a.recordForAnswers(ctx, localAnswers, o)
 		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 	}
-	return list, a.logs.Outcomes.Flush()
+	return results, a.logs.Outcomes.Flush()
 }
 
 func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decision, o *apiv1.PaymentOutcome) (count uint32, err error) {
@@ -149,10 +149,10 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	if count == 0 || a.OnFinding == nil || apiv1.EndsAuthorization(o.Result) {
 		return count, nil
 	}
-	// A payment can be checked several times, but rules count it only once. They use the last
-	// answer given before the payment was authorized.
+	// A payment can be checked several times, but its finding must be counted only once. Attribute
+	// it to the last answer given before the payment was authorized.
 	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(preAuthorizationTime(a), preAuthorizationTime(b)) })
-	if earlierFinding := last.LastFinding(); earlierFinding == nil || o.AtMs == 0 || o.AtMs >= earlierFinding.AtMs {
+	if latestFinding := last.LastFinding(); latestFinding == nil || o.AtMs == 0 || o.AtMs >= latestFinding.AtMs {
 		a.OnFinding(last, o.Result)
 	}
 	return count, nil
@@ -212,7 +212,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	}
 	d, err := a.findByID(ctx, id, institution)
 	if d == nil && err == nil {
-		err = a.notKeptError(ctx, gaps, id.Time(), "decision_id: no answer of this id is kept")
+		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no answer of this id is kept")
 	}
 	return []*apiv1.Decision{d}, nil, err
 }
@@ -240,9 +240,9 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactio
 	if from := max(since, a.CompleteSince()); from > 0 {
 		reason = "; answers are kept since " + apiv1.FormatMillis(from)
 	}
-	leftOut, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
-	if leftOut > 0 {
-		reason += fmt.Sprintf("; %d answers of allow were not stored, because this node was too busy", leftOut)
+	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
+	if skipped > 0 {
+		reason += fmt.Sprintf("; %d answers of allow were not stored, because this node was too busy", skipped)
 	}
 	return cmp.Or(err, error(&NotFoundError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
 }

@@ -11,11 +11,11 @@ import (
 // report records an outcome. It returns the number of decisions to which the outcome was added.
 func (node *testNode) report(t *testing.T, o *apiv1.PaymentOutcome) (uint32, error) {
 	t.Helper()
-	noted, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{o}, "acme")
+	results, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{o}, "acme")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return noted[0].Decisions, noted[0].Err
+	return results[0].Decisions, results[0].Err
 }
 
 // joinResults returns the results of a decision's outcomes, oldest first.
@@ -36,7 +36,7 @@ func (node *testNode) joinResults(t *testing.T, id string) string {
 	return strings.Join(results, " ")
 }
 
-func TestOutcomeIsRecordedForEachAnswerAboutPayment(t *testing.T) {
+func TestOutcomeAppliesToAllChecksOfPayment(t *testing.T) {
 	node := newTestNode(t, "n1")
 	first, second := node.recordAnswer(t, startTime, "acme", "T-1", "allow"), node.recordAnswer(t, startTime+5000, "acme", "T-1", "step_up")
 	otherInstitutionID := node.recordAnswer(t, startTime, "beta", "T-1", "allow")
@@ -60,7 +60,7 @@ func TestOutcomeIsRecordedForEachAnswerAboutPayment(t *testing.T) {
 }
 
 // A nightly file of outcomes can repeat outcomes from earlier nights.
-func TestRepeatedOutcomeChangesNothing(t *testing.T) {
+func TestReportIsIdempotent(t *testing.T) {
 	node := newTestNode(t, "n1")
 	id := node.recordAnswer(t, startTime, "acme", "T-1", "allow")
 	node.now = startTime + 10*dayMillis
@@ -138,9 +138,9 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 	node.recordAnswer(t, startTime+maxPaymentAgeMillis, "acme", "T-2", "allow")
 	node.now = startTime + maxPaymentAgeMillis + 1000
 	for name, c := range map[string]struct {
-		outcome   *apiv1.PaymentOutcome
-		want      string
-		isNotKept bool
+		outcome    *apiv1.PaymentOutcome
+		want       string
+		isNotFound bool
 	}{
 		"an unknown result":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "stolen"}, `result: "stolen" is not known; use approved, declined`, false},
 		"no id":                     {&apiv1.PaymentOutcome{Result: "approved"}, "decision_id: give either", false},
@@ -155,14 +155,14 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer of this id is kept", true},
 	} {
 		n, err := node.report(t, c.outcome)
-		_, isNotKept := errors.AsType[*NotFoundError](err)
-		if n != 0 || err == nil || !strings.HasPrefix(err.Error(), c.want) || isNotKept != c.isNotKept {
+		_, isNotFound := errors.AsType[*NotFoundError](err)
+		if n != 0 || err == nil || !strings.HasPrefix(err.Error(), c.want) || isNotFound != c.isNotFound {
 			t.Errorf("%s: %d, %v", name, n, err)
 		}
 	}
 }
 
-func TestCommonTransactionIDIsRefused(t *testing.T) {
+func TestReportRejectsOverusedTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(maxRecordsPerKey) {
 		node.recordAnswer(t, startTime+i, "acme", "test", "allow")
@@ -172,6 +172,6 @@ func TestCommonTransactionIDIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 	if page := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "test"}); len(page.Decisions) != MaxPageSize || page.Next == "" {
-		t.Errorf("%d decisions, next %q", len(page.Decisions), page.Next)
+		t.Errorf("got %d decisions and cursor %q, want a full page and a cursor", len(page.Decisions), page.Next)
 	}
 }

@@ -10,9 +10,8 @@ import (
 )
 
 // identifiesPayment reports whether an outcome is specific enough to be recorded while another node
-// is unreachable. For a fraud, a transaction id alone is not enough, because the fraudulent payment
-// may be one that the unreachable node checked under the same id. The fraud would then be
-// attributed to the wrong payee and reported to the network.
+// is unreachable. For a fraud report, a transaction id alone is not enough: the unreachable node
+// may have checked a different payment with the same id, and the wrong payee could be blamed.
 func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 	return o.DecisionId != "" || apiv1.EndsAuthorization(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
 }
@@ -72,23 +71,23 @@ const maxFoundAnswers = 20_000
 // FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
 // detect payments that share an id.
 func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, institution string) ([]*apiv1.FoundPayments, error) {
-	list, count := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
+	results, answerCount := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
 	for i, transactionID := range transactionIDs {
-		list[i] = &apiv1.FoundPayments{}
+		results[i] = &apiv1.FoundPayments{}
 		answers, err := a.findByTransaction(ctx, transactionID, institution)
-		switch count += len(answers); {
+		switch answerCount += len(answers); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case err == nil && count > maxFoundAnswers:
+		case err == nil && answerCount > maxFoundAnswers:
 			err = errors.New("transaction_id: too many answers match these transaction ids; report fewer outcomes at once")
 		}
 		if err != nil {
-			list[i].Error = err.Error()
+			results[i].Error = err.Error()
 			continue
 		}
 		for _, d := range answers {
-			list[i].Answers = append(list[i].Answers, &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Node: d.Node, Payment: d.Payment, Subjects: d.Subjects})
+			results[i].Answers = append(results[i].Answers, &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Node: d.Node, Payment: d.Payment, Subjects: d.Subjects})
 		}
 	}
-	return list, nil
+	return results, nil
 }

@@ -17,7 +17,7 @@ func withSubjects(subjects ...*apiv1.Subject) func(*apiv1.Decision) {
 }
 
 // Three payments have the transaction id 42. The second payment was checked twice.
-func TestTransactionIDOfSeveralPaymentsIsRefused(t *testing.T) {
+func TestReportWithAmbiguousTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
 	first := node.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1), newSubject("payer", "phone", 7)))
 	second := node.recordAnswer(t, startTime+60_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 8)))
@@ -55,7 +55,7 @@ func TestTransactionIDOfSeveralPaymentsIsRefused(t *testing.T) {
 			for id, count := range after {
 				isWanted := strings.Contains(strings.Join(c.want, " "), id)
 				if (count > before[id]) != isWanted {
-					t.Errorf("answer %s has %d outcomes, before %d", id, count, before[id])
+					t.Errorf("answer %s: got %d outcomes, had %d before", id, count, before[id])
 				}
 			}
 		})
@@ -99,7 +99,7 @@ func TestPlaceholderTransactionIDIsRefused(t *testing.T) {
 
 // Two nodes checked different payments with the same transaction id. Each node needs the other's
 // answers to notice this.
-func TestPaymentsAtTwoNodesWithSameTransactionIDAreDistinguished(t *testing.T) {
+func TestSameTransactionIDOnTwoNodes(t *testing.T) {
 	node, peer := newTestNode(t, "n1"), newTestNode(t, "n2")
 	node.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1)))
 	peerAnswer := peer.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2)))

@@ -11,8 +11,9 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// The hub can ask members about their past payments, for example how a new rule would have treated
-// them. Each member stores these questions with its replies for later review.
+// The hub, which operates the network, can ask member institutions about their past payments, for
+// example how a new rule would have treated them. Each member stores these questions with its
+// replies for later review.
 
 // questionKey is the index key of all questions.
 var questionKey = hashKey('q', "question")
@@ -65,13 +66,13 @@ func readQuestion(record []byte) *apiv1.AskedQuestion {
 }
 
 // Questions returns up to limit questions since the given time, newest first.
-func (a *Archive) Questions(ctx context.Context, since int64, limit int) (list []*apiv1.AskedQuestion, err error) {
+func (a *Archive) Questions(ctx context.Context, since int64, limit int) (questions []*apiv1.AskedQuestion, err error) {
 	err = a.logs.Questions.FindBetween(ctx, questionKey, since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
 		if q := readQuestion(record); q != nil {
 			q.AnsweredBy = a.node
-			list = append(list, q)
+			questions = append(questions, q)
 		}
-		return len(list) < limit
+		return len(questions) < limit
 	})
-	return list, err
+	return questions, err
 }

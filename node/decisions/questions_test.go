@@ -34,11 +34,11 @@ func TestLongestQuestionIsStored(t *testing.T) {
 		if !node.RecordQuestion(question) {
 			t.Fatalf("question %d, of %d bytes, was not stored", i, proto.Size(question))
 		}
-		list, err := node.Questions(t.Context(), question.AtMs, 1)
-		if err != nil || len(list) != 1 {
-			t.Fatal(list, err)
+		stored, err := node.Questions(t.Context(), question.AtMs, 1)
+		if err != nil || len(stored) != 1 {
+			t.Fatal(stored, err)
 		}
-		if question.AnsweredBy = "n1"; !proto.Equal(list[0], question) {
+		if question.AnsweredBy = "n1"; !proto.Equal(stored[0], question) {
 			t.Errorf("question %d did not round-trip", i)
 		}
 	}

@@ -13,32 +13,32 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Recorder assigns ids to answers and writes the answers to the logs. It stores answers with the
-// advice allow only up to a rate limit, and all other answers without limit. Each goroutine that
-// answers checks needs its own [RequestState].
+// Recorder assigns ids to answers and writes the answers to the logs. Storing "allow" answers is
+// rate limited. All other answers are always stored. Each goroutine that answers checks needs its
+// own [RequestState].
 type Recorder struct {
-	node      NodePart
-	logs      *Logs // nil if this node keeps no decisions
-	grantTime int64 // time in ns that one grant costs; see reservedUntil
+	node           NodePart
+	logs           *Logs // nil if this node keeps no decisions
+	grantCostNanos int64 // see reservedUntil
 
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.
-	_          [64]byte
-	lastNumber atomic.Uint64 // highest id counter value that a RequestState has reserved
-	// reservedUntil, a Unix time in nanoseconds, implements the rate limit for allow answers. A
+	_           [64]byte
+	lastCounter atomic.Uint64 // highest id counter value that a RequestState has reserved
+	// reservedUntil, a Unix time in nanoseconds, implements the rate limit for "allow" answers. A
 	// grant is permission to store grantSize such answers. Each grant advances reservedUntil by
-	// grantTime, and is denied if the result would lie in the future.
+	// grantCostNanos, and is denied if the result would lie in the future.
 	reservedUntil   atomic.Int64
-	leftOutSinceGap atomic.Uint64 // allow answers skipped since the last Gap
-	leftOutTotal    atomic.Uint64 // allow answers skipped in total
+	skippedSinceGap atomic.Uint64 // "allow" answers skipped since the last Gap
+	skippedTotal    atomic.Uint64 // "allow" answers skipped in total
 }
 
 // NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. It
-// stores at most allowedPerSecond allow answers per second, because storing more would slow down
+// stores at most allowedPerSecond "allow" answers per second, because storing more would slow down
 // the checks.
 func NewRecorder(node NodePart, logs *Logs, allowedPerSecond int) *Recorder {
-	r := &Recorder{node: node, logs: logs, grantTime: int64(grantSize * time.Second / time.Duration(max(1, allowedPerSecond)))}
-	r.lastNumber.Store(rand.Uint64())
+	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowedPerSecond)))}
+	r.lastCounter.Store(rand.Uint64())
 	return r
 }
 
@@ -53,60 +53,62 @@ type RequestState struct {
 	idText      IDText // the newest id
 	number      uint64 // the counter in that id
 	numbersLeft int    // reserved counter values not yet used
-	allowedLeft int    // allow answers that the current grant still covers
+	allowedLeft int    // "allow" answers that the current grant still covers
 	isOverLimit bool   // the rate limit was hit during this request
-	leftOut     uint64 // allow answers skipped
+	skipped     uint64 // "allow" answers not stored
 	encoder     encoder
 }
 
-// grantSize is how many id counter values, or how many allow answers, a RequestState reserves at once.
-// Reserving in batches avoids contention on the shared atomics.
+// grantSize is how many id counter values, or how many "allow" answers, a RequestState reserves at
+// once. Reserving in batches avoids contention on the shared atomics.
 const grantSize = 64
 
 // Begin must be called before the first answer to a request. now is the time of all its answers.
-func (t *RequestState) Begin(now time.Time) { t.now, t.nowMillis, t.isOverLimit = now, 0, false }
+func (req *RequestState) Begin(now time.Time) {
+	req.now, req.nowMillis, req.isOverLimit = now, 0, false
+}
 
 // IDText is the buffer for an id's text. It must not change while the answer with that id is in
 // use.
 type IDText [32]byte
 
 // AssignID assigns an id to answer. The id's string points into buffer.
-func (r *Recorder) AssignID(t *RequestState, answer *apiv1.CheckResponse, buffer *IDText) {
-	if t.number++; t.numbersLeft == 0 || t.nowMillis == 0 || t.number&0xff == 0 {
-		t.formatID(r)
+func (r *Recorder) AssignID(req *RequestState, answer *apiv1.CheckResponse, buffer *IDText) {
+	if req.number++; req.numbersLeft == 0 || req.nowMillis == 0 || req.number&0xff == 0 {
+		req.formatID(r)
 	}
-	t.numbersLeft--
+	req.numbersLeft--
 	const digits = "0123456789abcdef"
-	t.idText[30], t.idText[31] = digits[t.number>>4&0xf], digits[t.number&0xf]
-	*buffer = t.idText
+	req.idText[30], req.idText[31] = digits[req.number>>4&0xf], digits[req.number&0xf]
+	*buffer = req.idText
 	answer.DecisionId = unsafe.String(&buffer[0], len(buffer)) // see IDText
 }
 
-// formatID writes a complete id to t.idText. For subsequent answers, AssignID updates only the last two
-// digits.
-func (t *RequestState) formatID(r *Recorder) {
-	if t.numbersLeft == 0 {
-		t.numbersLeft, t.number = grantSize, r.lastNumber.Add(grantSize)-grantSize
+// formatID writes a complete id to req.idText. For subsequent answers, AssignID updates only the
+// last two digits.
+func (req *RequestState) formatID(r *Recorder) {
+	if req.numbersLeft == 0 {
+		req.numbersLeft, req.number = grantSize, r.lastCounter.Add(grantSize)-grantSize
 	}
-	t.nowMillis = t.now.UnixMilli()
+	req.nowMillis = req.now.UnixMilli()
 	var id ID
-	binary.BigEndian.PutUint64(id[8:], t.number)
-	binary.BigEndian.PutUint16(id[:2], uint16(t.nowMillis>>32))
-	binary.BigEndian.PutUint32(id[2:6], uint32(t.nowMillis))
+	binary.BigEndian.PutUint64(id[8:], req.number)
+	binary.BigEndian.PutUint16(id[:2], uint16(req.nowMillis>>32))
+	binary.BigEndian.PutUint32(id[2:6], uint32(req.nowMillis))
 	copy(id[6:10], r.node[:])
-	hex.Encode(t.idText[:], id[:])
+	hex.Encode(req.idText[:], id[:])
 }
 
 // Record stores an answer with its query. The answer goes to the Allowed log if isAllowed is true, and
 // to the Advised log otherwise. Call AssignID first.
-func (r *Recorder) Record(t *RequestState, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
+func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
 	if r.logs == nil {
 		return
 	}
 	log := r.logs.Advised
 	if isAllowed {
-		if log = r.logs.Allowed; !r.reserve(t) {
-			t.leftOut++
+		if log = r.logs.Allowed; !r.reserve(req) {
+			req.skipped++
 			return
 		}
 	}
@@ -114,40 +116,40 @@ func (r *Recorder) Record(t *RequestState, caller *identity.Identity, q *check.Q
 	if _, err := hex.Decode(id[:], unsafe.Slice(unsafe.StringData(answer.DecisionId), len(answer.DecisionId))); err != nil {
 		return // unreachable: AssignID wrote a valid id
 	}
-	t.encoder.data = append(t.encoder.data[:0], kindDecision)
-	t.encoder.writeDecision(caller, q, answer)
-	log.Append(t.nowMillis, [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}, t.encoder.data)
+	req.encoder.data = append(req.encoder.data[:0], kindDecision)
+	req.encoder.writeDecision(caller, q, answer)
+	log.Append(req.nowMillis, [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}, req.encoder.data)
 }
 
-// reserve reports whether the rate limit permits storing one more allow answer.
-func (r *Recorder) reserve(t *RequestState) bool {
-	if t.allowedLeft > 0 {
-		t.allowedLeft--
+// reserve reports whether the rate limit permits storing one more "allow" answer.
+func (r *Recorder) reserve(req *RequestState) bool {
+	if req.allowedLeft > 0 {
+		req.allowedLeft--
 		return true
 	}
-	if t.isOverLimit {
+	if req.isOverLimit {
 		return false
 	}
-	now := t.now.UnixNano()
+	now := req.now.UnixNano()
 	for {
 		reservedUntil := r.reservedUntil.Load()
-		next := max(reservedUntil, now-int64(time.Second)) + r.grantTime
+		next := max(reservedUntil, now-int64(time.Second)) + r.grantCostNanos
 		if next > now {
-			t.isOverLimit = true
+			req.isOverLimit = true
 			return false
 		}
 		if r.reservedUntil.CompareAndSwap(reservedUntil, next) {
-			t.allowedLeft = grantSize - 1
+			req.allowedLeft = grantSize - 1
 			return true
 		}
 	}
 }
 
 // End must be called after the last answer to a request.
-func (r *Recorder) End(t *RequestState) {
-	if t.leftOut > 0 {
-		r.leftOutSinceGap.Add(t.leftOut)
-		r.leftOutTotal.Add(t.leftOut)
-		t.leftOut = 0
+func (r *Recorder) End(req *RequestState) {
+	if req.skipped > 0 {
+		r.skippedSinceGap.Add(req.skipped)
+		r.skippedTotal.Add(req.skipped)
+		req.skipped = 0
 	}
 }

@@ -79,13 +79,13 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
 	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
-	var turn RequestState
+	var req RequestState
 	var buffer IDText
 	now := time.UnixMilli(1_790_000_000_123)
-	turn.Begin(now)
-	r.AssignID(&turn, answer, &buffer)
-	r.Record(&turn, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
-	r.End(&turn)
+	req.Begin(now)
+	r.AssignID(&req, answer, &buffer)
+	r.Record(&req, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
+	r.End(&req)
 	id, err := ParseID(answer.DecisionId)
 	if err != nil || id.Time() != now.UnixMilli() || id.Node() != NodePartOf(nodeID) {
 		t.Fatalf("id %s: %v", answer.DecisionId, err)
@@ -119,11 +119,11 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 	seen := map[string]bool{}
 	now := time.Now()
 	for range 3 {
-		var turn RequestState
-		turn.Begin(now)
+		var req RequestState
+		req.Begin(now)
 		for range 200 {
 			answer, buffer := &apiv1.CheckResponse{}, IDText{}
-			r.AssignID(&turn, answer, &buffer)
+			r.AssignID(&req, answer, &buffer)
 			if seen[answer.DecisionId] {
 				t.Fatalf("the id %s was used twice", answer.DecisionId)
 			}
@@ -132,76 +132,76 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 	}
 }
 
-// Answers with the advice allow are rate limited, and the skipped ones are counted. Stricter
-// answers are all stored.
-func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
+// Storing "allow" answers is rate limited, and the skipped ones are counted. Stricter answers are
+// all stored.
+func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
 	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
-	var turn RequestState
+	var req RequestState
 	now := time.Now()
 	const answerCount = 50_000 // answers of each kind, in one second
 	for i := range answerCount {
 		var buffer IDText
-		turn.Begin(now.Add(time.Duration(i) * time.Second / answerCount))
-		r.AssignID(&turn, answer, &buffer)
-		r.Record(&turn, &identity.Identity{}, q, answer, true)
-		r.AssignID(&turn, answer, &buffer)
-		r.Record(&turn, &identity.Identity{}, q, answer, false)
-		r.End(&turn)
+		req.Begin(now.Add(time.Duration(i) * time.Second / answerCount))
+		r.AssignID(&req, answer, &buffer)
+		r.Record(&req, &identity.Identity{}, q, answer, true)
+		r.AssignID(&req, answer, &buffer)
+		r.Record(&req, &identity.Identity{}, q, answer, false)
+		r.End(&req)
 		if i%1000 == 0 {
 			if err := logs.Advised.Flush(); err != nil { // the disk can be slower than the test
 				t.Fatal(err)
 			}
 		}
 	}
-	leftOut := r.leftOutSinceGap.Load()
+	skipped := r.skippedSinceGap.Load()
 	if err := errors.Join(logs.Allowed.Flush(), logs.Advised.Flush()); err != nil {
 		t.Fatal(err)
 	}
-	if stored := logs.Allowed.Stats().Records; uint64(stored)+leftOut != answerCount || leftOut < answerCount-2*allowedPerSecond || leftOut > answerCount-allowedPerSecond {
-		t.Errorf("%d answers of allow stored, %d left out", stored, leftOut)
+	if stored := logs.Allowed.Stats().Records; uint64(stored)+skipped != answerCount || skipped < answerCount-2*allowedPerSecond || skipped > answerCount-allowedPerSecond {
+		t.Errorf("allow answers: got %d stored and %d skipped, which does not match the rate limit", stored, skipped)
 	}
 	if s := logs.Advised.Stats(); s.Records != answerCount || s.Lost != 0 {
-		t.Errorf("answers above allow: %+v", s)
+		t.Errorf("stricter answers: got %+v, want all stored", s)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := r.RecordGaps(ctx, time.Now); err != nil {
 		t.Fatal(err)
 	}
-	var counted uint64
+	var gapTotal uint64
 	err := logs.Allowed.Scan(context.Background(), 0, 1<<62, 0, func(_ recordlog.Position, _ int64, data []byte) bool {
 		gap, isGap, err := ReadGap(data)
 		if err != nil {
 			t.Error(err)
 		}
 		if isGap {
-			counted += gap.Count
+			gapTotal += gap.Count
 		}
 		return !isGap
 	})
-	if err != nil || counted != leftOut {
-		t.Errorf("the gaps count %d answers, want %d: %v", counted, leftOut, err)
+	if err != nil || gapTotal != skipped {
+		t.Errorf("the gaps count %d answers, want %d: %v", gapTotal, skipped, err)
 	}
 }
 
-func BenchmarkKeep(b *testing.B) {
+func BenchmarkRecord(b *testing.B) {
 	logs := startLogs(b)
 	q, answer := newAnsweredQuery(b)
 	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
 	for name, allowed := range map[string]bool{"allow, rate limited": true, "deny, all stored": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
-			var turn RequestState
+			var req RequestState
 			var buffer IDText
-			turn.Begin(time.Now())
+			req.Begin(time.Now())
 			for i := 0; b.Loop(); i++ {
 				if i%64 == 0 {
-					turn.Begin(time.Now())
+					req.Begin(time.Now())
 				}
-				r.AssignID(&turn, answer, &buffer)
-				r.Record(&turn, &identity.Identity{}, q, answer, allowed)
+				r.AssignID(&req, answer, &buffer)
+				r.Record(&req, &identity.Identity{}, q, answer, allowed)
 			}
 		})
 	}

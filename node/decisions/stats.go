@@ -10,8 +10,8 @@ import (
 type Stats struct {
 	Bytes   int64
 	Allowed StoredAge
-	Advised StoredAge // answers stricter than allow
-	LeftOut uint64    // allow answers that were not stored
+	Advised StoredAge // answers stricter than "allow"
+	LeftOut uint64    // "allow" answers that were not stored
 	Lost    uint64    // stricter answers and outcomes that were not stored
 
 	// Deprecated: Reach is Advised.Now.
@@ -32,7 +32,7 @@ const minTimeForEstimate = 24 * time.Hour
 
 // Stats returns the current numbers. It may be called at any time.
 func (r *Recorder) Stats(now time.Time) Stats {
-	s := Stats{LeftOut: r.leftOutTotal.Load()}
+	s := Stats{LeftOut: r.skippedTotal.Load()}
 	if r.logs == nil {
 		return s
 	}
@@ -51,8 +51,8 @@ func storedAge(stats *recordlog.Stats, maxAge time.Duration, now time.Time) Stor
 		return age
 	}
 	age.Now = max(0, now.Sub(time.UnixMilli(stats.Oldest)))
-	if expected := age.Now.Seconds() * float64(stats.FullBytes) / float64(stats.Bytes); age.Now >= minTimeForEstimate || stats.Bytes >= stats.FullBytes {
-		age.Expected = min(maxAge, time.Duration(min(expected, maxAge.Seconds())*float64(time.Second)))
+	if expectedSeconds := age.Now.Seconds() * float64(stats.FullBytes) / float64(stats.Bytes); age.Now >= minTimeForEstimate || stats.Bytes >= stats.FullBytes {
+		age.Expected = min(maxAge, time.Duration(min(expectedSeconds, maxAge.Seconds())*float64(time.Second)))
 	}
 	return age
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const hour = int64(3_600_000)
+const hourMillis = int64(3_600_000)
 
 // newSmallNode returns a node with little disk space, and a recorder for its statistics.
 func newSmallNode(t *testing.T) (*testNode, *Recorder) {
@@ -39,7 +39,7 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 		for i := range perHour {
 			node.recordAnswer(t, node.now+int64(i), "acme", "", advice, func(decision *apiv1.Decision) { decision.Program = strings.Repeat("x", 10_000) })
 		}
-		node.now += hour
+		node.now += hourMillis
 		for _, log := range node.logs.openLogs() {
 			if err := log.Flush(); err != nil {
 				t.Fatal(err)
@@ -48,9 +48,9 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 	}
 }
 
-// Allow answers fill their quota, so they are removed sooner than the few stricter answers. Lists
-// and statistics must show the age of each log.
-func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
+// The many "allow" answers fill their quota, so they are removed sooner than the stricter answers.
+// Result pages and statistics must show the age of each log.
+func TestAgeIsReportedPerLog(t *testing.T) {
 	node, recorder := newSmallNode(t)
 	node.recordAnswers(t, 1, 10, "deny")
 	removedID, _ := ParseID(node.recordAnswer(t, node.now, "acme", "T-1", "allow"))
@@ -58,22 +58,23 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 
 	stats := recorder.Stats(time.UnixMilli(node.now))
 	if stats.Reach != stats.Advised.Now || stats.Advised.Now != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
-		t.Errorf("answers above allow: %+v", stats.Advised)
+		t.Errorf("stricter answers: got unexpected age %+v", stats.Advised)
 	}
 	if stats.Allowed.Now > 13*time.Hour || stats.Allowed.Expected < stats.Allowed.Now*3/4 || stats.Allowed.Expected > stats.Allowed.Now {
-		t.Errorf("answers of allow: %+v", stats.Allowed)
+		t.Errorf("allow answers: got unexpected age %+v", stats.Allowed)
 	}
-	// Allow answers use their half of the quota, plus most of what the other logs leave unused.
+	// The "allow" answers use their half of the quota, plus most of what the other logs leave
+	// unused.
 	if stats.Bytes < 64<<20*3/4 || stats.Bytes > 64<<20 {
 		t.Errorf("%d bytes of %d are in use", stats.Bytes, 64<<20)
 	}
 
 	page := node.list(t, &apiv1.ListDecisionsRequest{})
 	if age := node.now - page.AllowedFromMs; age != stats.Allowed.Now.Milliseconds() || page.AdvisedFromMs != 0 {
-		t.Errorf("a list has answers of allow for %d ms, and other answers since %d", age, page.AdvisedFromMs)
+		t.Errorf("got allow answers for the last %d ms and AdvisedFromMs %d; want the age from Stats and 0", age, page.AdvisedFromMs)
 	}
 	if page := node.list(t, &apiv1.ListDecisionsRequest{Advice: "deny"}); page.KeptFromMs != 0 || page.AllowedFromMs != 0 {
-		t.Errorf("a list of denied payments has the age of other answers: %v", page)
+		t.Errorf("listing denied payments: got %v, want KeptFromMs and AllowedFromMs to be 0", page)
 	}
 	want := fmt.Sprintf("it may be too old: answers of allow are kept since %s; all others are still there", apiv1.FormatMillis(page.AllowedFromMs))
 	if _, err := node.Get(t.Context(), removedID, "acme"); err == nil || !strings.Contains(err.Error(), want) {
@@ -84,7 +85,7 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	node.recordAnswers(t, 1, 1, "allow")
 	after := recorder.Stats(time.UnixMilli(node.now))
 	if after.Bytes > 64<<20 || after.Allowed.Now >= stats.Allowed.Now || after.Advised.Now != 33*time.Hour {
-		t.Errorf("with more answers above allow: %+v", after)
+		t.Errorf("after more denials: got unexpected stats %+v", after)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Walk specifies the stored answers that [Archive.Walk] reads: those to one institution in a time
-// range.
+// Walk holds the parameters of [Archive.Walk], which reads one institution's stored answers in a
+// time range.
 type Walk struct {
 	Institution string
 	From, To    int64 // Unix ms: From <= time < To
@@ -26,19 +26,19 @@ type Walk struct {
 }
 
 const (
-	// A walk reads one short period of time, called a stretch, after another. It can end only
-	// between stretches. firstStretchMillis is the length of the first stretch.
-	firstStretchMillis = int64(10_000)
-	// maxStretchRecords is the maximum number of records in a stretch, unless the stretch is a
-	// single millisecond. The limit is low so that a walk can end promptly even if the caller
-	// evaluates thousands of rules, which takes 100 microseconds per decision.
-	maxStretchRecords = 10_000
+	// A walk proceeds backwards in short time windows, and can end only between two windows.
+	// firstWindowMillis is the length of the first window.
+	firstWindowMillis = int64(10_000)
+	// maxWindowRecords is the maximum number of records in a window, unless the window is a single
+	// millisecond. The limit is low so that a walk can end promptly even if the caller evaluates
+	// thousands of rules, which takes 100 microseconds per decision.
+	maxWindowRecords = 10_000
 )
 
 // LockWalk waits until no other walk is running. Walks are serialised to bound memory use, because
 // each caller may collect data on a million payments. After releasing that data, the caller must
-// call leave to let the next walk begin.
-func (a *Archive) LockWalk(ctx context.Context) (leave func(), err error) {
+// call unlock.
+func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 	select {
 	case a.walks <- struct{}{}:
 		return func() { <-a.walks }, nil
@@ -47,14 +47,14 @@ func (a *Archive) LockWalk(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. It returns a time since which it has read every
-// stored answer. After a complete walk, that time is w.From, or the time of the oldest answer if
-// w.From is zero. If w.More ended the walk early, the time is later.
+// Walk calls w.See for the answers that w selects. It returns the time back to which it has read
+// every stored answer. After a complete walk, that time is w.From, or the time of the oldest answer
+// if w.From is zero. If w.More ended the walk early, the time is later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
-	oldest := a.oldestKept()
+	oldest := a.oldestAnswerTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
 	institution := []byte(w.Institution)
-	for width := firstStretchMillis; since > max(w.From, oldest); {
+	for width := firstWindowMillis; since > max(w.From, oldest); {
 		from, recordCount := max(w.From, oldest, since-width), 0
 		for since-from > 1 && a.hasTooManyRecords(ctx, from, since) {
 			from = since - (since-from)/2
@@ -82,7 +82,7 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 		if since = from; !w.More(since) {
 			return since, nil
 		}
-		if recordCount < maxStretchRecords/2 {
+		if recordCount < maxWindowRecords/2 {
 			width = min(2*width, dayMillis)
 		}
 	}
@@ -92,7 +92,7 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	return w.From, nil
 }
 
-// hasTooManyRecords reports whether [from, to) holds more than maxStretchRecords. It counts without
+// hasTooManyRecords reports whether [from, to) holds more than maxWindowRecords. It counts without
 // decoding, which is 20 times as fast.
 func (a *Archive) hasTooManyRecords(ctx context.Context, from, to int64) bool {
 	recordCount := 0
@@ -100,14 +100,14 @@ func (a *Archive) hasTooManyRecords(ctx context.Context, from, to int64) bool {
 		// Walk will report the same error when it reads the records.
 		_ = log.Scan(ctx, from, to, 0, func(recordlog.Position, int64, []byte) bool {
 			recordCount++
-			return recordCount <= maxStretchRecords
+			return recordCount <= maxWindowRecords
 		})
 	}
-	return recordCount > maxStretchRecords
+	return recordCount > maxWindowRecords
 }
 
-// oldestKept returns the time of the oldest answer, or math.MaxInt64 if there is none.
-func (a *Archive) oldestKept() int64 {
+// oldestAnswerTime returns the time of the oldest answer, or math.MaxInt64 if there is none.
+func (a *Archive) oldestAnswerTime() int64 {
 	oldest := int64(math.MaxInt64)
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		_ = log.Flush() // after an error, older records can still be read
@@ -121,7 +121,7 @@ func (a *Archive) oldestKept() int64 {
 // CompleteSince returns the time since which all answers are stored, in Unix milliseconds. The time is
 // zero if no answer was removed.
 func (a *Archive) CompleteSince() int64 {
-	return max(keptFrom(a.logs.Allowed), keptFrom(a.logs.Advised))
+	return max(retainedSince(a.logs.Allowed), retainedSince(a.logs.Advised))
 }
 
 // CountMissing returns the number of answers that are missing between two times.
@@ -135,12 +135,12 @@ func (a *Archive) CountMissing(ctx context.Context, from, to int64) (uint64, err
 }
 
 // Outcomes calls visit for each outcome that isWanted accepts, most recently recorded first. It
-// stops when hasTime returns false. Call it after [Archive.Walk] with the same w. isWanted must
-// accept only outcomes of payments that the walk read.
-func (a *Archive) Outcomes(ctx context.Context, w *Walk, hasTime func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
+// stops when shouldContinue returns false. Call it after [Archive.Walk] with the same w. isWanted
+// must accept only outcomes of payments that the walk read.
+func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
 	var lookupErr error
 	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-		if !hasTime() {
+		if !shouldContinue() {
 			return false
 		}
 		o := readOutcome(record)

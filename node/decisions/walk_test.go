@@ -36,36 +36,36 @@ func TestWalkVisitsEachAnswerOnce(t *testing.T) {
 		node.recordAnswer(t, node.now, "beta", "other-institution", advice)
 		wantIDs, times = append(wantIDs, transactionID), append(times, node.now)
 	})
-	isNeverDone := func(int64) bool { return false }
-	if seen, since := node.walkTransactions(t, 0, isNeverDone); !slices.Equal(seen, wantIDs) || since != times[0] {
-		t.Errorf("%d of %d answers were read, since %d", len(seen), len(wantIDs), since-times[0])
+	never := func(int64) bool { return false }
+	if seen, since := node.walkTransactions(t, 0, never); !slices.Equal(seen, wantIDs) || since != times[0] {
+		t.Errorf("got %d answers, want %d; since is off by %d", len(seen), len(wantIDs), since-times[0])
 	}
 	for i, from := range times {
 		first, _ := slices.BinarySearch(times, from)
-		if seen, since := node.walkTransactions(t, from, isNeverDone); !slices.Equal(seen, wantIDs[first:]) || since != from {
-			t.Fatalf("from answer %d on: %d answers, since %d", i, len(seen), since-from)
+		if seen, since := node.walkTransactions(t, from, never); !slices.Equal(seen, wantIDs[first:]) || since != from {
+			t.Fatalf("starting at answer %d: got %d answers; since is off by %d", i, len(seen), since-from)
 		}
 	}
 	// If More ends a walk early, the walk must still have read all answers since the returned time.
-	for stretches := range 5 {
-		seen, since := node.walkTransactions(t, 0, func(int64) bool { stretches--; return stretches < 0 })
+	for windows := range 5 {
+		seen, since := node.walkTransactions(t, 0, func(int64) bool { windows--; return windows < 0 })
 		if first, _ := slices.BinarySearch(times, since); !slices.Equal(seen, wantIDs[first:]) {
-			t.Errorf("since %d there are %d answers, and %d were read", since, len(wantIDs)-first, len(seen))
+			t.Errorf("since %d: want %d answers, got %d", since, len(wantIDs)-first, len(seen))
 		}
 	}
 }
 
-// A rule trial has only a few seconds, and its rules can be slow. So a walk must be able to stop
-// partway through a busy second.
+// A caller that tries out rules on stored answers has only a few seconds, and the rules can be
+// slow. So a walk must be able to stop partway through a busy second.
 func TestWalkCanEndWithinBusySecond(t *testing.T) {
 	node := newTestNode(t, "n1")
-	const answerCount = 4 * maxStretchRecords
+	const answerCount = 4 * maxWindowRecords
 	for i := range answerCount {
 		node.recordAnswer(t, node.now+int64(i)/40, "acme", "T", "allow")
 	}
 	node.now += answerCount / 40
 	seen, since := node.walkTransactions(t, 0, func(int64) bool { return true })
-	if len(seen) == 0 || len(seen) > maxStretchRecords || since <= startTime {
+	if len(seen) == 0 || len(seen) > maxWindowRecords || since <= startTime {
 		t.Errorf("%d of %d answers were read before the walk could end", len(seen), answerCount)
 	}
 	if seen, _ := node.walkTransactions(t, 0, func(int64) bool { return false }); len(seen) != answerCount {
@@ -89,8 +89,8 @@ func TestWalkIgnoresOutcomesOfOtherInstitutions(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	hasTime, isWanted := func() bool { return true }, func(*apiv1.PaymentOutcome) bool { return true }
-	if err := node.Outcomes(t.Context(), w, hasTime, isWanted, func(o *apiv1.PaymentOutcome) { got = append(got, o.Result) }); err != nil || !slices.Equal(got, []string{"approved"}) {
-		t.Errorf("%q, %v", got, err)
+	shouldContinue, isWanted := func() bool { return true }, func(*apiv1.PaymentOutcome) bool { return true }
+	if err := node.Outcomes(t.Context(), w, shouldContinue, isWanted, func(o *apiv1.PaymentOutcome) { got = append(got, o.Result) }); err != nil || !slices.Equal(got, []string{"approved"}) {
+		t.Errorf("got %q, %v; want only approved", got, err)
 	}
 }

@@ -34,7 +34,7 @@ type Keeper struct {
 
 // New returns a Keeper. It migrates drafts stored by older releases.
 func New(e *env.Env, store *shared.Store, keys hubcall.Keys) (*Keeper, error) {
-	records, err := store.Open(shared.Kind{Name: "drafts", MaxRecords: maxDrafts, MaxBytes: maxBytes + maxDrafts*maxDraftOverhead, RemovedRetention: 48 * time.Hour})
+	records, err := store.Open(shared.Kind{Name: "drafts", MaxRecords: maxDrafts, MaxBytes: maxTotalBytes + maxDrafts*maxDraftOverhead, RemovedRetention: 48 * time.Hour})
 	if err == nil {
 		err = records.Import(filepath.Join(e.Config.Data, "drafts"), func(id string, data []byte) (shared.Record, error) {
 			draft := &apiv1.KeptDraft{}
@@ -49,8 +49,8 @@ func New(e *env.Env, store *shared.Store, keys hubcall.Keys) (*Keeper, error) {
 
 // Storage limits. They ensure that all drafts fit into one response.
 const (
-	maxDrafts = 64
-	maxBytes  = 8 << 20
+	maxDrafts     = 64
+	maxTotalBytes = 8 << 20
 	// maxDraftOverhead bounds the size of a draft excluding its text.
 	maxDraftOverhead = 1 << 10
 )
@@ -108,8 +108,8 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 			count, size = count+1, size+len(r.Value)
 		}
 	}
-	if count > maxDrafts || size > maxBytes {
-		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; at most %d and %d are stored. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxBytes)
+	if count > maxDrafts || size > maxTotalBytes {
+		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; at most %d and %d are stored. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxTotalBytes)
 	}
 	data, err := draft.MarshalVT()
 	if err != nil {

@@ -100,15 +100,15 @@ func (node *testNode) wantDrafts(step, want string, key ed25519.PrivateKey, chan
 	}
 }
 
-func TestHoldersOfHubKeysShareDrafts(t *testing.T) {
+func TestDraftsAreSharedAmongHubKeys(t *testing.T) {
 	node := newTestNode(t)
 	node.wantDrafts("Ann adds a draft", "a", node.hubKey1, node.putDraft("a", 2*time.Hour, 10))
-	node.wantDrafts("Bea adds a draft that ends sooner", "b a", node.hubKey2, node.putDraft("b", time.Hour, 10))
+	node.wantDrafts("Bea adds a draft that expires sooner", "b a", node.hubKey2, node.putDraft("b", time.Hour, 10))
 	node.wantDrafts("Bea adds her signature to the first draft", "b a", node.hubKey2, node.putDraft("a", 2*time.Hour, 20))
 	node.restart(node.keeper.Config.Data)
 	node.wantDrafts("after a restart", "b a", node.hubKey1, nil)
 	node.now = node.now.Add(time.Hour)
-	node.wantDrafts("after a draft has ended", "a", node.hubKey1, nil)
+	node.wantDrafts("after a draft has expired", "a", node.hubKey1, nil)
 	remove := func(call *apiv1.DraftsCall) { call.Remove = strings.Repeat("a", 64) }
 	node.wantDrafts("a draft is removed", "", node.hubKey1, remove)
 	node.wantDrafts("the removal is repeated, because its answer was lost", "", node.hubKey1, remove)
@@ -123,7 +123,7 @@ func TestOtherKeysCannotReadDrafts(t *testing.T) {
 		want   string
 	}{
 		"a member's key":            {node.memberKey, nil, "key: drafts are only for holders of a current signing key of the hub"},
-		"a call of ten minutes ago": {node.hubKey1, func(c *apiv1.DraftsCall) { c.TimeMs -= 600_000 }, "time_ms: is -600 s from this node's clock"},
+		"a ten-minute-old call":     {node.hubKey1, func(c *apiv1.DraftsCall) { c.TimeMs -= 600_000 }, "time_ms: is -600 s from this node's clock"},
 		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: belongs to another network"},
 	} {
 		if got, err := node.call(c.key, c.change); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -145,9 +145,9 @@ func TestInvalidDraftsAreRefused(t *testing.T) {
 		change func(*apiv1.DraftsCall)
 		want   string
 	}{
-		"a draft that is too large":   {node.putDraft("a", time.Hour, maxBytes+1), "at most 64 and 8388608 are"},
+		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "at most 64 and 8388608 are"},
 		"a draft that lasts two days": {node.putDraft("a", 48*time.Hour, 1), "put.ends_at_ms: must be within the next day"},
-		"a draft that has ended":      {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: must be within the next day"},
+		"an expired draft":            {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: must be within the next day"},
 		"a path as the id":            {func(c *apiv1.DraftsCall) { node.putDraft("a", time.Hour, 1)(c); c.Put.Id = "../../anchor" }, "put.id: "},
 	} {
 		if got, err := node.call(node.hubKey1, c.change); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -10,10 +10,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FindHubNodes returns the reachable nodes of the hub. The ledger does not record which nodes these
-// are, so FindHubNodes calls probe for the nodes of all other institutions. probe must make a call
-// that only a node of the hub accepts. If nodes of two institutions accept it, FindHubNodes returns
-// an error, so that the caller sends nothing to either.
+// FindHubNodes returns the reachable nodes of the hub, the institution that operates the network.
+// The ledger does not record which nodes these are, so FindHubNodes calls probe for the nodes of
+// all other institutions. probe must make a call that only a node of the hub accepts. If nodes of
+// two institutions accept it, FindHubNodes returns an error, so that the caller sends nothing to
+// either.
 func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, error)) (hubNodes []*risk.PutNode, err error) {
 	nodes, err := e.OtherNodes()
 	if err != nil {

@@ -17,9 +17,10 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// book is the in-memory state of escrows and orders, computed from the stored events and the holds.
-// The states and views that it hands out are immutable, so a caller can keep using them after
-// releasing the lock.
+// book is the in-memory state of escrows and their purchase orders. It is computed from the stored
+// events and from the holds, which are other institutions' requests not to pay out an order. The
+// states and views that it hands out are immutable, so a caller can keep using them after releasing
+// the lock.
 type book struct {
 	holds Holds
 	// Each change of an order gets a sequence number, called a cursor. The sequence starts at
@@ -77,12 +78,12 @@ func (b *book) applyRecords(records []shared.Record) {
 			})
 		case !r.IsRemoved && !isKnown:
 			if e = (&escrow.Event{}); e.UnmarshalVT([]byte(r.Value)) != nil {
-				continue // a newer version has written the record
+				continue // written by a newer release
 			}
 			b.byRecord[r.ID] = e
 			b.changeEvents(e, func(list []*escrow.Event) []*escrow.Event {
-				at, _ := slices.BinarySearchFunc(list, e, escrow.Compare)
-				return slices.Insert(list, at, e)
+				pos, _ := slices.BinarySearchFunc(list, e, escrow.Compare)
+				return slices.Insert(list, pos, e)
 			})
 		}
 	}
@@ -103,11 +104,11 @@ func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*esc
 		b.orders[e.Order].events, b.staleOrders[e.Order] = change(b.orders[e.Order].events), true
 		return
 	}
-	stored := b.escrowWithID(e.Escrow)
-	before := stored.state
+	stored := b.getOrCreateEscrow(e.Escrow)
+	oldState := stored.state
 	stored.events = change(stored.events)
 	stored.state, stored.view = escrow.StateOf(stored.events), nil
-	if stored.lastAt = max(stored.lastAt, e.AtMs); before == nil || stored.state == nil || before.End != stored.state.End {
+	if stored.lastAt = max(stored.lastAt, e.AtMs); oldState == nil || stored.state == nil || oldState.End != stored.state.End {
 		for number := range stored.orders {
 			b.staleOrders[number] = true
 		}
@@ -115,7 +116,7 @@ func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*esc
 	b.dropIfEmpty(e.Escrow)
 }
 
-func (b *book) escrowWithID(id string) *storedEscrow {
+func (b *book) getOrCreateEscrow(id string) *storedEscrow {
 	if b.escrows[id] == nil {
 		b.escrows[id] = &storedEscrow{orders: map[string]*escrow.Order{}}
 	}
@@ -141,14 +142,14 @@ func (b *book) lock() {
 			b.staleOrders[number] = true
 		}
 	}
-	before := b.cursor
+	oldCursor := b.cursor
 	for _, number := range slices.Sorted(maps.Keys(b.staleOrders)) {
 		b.computeOrder(number)
 	}
 	if len(b.staleOrders) > 0 {
 		b.staleOrders = map[string]bool{}
 	}
-	if b.cursor != before {
+	if b.cursor != oldCursor {
 		b.wakeReaders()
 	}
 }
@@ -161,30 +162,30 @@ func (b *book) update() {
 
 func (b *book) computeOrder(number string) {
 	order := b.orders[number]
-	before := order.state
-	if before != nil {
-		delete(b.escrows[before.Escrow].orders, number)
-		b.escrows[before.Escrow].view = nil
-		b.dropIfEmpty(before.Escrow)
+	oldState := order.state
+	if oldState != nil {
+		delete(b.escrows[oldState.Escrow].orders, number)
+		b.escrows[oldState.Escrow].view = nil
+		b.dropIfEmpty(oldState.Escrow)
 	}
 	order.state = nil
 	delete(b.unsaved, number)
 	if len(order.events) == 0 {
 		delete(b.orders, number)
 	}
-	add, _ := escrow.FindAddEvent(order.events)
-	if add == nil {
+	addEvent, _ := escrow.FindAddEvent(order.events)
+	if addEvent == nil {
 		return
 	}
-	stored, end := b.escrowWithID(add.Escrow), (*escrow.Event)(nil)
+	stored, endEvent := b.getOrCreateEscrow(addEvent.Escrow), (*escrow.Event)(nil)
 	if stored.state != nil {
-		end = stored.state.End
+		endEvent = stored.state.End
 	}
-	o := escrow.OrderOf(order.events, end, b.holds.ReceivedHolds(number))
-	if before != nil {
-		o.Cursor = before.Cursor
+	o := escrow.OrderOf(order.events, endEvent, b.holds.ReceivedHolds(number))
+	if oldState != nil {
+		o.Cursor = oldState.Cursor
 	}
-	if before == nil || !proto.Equal(before.EscrowOrder, o.EscrowOrder) {
+	if oldState == nil || !proto.Equal(oldState.EscrowOrder, o.EscrowOrder) {
 		b.cursor++
 		o.Cursor = b.cursor
 	}
@@ -196,18 +197,18 @@ func (b *book) computeOrder(number string) {
 
 // The following methods require the book to be locked.
 
-// lastAt returns the time of the latest event of e's escrow and order. The caller must give e a
-// later time than that.
-func (b *book) lastAt(e *escrow.Event) (at int64) {
+// lastAt returns the time of the latest event that concerns the same escrow or order as e. A new
+// event must get a later time.
+func (b *book) lastAt(e *escrow.Event) (latest int64) {
 	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
-		at = stored.lastAt
+		latest = stored.lastAt
 	} else if stored != nil && stored.state != nil {
-		at = stored.state.LastAt
+		latest = stored.state.LastAt
 	}
 	if order := b.orders[e.Order]; order != nil && len(order.events) > 0 {
-		at = max(at, order.events[len(order.events)-1].AtMs)
+		latest = max(latest, order.events[len(order.events)-1].AtMs)
 	}
-	return at
+	return latest
 }
 
 func (b *book) findEscrow(id string) (*storedEscrow, error) {

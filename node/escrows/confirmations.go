@@ -22,9 +22,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A confirmation tells an acquirer that a buyer has received an order. It is pending at the buyer's
-// institution until a node of the acquirer answers it. Until then, every node of the buyer's
-// institution keeps sending it, so it arrives even if the node that first stored it is down.
+// A confirmation tells an acquirer (the merchant's bank) that a buyer has received a purchase
+// order. It is pending at the buyer's institution until a node of the acquirer answers it. Until
+// then, every node of the buyer's institution keeps sending it, so it arrives even if the node that
+// first stored it is down.
 
 // retryDelay is how long to wait before retrying an acquirer that did not answer.
 const retryDelay = 3 * time.Second
@@ -33,9 +34,8 @@ const retryDelay = 3 * time.Second
 // numbers contain no spaces.
 func confirmationID(partner, order string) string { return partner + " " + order }
 
-// signedHash returns the hash that a node signs for a confirmation. The same key also signs
-// messages about holds. To keep the two apart, the hashed bytes begin with a zero byte, which no
-// message about a hold does.
+// signedHash returns the hash that a node signs for a confirmation. The same key also signs other
+// messages between institutions. The leading zero byte separates the two domains.
 func signedHash(message []byte) ledger.Hash {
 	return sha256.Sum256(append([]byte("\x00risknet delivery\n"), message...))
 }
@@ -43,7 +43,7 @@ func signedHash(message []byte) ledger.Hash {
 func decodeConfirmation(value string) *apiv1.DeliveryConfirmation {
 	c := &apiv1.DeliveryConfirmation{}
 	if c.UnmarshalVT([]byte(value)) != nil {
-		return nil // a newer version has written the record
+		return nil // written by a newer release
 	}
 	return c
 }
@@ -56,7 +56,7 @@ func (s *Service) confirmation(id string) *apiv1.DeliveryConfirmation {
 	return nil
 }
 
-func (s *Service) recordWaiting(records []shared.Record) {
+func (s *Service) indexPending(records []shared.Record) {
 	for i := range records {
 		if decodeConfirmation(records[i].Value).GetState() == escrow.Waiting {
 			s.waiting.Store(records[i].ID, nil)
@@ -66,10 +66,10 @@ func (s *Service) recordWaiting(records []shared.Record) {
 	}
 }
 
-// saveConfirmations stores the confirmations that decide returns.
-func (s *Service) saveConfirmations(decide func() []*apiv1.DeliveryConfirmation) error {
+// saveConfirmations stores the confirmations that build returns.
+func (s *Service) saveConfirmations(build func() []*apiv1.DeliveryConfirmation) error {
 	return s.confirmations.Change(func() (records []shared.Record, err error) {
-		for _, c := range decide() {
+		for _, c := range build() {
 			data, err := c.MarshalVT()
 			if err != nil {
 				return nil, env.InternalError(err)
@@ -83,15 +83,15 @@ func (s *Service) saveConfirmations(decide func() []*apiv1.DeliveryConfirmation)
 // findAcquirer resolves an acquirer's name, as written by a caller, to the name of an institution.
 // The result can be the caller's own institution, because a buyer can be a customer of the
 // merchant's acquirer.
-func (s *Service) findAcquirer(written string) (string, error) {
+func (s *Service) findAcquirer(input string) (string, error) {
 	names, err := s.institutions()
 	if err != nil {
 		return "", err
 	}
-	if name := findName(names, written); name != "" {
+	if name := findName(names, input); name != "" {
 		return name, nil
 	}
-	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", written, listNames(names)))
+	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", input, joinNames(names)))
 }
 
 // ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.
@@ -136,8 +136,8 @@ func (s *Service) ListConfirmations(ctx context.Context, req *apiv1.ListConfirma
 	after := confirmationID(req.AfterPartner, req.AfterOrder)
 	records := slices.DeleteFunc(slices.Collect(s.confirmations.All()), func(r shared.Record) bool { return r.ID <= after })
 	slices.SortFunc(records, func(a, b shared.Record) int { return strings.Compare(a.ID, b.ID) })
-	response := &apiv1.ListConfirmationsResponse{More: len(records) > maxPerAnswer}
-	for _, r := range records[:min(len(records), maxPerAnswer)] {
+	response := &apiv1.ListConfirmationsResponse{More: len(records) > maxPageSize}
+	for _, r := range records[:min(len(records), maxPageSize)] {
 		if c := decodeConfirmation(r.Value); c != nil {
 			response.Confirmations = append(response.Confirmations, c)
 		}
@@ -145,9 +145,9 @@ func (s *Service) ListConfirmations(ctx context.Context, req *apiv1.ListConfirma
 	return response, nil
 }
 
-// sendWaiting sends the pending confirmations in the background, so that an unresponsive acquirer
+// sendPending sends the pending confirmations in the background, so that an unresponsive acquirer
 // does not delay the others.
-func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
+func (s *Service) sendPending(ctx context.Context, senders *sync.WaitGroup) {
 	byAcquirer := map[string][]string{}
 	for key := range s.waiting.Range {
 		id := key.(string)
@@ -164,8 +164,8 @@ func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
 		}
 		senders.Go(func() {
 			defer s.sending.Delete(acquirer)
-			for part := range slices.Chunk(ids, escrow.MaxConfirmationsPerCall) {
-				if err := s.send(ctx, acquirer, part); err != nil {
+			for batch := range slices.Chunk(ids, escrow.MaxConfirmationsPerCall) {
+				if err := s.send(ctx, acquirer, batch); err != nil {
 					s.Log.Debug("confirmations of deliveries wait for an acquirer", "institution", acquirer, "error", err)
 					env.Pause(ctx, retryDelay)
 					return
@@ -175,11 +175,11 @@ func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
 	}
 }
 
-// send signs those of the given confirmations that are still pending, sends them to the acquirer,
-// and stores the acquirer's answers.
+// send signs the given confirmations, sends them to the acquirer, and stores its replies. It skips
+// confirmations that are no longer pending.
 func (s *Service) send(ctx context.Context, acquirer string, ids []string) error {
-	req, list, err := s.signWaiting(ids)
-	if err != nil || len(list) == 0 {
+	req, pending, err := s.signPending(ids)
+	if err != nil || len(pending) == 0 {
 		return err
 	}
 	var response *apiv1.SendConfirmationsResponse
@@ -193,11 +193,11 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 	if err != nil {
 		return err
 	}
-	if len(response.States) != len(list) {
-		return status.Errorf(codes.Internal, "%s has answered %d of %d confirmations", acquirer, len(response.States), len(list))
+	if len(response.States) != len(pending) {
+		return status.Errorf(codes.Internal, "%s has answered %d of %d confirmations", acquirer, len(response.States), len(pending))
 	}
 	return s.saveConfirmations(func() (answered []*apiv1.DeliveryConfirmation) {
-		for i, c := range list {
+		for i, c := range pending {
 			c.State = response.States[i]
 			if slices.Contains([]string{escrow.Accepted, escrow.UnknownOrder, escrow.TooLate}, c.State) && s.confirmation(confirmationID(acquirer, c.Order)).GetState() != escrow.Accepted {
 				answered = append(answered, c)
@@ -207,7 +207,7 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 	})
 }
 
-func (s *Service) signWaiting(ids []string) (req *apiv1.SendConfirmationsRequest, list []*apiv1.DeliveryConfirmation, err error) {
+func (s *Service) signPending(ids []string) (req *apiv1.SendConfirmationsRequest, pending []*apiv1.DeliveryConfirmation, err error) {
 	origin, err := s.Origin()
 	if err != nil {
 		return nil, nil, err
@@ -230,9 +230,9 @@ func (s *Service) signWaiting(ids []string) (req *apiv1.SendConfirmationsRequest
 		if err != nil {
 			return nil, nil, err
 		}
-		req.Confirmations, list = append(req.Confirmations, &apiv1.SignedConfirmation{Message: message, Node: s.ID.String(), Signature: signature}), append(list, c)
+		req.Confirmations, pending = append(req.Confirmations, &apiv1.SignedConfirmation{Message: message, Node: s.ID.String(), Signature: signature}), append(pending, c)
 	}
-	return req, list, nil
+	return req, pending, nil
 }
 
 // callAcquirer calls the nodes of another institution one after the other, until one answers.
@@ -241,7 +241,7 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 	if err != nil {
 		return out, err
 	}
-	reason := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: no node of %s answers; try again later", acquirer)
+	lastErr := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: no node of %s answers; try again later", acquirer)
 	for _, record := range slices.DeleteFunc(nodes, func(r *risk.PutNode) bool { return r.Institution != acquirer }) {
 		conn, err := s.Dial(record)
 		if err != nil {
@@ -254,10 +254,10 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 			return out, nil
 		}
 		if status.Code(err) == codes.Unimplemented {
-			reason = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to update it", record.Name, acquirer)
+			lastErr = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to update it", record.Name, acquirer)
 		}
 	}
-	return out, wire.Refuse(codes.FailedPrecondition, reason)
+	return out, wire.Refuse(codes.FailedPrecondition, lastErr)
 }
 
 // ListCustomerOrders asks an acquirer for the open orders of this institution's customers. It stores nothing.

@@ -12,8 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxEndedAge is how long after an escrow has ended an inbox entry may still be created to announce
-// that.
+// maxEndedAge limits how late the inbox may announce that an escrow has ended.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // updateEntries creates, updates and closes the inbox entries of all escrows. Each call compares
@@ -43,10 +42,10 @@ func (s *Service) updateEntries() error {
 // setTask keeps an inbox entry open while its task exists, and closes it afterwards. If a person
 // closes the entry while the task still exists, the entry is reopened a day later. It is reopened
 // at once if the task's count grows, or if the task is to make a decision.
-func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *apiv1.InboxEntry) error {
+func (s *Service) setTask(prefix string, v *apiv1.Escrow, hasTask bool, task *apiv1.InboxEntry) error {
 	id := prefix + v.Id
 	old := s.Inbox.Get(id)
-	if !exists {
+	if !hasTask {
 		return s.closeEntry(old)
 	}
 	now := s.now()
@@ -84,8 +83,8 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 	})
 }
 
-// addEndedEntry creates an inbox entry for an escrow that ended because the merchant's listing
-// ended. A person closes the entry after informing the merchant.
+// addEndedEntry creates an inbox entry for an escrow that ended because the merchant's blacklist
+// entry (listing) ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
 	if v.State != escrow.Ended || v.EndReason == escrow.ByDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
@@ -110,11 +109,11 @@ type candidate struct {
 // because the mere passage of time can change a listing.
 const evaluationInterval = time.Minute
 
-// updatePossibleEntries creates an inbox entry that suggests an escrow when the listings of a
+// updateSuggestions creates an inbox entry that suggests an escrow when the listings of a
 // watched merchant begin to permit one. To find such merchants, it reads only the inbox entries
 // that have changed. That suffices because each new listing of a watched merchant changes the
 // merchant's entry.
-func (s *Service) updatePossibleEntries() error {
+func (s *Service) updateSuggestions() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.MaxEntries, nil)
 	for _, e := range changed {
 		s.inboxCursor = max(s.inboxCursor, e.Cursor)
@@ -124,19 +123,18 @@ func (s *Service) updatePossibleEntries() error {
 	}
 	var errs []error
 	for id, c := range s.candidates {
-		errs = append(errs, s.updatePossibleEntry(id, c))
+		errs = append(errs, s.updateSuggestion(id, c))
 	}
 	return errors.Join(errs...)
 }
 
-// isAboutWatchedSubject reports whether e is a kind of entry that only the subject's own
-// institution gets. Entries about payments and holds do not qualify, because a buyer's institution
-// gets those too.
+// isAboutWatchedSubject reports whether e concerns a merchant or customer of this institution.
+// Entries about payments and holds do not qualify, because a buyer's institution gets those too.
 func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
 
-func (s *Service) updatePossibleEntry(id string, c *candidate) error {
+func (s *Service) updateSuggestion(id string, c *candidate) error {
 	tokens, now := []*apiv1.AskedToken{c.token}, s.now()
 	if now-c.evaluatedAt >= evaluationInterval.Milliseconds() || now < c.evaluatedAt {
 		listings, _, err := s.Merchants.Listings(tokens, now)
@@ -148,7 +146,7 @@ func (s *Service) updatePossibleEntry(id string, c *candidate) error {
 		}
 	}
 	old := s.Inbox.Get(id)
-	if c.code == 0 || s.hasDecidedAbout(tokens) {
+	if c.code == 0 || s.isOpenOrEndedManually(tokens) {
 		if err := s.closeEntry(old); err != nil {
 			return err
 		}
@@ -167,9 +165,9 @@ func (s *Service) updatePossibleEntry(id string, c *candidate) error {
 	})
 }
 
-// hasDecidedAbout reports whether a merchant's latest escrow is still open, or was ended by a
-// person's decision.
-func (s *Service) hasDecidedAbout(tokens []*apiv1.AskedToken) bool {
+// isOpenOrEndedManually reports whether a merchant's latest escrow is still open, or was ended
+// manually.
+func (s *Service) isOpenOrEndedManually(tokens []*apiv1.AskedToken) bool {
 	s.book.mu.Lock()
 	defer s.book.mu.Unlock()
 	var last *escrow.State

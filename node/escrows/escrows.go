@@ -20,8 +20,8 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// StartEscrow starts an escrow for one of the institution's merchants, if the merchant's listings
-// permit one.
+// StartEscrow starts an escrow for one of the institution's merchants, if the merchant's blacklist
+// entries (listings) permit one.
 func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
 	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.validateLive()); err != nil {
 		return nil, withStatus(err)
@@ -36,10 +36,10 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 	}
 	s.events.Refresh(ctx)
 	err = s.change(func() ([]*escrow.Event, error) {
-		earlier := s.escrowsOf(event.Tokens)
-		if i := slices.IndexFunc(earlier, func(stored *storedEscrow) bool { return stored.state.End == nil }); i >= 0 {
-			event.Escrow = earlier[i].state.Start.Escrow
-			return s.rekey(earlier[i], event)
+		existing := s.merchantEscrows(event.Tokens)
+		if i := slices.IndexFunc(existing, func(stored *storedEscrow) bool { return stored.state.End == nil }); i >= 0 {
+			event.Escrow = existing[i].state.Start.Escrow
+			return s.rekey(existing[i], event)
 		}
 		listings, size, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
@@ -52,7 +52,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
 				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
-		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, earlier), escrow.Start, clause, listings.Code(), size
+		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.Code(), size
 		return []*escrow.Event{event}, nil
 	})
 	if err != nil {
@@ -63,12 +63,12 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 
 // newID returns the id of a merchant's next escrow. The id is deterministic, so if two colleagues
 // start the escrow at different nodes at once, only one escrow results.
-func (s *Service) newID(tokens []*apiv1.AskedToken, earlier []*storedEscrow) string {
+func (s *Service) newID(tokens []*apiv1.AskedToken, existing []*storedEscrow) string {
 	_, epoch := s.Merchants.Position()
 	token := tokens[max(0, slices.IndexFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch }))]
 	id := ""
-	if len(earlier) > 0 {
-		id = earlier[0].state.Start.Escrow
+	if len(existing) > 0 {
+		id = existing[0].state.Start.Escrow
 	}
 	for {
 		hash := sha256.Sum256(fmt.Appendf(nil, "escrow %q %x %s", s.Institution(), token.Token, id))
@@ -78,8 +78,8 @@ func (s *Service) newID(tokens []*apiv1.AskedToken, earlier []*storedEscrow) str
 	}
 }
 
-// escrowsOf returns the escrows of a merchant, the newest first. The book must be locked.
-func (s *Service) escrowsOf(tokens []*apiv1.AskedToken) []*storedEscrow {
+// merchantEscrows returns the escrows of a merchant, the newest first. The book must be locked.
+func (s *Service) merchantEscrows(tokens []*apiv1.AskedToken) []*storedEscrow {
 	return slices.DeleteFunc(s.book.list(), func(stored *storedEscrow) bool { return !stored.state.IsAbout(tokens) })
 }
 
@@ -142,15 +142,15 @@ func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowReque
 }
 
 func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
-	isAboutOrders := req.Change == escrow.Pay || req.Change == escrow.Return
+	appliesToOrders := req.Change == escrow.Pay || req.Change == escrow.Return
 	switch {
-	case !isAboutOrders && !slices.Contains([]string{escrow.Keep, escrow.End, escrow.Rekey}, req.Change):
+	case !appliesToOrders && !slices.Contains([]string{escrow.Keep, escrow.End, escrow.Rekey}, req.Change):
 		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q must be pay, return, keep, end or rekey", req.Change)
 	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
 		return bilingual.Errorf("请填写作出决定的理由", "words: is missing; give the reason for the decision")
 	case req.Change != escrow.Keep && req.UntilMs != 0:
 		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: is only for keep; leave it out")
-	case len(req.Orders) > 0 && !isAboutOrders:
+	case len(req.Orders) > 0 && !appliesToOrders:
 		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: are only for pay and return; %s is about the whole escrow", req.Change))
 	case len(req.Orders) > 0:
 		if err := validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall); err != nil {
@@ -194,7 +194,7 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 	if i := slices.IndexFunc(orders, func(number string) bool { return stored.orders[number] == nil }); i >= 0 {
 		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在该资金监管中", "orders: %s is not in this escrow; see risknet escrow orders", orders[i]))
 	}
-	return s.admitAll(event, orders)
+	return s.eventsForOrders(event, orders)
 }
 
 // ListEscrows returns escrows with the totals of their orders.

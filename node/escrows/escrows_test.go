@@ -27,8 +27,8 @@ import (
 
 const day = 24 * time.Hour
 
-// testNode is a node of the acquirer "bank" with one reported merchant. It also serves as the fake
-// implementation of Merchants and Holds.
+// testNode is a node of the acquirer "bank" with one blacklisted merchant. It also serves as the
+// fake implementation of Merchants and Holds.
 type testNode struct {
 	*Service
 	t       *testing.T
@@ -37,12 +37,12 @@ type testNode struct {
 	box     *inbox.Box
 	records *shared.Store
 
-	ledgerSize uint64
-	epoch      uint32
-	states     []risk.ListingState // states of the merchant's listings, each by a different reporter
-	expiries   map[int]int64       // by the index in states; other listings expire after more than a year
-	holds      []*apiv1.Hold
-	holdsAt    uint64
+	ledgerSize   uint64
+	epoch        uint32
+	states       []risk.ListingState // states of the merchant's listings, each by a different reporter
+	expiries     map[int]int64       // by the index in states; other listings expire after more than a year
+	holds        []*apiv1.Hold
+	holdsVersion uint64
 }
 
 func (n *testNode) token() *apiv1.AskedToken {
@@ -73,17 +73,18 @@ func (n *testNode) ReceivedHolds(order string) []*apiv1.Hold {
 }
 
 func (n *testNode) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
-	if after != n.holdsAt {
+	if after != n.holdsVersion {
 		orders = []string{"T-1", "T-2"}
 	}
-	return orders, n.holdsAt
+	return orders, n.holdsVersion
 }
 
 func testKey(node byte) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(slices.Repeat([]byte{node}, ed25519.SeedSize))
 }
 
-// newTestNode returns a node whose merchant has an escrow with the orders T-1 and T-2 of the institution "wallet".
+// newTestNode returns a node whose merchant has an escrow with two purchase orders, T-1 and T-2,
+// paid by customers of the institution "wallet".
 func newTestNode(t *testing.T) *testNode {
 	n := &testNode{t: t, clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), ledgerSize: 10, epoch: 1, states: []risk.ListingState{risk.Active, risk.Active}}
 	var nodes []*risk.PutNode
@@ -102,7 +103,7 @@ func newTestNode(t *testing.T) *testNode {
 	v, err := n.StartEscrow(t.Context(), &apiv1.StartEscrowRequest{Clause: "9.2"})
 	n.must(err)
 	n.id = v.Id
-	n.must(n.add("T-1", "T-2"))
+	n.must(n.addOrders("T-1", "T-2"))
 	return n
 }
 
@@ -133,7 +134,7 @@ func (n *testNode) wantError(err error, text string) {
 	}
 }
 
-func (n *testNode) add(orders ...string) error {
+func (n *testNode) addOrders(orders ...string) error {
 	req := &apiv1.AddEscrowOrdersRequest{Id: n.id}
 	for _, order := range orders {
 		req.Orders = append(req.Orders, &apiv1.NewEscrowOrder{Order: order, PaidBy: "wallet", Amount: 1000, Currency: "CNY"})
@@ -147,9 +148,9 @@ func (n *testNode) changeOrders(change, reference string, orders ...string) erro
 	return err
 }
 
-// after advances the clock by d. It then compares want with a summary of the escrow's state, its
-// unsettled money and the open inbox entries.
-func (n *testNode) after(d time.Duration, want string) {
+// advanceAndExpect advances the clock by d. It then compares want with a summary of the escrow's
+// state, its unsettled money and the open inbox entries.
+func (n *testNode) advanceAndExpect(d time.Duration, want string) {
 	n.t.Helper()
 	n.clock = n.clock.Add(d)
 	n.must(n.tick())
@@ -168,48 +169,48 @@ func (n *testNode) after(d time.Duration, want string) {
 
 func TestPersonMustDecideAfter30Days(t *testing.T) {
 	n := newTestNode(t)
-	n.after(26*day, "running 2000")
-	n.after(day, "running 2000 escrow_decide")
+	n.advanceAndExpect(26*day, "running 2000")
+	n.advanceAndExpect(day, "running 2000 escrow_decide")
 	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // older releases let a person close this entry
 	n.must(err)
-	n.after(10*day, "running 2000 escrow_decide")
+	n.advanceAndExpect(10*day, "running 2000 escrow_decide")
 	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
 	_, err = n.ChangeEscrow(t.Context(), keep)
 	n.wantError(err, "at most 90 days ahead")
 	keep.UntilMs = n.clock.Add(20 * day).UnixMilli()
 	_, err = n.ChangeEscrow(t.Context(), keep)
 	n.must(err)
-	n.after(0, "running 2000")
-	n.after(17*day, "running 2000 escrow_decide")
+	n.advanceAndExpect(0, "running 2000")
+	n.advanceAndExpect(17*day, "running 2000 escrow_decide")
 	_, err = n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed"})
 	n.must(err)
-	n.after(0, "running 2000 escrow_due")
+	n.advanceAndExpect(0, "running 2000 escrow_due")
 	n.must(n.changeOrders(escrow.Returned, "", "T-1", "T-2"))
-	n.after(0, "running 0")
+	n.advanceAndExpect(0, "running 0")
 }
 
 func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	n := newTestNode(t)
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli(), 1: n.clock.Add(25 * day).UnixMilli()}
-	n.after(12*day, "running 2000")
-	n.after(day, "running 2000 escrow_expiring")
+	n.advanceAndExpect(12*day, "running 2000")
+	n.advanceAndExpect(day, "running 2000 escrow_expiring")
 	n.states = append(n.states, risk.Active) // with a third listing, the escrow lasts until the second expiry
-	n.after(0, "running 2000")
-	n.after(8*day, "running 2000 escrow_expiring")
+	n.advanceAndExpect(0, "running 2000")
+	n.advanceAndExpect(8*day, "running 2000 escrow_expiring")
 	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
 		t.Errorf("the entry is due at %d; want %d", due, n.expiries[1])
 	}
-	n.after(4*day, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(4*day, "ended 2000 escrow_due escrow_ended")
 }
 
-func TestPersonCanDecideOnceTheInboxWarnsOfTheExpiry(t *testing.T) {
+func TestDecisionIsAllowedAfterExpiryWarning(t *testing.T) {
 	n := newTestNode(t)
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli()}
 	decision := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed", Orders: []string{"T-1"}}
-	n.after(12*day, "running 2000")
+	n.advanceAndExpect(12*day, "running 2000")
 	_, err := n.ChangeEscrow(t.Context(), decision)
 	n.wantError(err, "can decide from 2027-01-14")
-	n.after(day, "running 2000 escrow_expiring")
+	n.advanceAndExpect(day, "running 2000 escrow_expiring")
 	_, err = n.ChangeEscrow(t.Context(), decision)
 	n.must(err)
 	n.clock = n.clock.Add(8 * day)
@@ -218,17 +219,17 @@ func TestPersonCanDecideOnceTheInboxWarnsOfTheExpiry(t *testing.T) {
 	n.must(n.changeOrders(escrow.PaidOut, "", "T-2"))
 }
 
-func TestOnlyAWatchedMerchantGetsTheEntryThatAnEscrowIsPossible(t *testing.T) {
+func TestEscrowIsSuggestedOnlyForWatchedMerchants(t *testing.T) {
 	n := newTestNode(t)
-	for what, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {
-		token := &apiv1.AskedToken{Epoch: n.epoch, Token: fmt.Appendf(nil, "%16s", what)}
-		n.must(n.box.Put(what, func(e *apiv1.InboxEntry) bool {
-			e.What, e.Kind, e.Token = what, "merchant", token
+	for kind, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {
+		token := &apiv1.AskedToken{Epoch: n.epoch, Token: fmt.Appendf(nil, "%16s", kind)}
+		n.must(n.box.Put(kind, func(e *apiv1.InboxEntry) bool {
+			e.What, e.Kind, e.Token = kind, "merchant", token
 			return true
 		}))
 		n.must(n.tick())
 		if got := n.box.Get(fmt.Sprintf("escrow-possible-%x", token.Token)) != nil; got != want {
-			t.Errorf("%s: got %v; want %v", what, got, want)
+			t.Errorf("%s: got %v; want %v", kind, got, want)
 		}
 	}
 }
@@ -236,49 +237,49 @@ func TestOnlyAWatchedMerchantGetsTheEntryThatAnEscrowIsPossible(t *testing.T) {
 func TestSuspensionKeepsOrdersFor72Hours(t *testing.T) {
 	n := newTestNode(t)
 	n.states[1] = risk.Suspended
-	n.after(0, "suspended 2000 escrow_suspended")
-	n.wantError(n.add("T-3"), "takes no new orders")
-	n.must(n.add("T-1"))
+	n.advanceAndExpect(0, "suspended 2000 escrow_suspended")
+	n.wantError(n.addOrders("T-3"), "takes no new orders")
+	n.must(n.addOrders("T-1"))
 	n.states[1] = risk.Active
-	n.after(71*time.Hour, "running 2000")
+	n.advanceAndExpect(71*time.Hour, "running 2000")
 	n.states[1] = risk.Suspended
-	n.after(0, "suspended 2000 escrow_suspended")
+	n.advanceAndExpect(0, "suspended 2000 escrow_suspended")
 	n.restart()
-	n.after(71*time.Hour, "suspended 2000 escrow_suspended")
-	n.after(time.Hour, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(71*time.Hour, "suspended 2000 escrow_suspended")
+	n.advanceAndExpect(time.Hour, "ended 2000 escrow_due escrow_ended")
 }
 
-func TestNodeThatIsBehindEndsNothing(t *testing.T) {
+func TestLaggingNodeDoesNotEndEscrow(t *testing.T) {
 	n := newTestNode(t)
 	n.states, n.ledgerSize = nil, 9
-	n.after(0, "running 2000")
+	n.advanceAndExpect(0, "running 2000")
 	n.ledgerSize = 11
-	n.wantError(n.add("T-3"), "the escrow ended at") // even before the next tick
+	n.wantError(n.addOrders("T-3"), "the escrow ended at") // even before the next tick
 }
 
 func TestEscrowSurvivesANewTokenKey(t *testing.T) {
 	n := newTestNode(t)
 	n.epoch = 2
-	n.after(0, "running 2000 escrow_needs_merchant")
+	n.advanceAndExpect(0, "running 2000 escrow_needs_merchant")
 	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Rekey})
 	n.must(err)
-	n.after(0, "running 2000")
+	n.advanceAndExpect(0, "running 2000")
 	n.states[0] = risk.Withdrawn
-	n.after(0, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(0, "ended 2000 escrow_due escrow_ended")
 }
 
-func TestEscrowIsDeletedOnlyWithoutOpenMoney(t *testing.T) {
+func TestEscrowIsDeletedOnlyWhenSettled(t *testing.T) {
 	n := newTestNode(t)
-	n.holds, n.holdsAt = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "returned", Held: 400, Currency: "CNY"}}, 1
+	n.holds, n.holdsVersion = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "returned", Held: 400, Currency: "CNY"}}, 1
 	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.End, Words: "a guarantee"})
 	n.must(err)
-	n.after(0, "ended 1600 escrow_due")
+	n.advanceAndExpect(0, "ended 1600 escrow_due")
 	n.holds = nil // the hold is deleted before the escrow
 	n.restart()
-	n.after(181*day, "ended 1600 escrow_due")
+	n.advanceAndExpect(181*day, "ended 1600 escrow_due")
 	n.must(n.changeOrders(escrow.PaidOut, "", "T-1", "T-2"))
-	n.after(179*day, "ended 0")
-	n.after(2*day, "deleted")
+	n.advanceAndExpect(179*day, "ended 0")
+	n.advanceAndExpect(2*day, "deleted")
 	if n.events.Len() != 0 || len(n.book.orders) != 0 || len(n.book.escrows) != 0 {
 		t.Errorf("%d events, %d orders and %d escrows remain", n.events.Len(), len(n.book.orders), len(n.book.escrows))
 	}
@@ -286,23 +287,23 @@ func TestEscrowIsDeletedOnlyWithoutOpenMoney(t *testing.T) {
 
 func TestRefusedCallChangesNothing(t *testing.T) {
 	n := newTestNode(t)
-	n.wantError(n.add("T-3", "13800138000"), "looks like a phone number")
-	n.wantError(n.add("T-3", "T-3"), "named twice")
+	n.wantError(n.addOrders("T-3", "13800138000"), "looks like a phone number")
+	n.wantError(n.addOrders("T-3", "T-3"), "named twice")
 	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is not in any escrow")
 	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's word does not count")
-	n.after(0, "running 2000")
+	n.advanceAndExpect(0, "running 2000")
 	for range 2 {
 		n.must(n.changeOrders(escrow.Remove, "another merchant's", "T-2"))
 	}
-	n.after(0, "running 1000")
-	n.must(n.add("T-2"))
-	n.after(0, "running 2000")
+	n.advanceAndExpect(0, "running 1000")
+	n.must(n.addOrders("T-2"))
+	n.advanceAndExpect(0, "running 2000")
 }
 
-func TestFeedMissesNoTaskAfterAHoldOrARestart(t *testing.T) {
+func TestOrderCursorSurvivesHoldsAndRestart(t *testing.T) {
 	n := newTestNode(t)
 	req := &apiv1.ListEscrowOrdersRequest{ToDo: true}
-	next := func(want string) {
+	wantNextOrders := func(want string) {
 		t.Helper()
 		response, err := n.ListEscrowOrders(t.Context(), req)
 		n.must(err)
@@ -314,35 +315,35 @@ func TestFeedMissesNoTaskAfterAHoldOrARestart(t *testing.T) {
 			t.Fatalf("got %q; want %q", got, want)
 		}
 	}
-	n.holds, n.holdsAt = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "held", Held: 400, Currency: "CNY"}}, 1
+	n.holds, n.holdsVersion = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "held", Held: 400, Currency: "CNY"}}, 1
 	n.must(n.changeOrders(escrow.Delivered, "SF-1", "T-1", "T-2"))
-	next("T-2")
-	next("")
-	n.holds[0].State, n.holdsAt = "expired", 2
-	next("T-1")
+	wantNextOrders("T-2")
+	wantNextOrders("")
+	n.holds[0].State, n.holdsVersion = "expired", 2
+	wantNextOrders("T-1")
 	n.restart()
-	next("T-1T-2")
+	wantNextOrders("T-1T-2")
 }
 
 // If two nodes start the same escrow and add its orders concurrently, their events must merge into
 // one escrow.
-func TestTwoNodesHaveOneEscrow(t *testing.T) {
+func TestConcurrentEscrowsMerge(t *testing.T) {
 	a, b := newTestNode(t), newTestNode(t)
 	a.must(a.changeOrders(escrow.Refunded, "", "T-1"))
 	b.must(b.changeOrders(escrow.Delivered, "SF-1", "T-2"))
 	a.must(a.events.Put(slices.Collect(b.events.All())...))
 	b.must(b.events.Put(slices.Collect(a.events.All())...))
-	a.after(0, "running 1000 escrow_due")
-	atA, err := a.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
+	a.advanceAndExpect(0, "running 1000 escrow_due")
+	listA, err := a.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
 	a.must(err)
-	atB, err := b.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
+	listB, err := b.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
 	b.must(err)
-	if len(atA.Escrows) != 1 || !proto.Equal(atA, atB) {
-		t.Errorf("the nodes have %v and %v", atA, atB)
+	if len(listA.Escrows) != 1 || !proto.Equal(listA, listB) {
+		t.Errorf("got %v and %v, want the same single escrow", listA, listB)
 	}
 }
 
-func TestOnlyTheBuyersInstitutionConfirmsADelivery(t *testing.T) {
+func TestOnlyBuyerInstitutionConfirmsDelivery(t *testing.T) {
 	n := newTestNode(t)
 	confirm := func(caller, from string, node, key byte) (string, error) {
 		message, err := (&apiv1.DeliveryConfirmation{From: from, Partner: "bank", Order: "T-1"}).MarshalVT()
@@ -359,15 +360,15 @@ func TestOnlyTheBuyersInstitutionConfirmsADelivery(t *testing.T) {
 	_, err = confirm("wallet", "wallet", 1, 2)
 	n.wantError(err, "must be signed by a node of wallet")
 	if state, err := confirm("rival", "rival", 2, 2); state != escrow.UnknownOrder || len(n.customerOrders(t.Context(), "rival", "").Orders) != 0 {
-		t.Errorf("another institution gets %q, %v, or sees orders", state, err)
+		t.Errorf("another institution: got %q, %v; want UnknownOrder and no visible orders", state, err)
 	}
-	own, err := n.ConfirmDeliveries(t.Context(), &apiv1.ConfirmDeliveriesRequest{Partner: "bank", Orders: []string{"T-1"}})
-	if n.must(err); own.Confirmations[0].State != escrow.UnknownOrder {
-		t.Errorf("the acquirer has confirmed the order of a wallet's customer: %v", own)
+	selfConfirmed, err := n.ConfirmDeliveries(t.Context(), &apiv1.ConfirmDeliveriesRequest{Partner: "bank", Orders: []string{"T-1"}})
+	if n.must(err); selfConfirmed.Confirmations[0].State != escrow.UnknownOrder {
+		t.Errorf("the acquirer has confirmed the order of a wallet's customer: %v", selfConfirmed)
 	}
-	n.after(0, "running 2000")
+	n.advanceAndExpect(0, "running 2000")
 	if state, err := confirm("wallet", "wallet", 1, 1); state != escrow.Accepted {
-		t.Errorf("the buyer's institution gets %q, %v", state, err)
+		t.Errorf("the buyer's institution: got %q, %v; want Accepted", state, err)
 	}
-	n.after(0, "running 2000 escrow_due")
+	n.advanceAndExpect(0, "running 2000 escrow_due")
 }

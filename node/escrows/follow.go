@@ -18,8 +18,8 @@ func (s *Service) states() (list []*escrow.State) {
 	return list
 }
 
-// followListings suspends, resumes and ends escrows as their merchants' listings change. Each node
-// does this independently.
+// followListings suspends, resumes and ends escrows as their merchants' blacklist entries
+// (listings) change. Each node does this independently.
 func (s *Service) followListings() error {
 	var errs []error
 	for _, state := range s.states() {
@@ -61,7 +61,7 @@ func (s *Service) follow(state *escrow.State) error {
 	})
 }
 
-// eventFromListings returns the event that the merchant's listings demand, or nil.
+// eventFromListings returns the event that the merchant's listings call for, or nil.
 func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
 	listings, size, err := s.Merchants.Listings(state.Tokens, s.now())
 	if err != nil || size < state.LedgerSize {
@@ -76,10 +76,9 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	case listings.AreSuspended() && !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
 	case s.needsMerchant(state):
-		// The listings may only seem to have ended: a reporter moves a listing to the merchant's
-		// new token by withdrawing it under the old token. So wait until the escrow has the new
-		// token, which happens when a person, prompted by the inbox, enters the merchant's number
-		// again.
+		// The listings may not really have ended. After a key change, the merchant's number has a
+		// new hash, and reporters withdraw the listings under the old hash. Wait until a person
+		// enters the number again, so that the escrow gets the new hash.
 		return nil, nil
 	case listings.AreSuspended():
 		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
@@ -91,7 +90,7 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	return event, nil
 }
 
-// saveHoldEvents stores the events for money that went back to buyers under holds.
+// saveHoldEvents stores the events that record refunds to buyers whose payments were put on hold.
 func (s *Service) saveHoldEvents() error {
 	return s.change(func() (events []*escrow.Event, err error) {
 		for number := range s.book.unsaved {
@@ -115,9 +114,9 @@ func (s *Service) removeExpired() error {
 func (s *Service) expiredRecords() (ids []string) {
 	s.book.lock()
 	defer s.book.mu.Unlock()
-	isExpired, before := map[string]bool{}, s.now()-escrow.Retention.Milliseconds()
+	isExpired, cutoff := map[string]bool{}, s.now()-escrow.Retention.Milliseconds()
 	for id, stored := range s.book.escrows {
-		if stored.lastAt > before || stored.state != nil && stored.state.End == nil {
+		if stored.lastAt > cutoff || stored.state != nil && stored.state.End == nil {
 			continue
 		}
 		isExpired[id] = true
@@ -134,13 +133,13 @@ func (s *Service) expiredRecords() (ids []string) {
 	}
 	// Delete the events of the escrows before those of their orders, so that no order becomes due
 	// again if a crash interrupts the deletion.
-	var orderIDs []string
+	var orderEventIDs []string
 	for id, e := range s.book.byRecord {
 		if isExpired[e.Escrow] && e.Order == "" {
 			ids = append(ids, id)
 		} else if isExpired[e.Escrow] {
-			orderIDs = append(orderIDs, id)
+			orderEventIDs = append(orderEventIDs, id)
 		}
 	}
-	return append(ids, orderIDs...)
+	return append(ids, orderEventIDs...)
 }

@@ -18,8 +18,9 @@ import (
 // maxSignedBytes is the maximum size of a confirmation with its signature.
 const maxSignedBytes = 2 << 10
 
-// isOrderOf reports whether o was paid by a customer of institution. o may be nil.
-func isOrderOf(o *escrow.Order, institution string) bool {
+// isPaidBy reports whether the purchase order o was paid by a customer of institution. o may be
+// nil.
+func isPaidBy(o *escrow.Order, institution string) bool {
 	return o != nil && o.PaidBy == institution && o.PaidBy != escrow.OtherInstitution
 }
 
@@ -33,11 +34,11 @@ func (s *Service) FindCustomerOrders(ctx context.Context, req *apiv1.ListCustome
 func (s *Service) customerOrders(ctx context.Context, institution, after string) *apiv1.ListCustomerOrdersResponse {
 	s.events.Refresh(ctx)
 	s.book.lock()
-	list := s.book.ordersAfter(0, func(o *escrow.Order) bool { return isOrderOf(o, institution) && o.Open > 0 && o.Order > after })
+	list := s.book.ordersAfter(0, func(o *escrow.Order) bool { return isPaidBy(o, institution) && o.Open > 0 && o.Order > after })
 	s.book.mu.Unlock()
 	slices.SortFunc(list, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
-	response := &apiv1.ListCustomerOrdersResponse{More: len(list) > maxPerAnswer}
-	for _, o := range list[:min(len(list), maxPerAnswer)] {
+	response := &apiv1.ListCustomerOrdersResponse{More: len(list) > maxPageSize}
+	for _, o := range list[:min(len(list), maxPageSize)] {
 		response.Orders = append(response.Orders, &apiv1.EscrowOrder{Order: o.Order, PaidBy: o.PaidBy, Amount: o.Amount, Currency: o.Currency, Open: o.Open, State: o.State})
 	}
 	return response
@@ -48,11 +49,11 @@ func (s *Service) SendConfirmations(ctx context.Context, req *apiv1.SendConfirma
 	return s.acceptConfirmations(ctx, s.Caller(ctx).Institution, req)
 }
 
-// acceptConfirmations records the confirmations that the institution from has sent, and returns the
-// answers to them. An order of another institution's customer gets the same answer as an unknown
-// order, so the sender cannot find out whether such an order exists.
-func (s *Service) acceptConfirmations(ctx context.Context, from string, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
-	numbers, err := s.verifyConfirmations(from, req.Confirmations)
+// acceptConfirmations records the confirmations of the sending institution, and returns a state for
+// each. An order paid through a different institution is reported as unknown, so the sender cannot
+// find out whether such an order exists.
+func (s *Service) acceptConfirmations(ctx context.Context, sender string, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
+	numbers, err := s.verifyConfirmations(sender, req.Confirmations)
 	if err != nil {
 		return nil, err
 	}
@@ -61,8 +62,8 @@ func (s *Service) acceptConfirmations(ctx context.Context, from string, req *api
 	err = s.change(func() (events []*escrow.Event, err error) {
 		for i, number := range numbers {
 			o, state := s.book.order(number), escrow.UnknownOrder
-			if isOrderOf(o, from) {
-				e := &escrow.Event{Escrow: o.Escrow, Order: number, What: escrow.Confirmed, By: from, Confirmation: req.Confirmations[i]}
+			if isPaidBy(o, sender) {
+				e := &escrow.Event{Escrow: o.Escrow, Order: number, What: escrow.Confirmed, By: sender, Confirmation: req.Confirmations[i]}
 				isNew, err := o.Admit(e)
 				if state = escrow.Accepted; err != nil {
 					state = escrow.TooLate
@@ -82,29 +83,29 @@ func (s *Service) acceptConfirmations(ctx context.Context, from string, req *api
 
 // verifyConfirmations verifies that each confirmation is signed by a node of the calling institution and addressed to
 // this institution. It returns the order numbers.
-func (s *Service) verifyConfirmations(from string, list []*apiv1.SignedConfirmation) (numbers []string, err error) {
-	if len(list) > escrow.MaxConfirmationsPerCall {
-		return nil, status.Errorf(codes.InvalidArgument, "confirmations: %d are given; at most %d are allowed at a time", len(list), escrow.MaxConfirmationsPerCall)
+func (s *Service) verifyConfirmations(sender string, confirmations []*apiv1.SignedConfirmation) (numbers []string, err error) {
+	if len(confirmations) > escrow.MaxConfirmationsPerCall {
+		return nil, status.Errorf(codes.InvalidArgument, "confirmations: %d are given; at most %d are allowed at a time", len(confirmations), escrow.MaxConfirmationsPerCall)
 	}
-	keys, err := s.keysOf(from)
+	keys, err := s.nodeVerifiers(sender)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	for i, signed := range list {
+	for i, signed := range confirmations {
 		c := &apiv1.DeliveryConfirmation{}
-		if signed.SizeVT() > maxSignedBytes || c.UnmarshalVT(signed.GetMessage()) != nil || c.From != from || c.Partner != s.Institution() {
-			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be a confirmation of %s for %s", i, from, s.Institution())
+		if signed.SizeVT() > maxSignedBytes || c.UnmarshalVT(signed.GetMessage()) != nil || c.From != sender || c.Partner != s.Institution() {
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be a confirmation of %s for %s", i, sender, s.Institution())
 		}
 		if key := keys[signed.Node]; key == nil || ledger.VerifyMessage(signed.Signature, signedHash(signed.Message), key) != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be signed by a node of %s", i, from)
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be signed by a node of %s", i, sender)
 		}
 		numbers = append(numbers, c.Order)
 	}
 	return numbers, validateOrderNumbers(numbers, escrow.MaxConfirmationsPerCall)
 }
 
-// keysOf returns the keys that verify the signatures of an institution's nodes, by node id.
-func (s *Service) keysOf(institution string) (map[string]ledger.Verifier, error) {
+// nodeVerifiers returns the keys that verify the signatures of an institution's nodes, by node id.
+func (s *Service) nodeVerifiers(institution string) (map[string]ledger.Verifier, error) {
 	origin, err := s.Origin()
 	if err != nil {
 		return nil, err

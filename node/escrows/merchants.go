@@ -23,8 +23,8 @@ import (
 // Merchants looks up the tokens (keyed hashes of the merchant number) and the listings of
 // merchants. [Network] implements it.
 type Merchants interface {
-	// Identify returns the tokens of the merchant that a caller names, and the acquirer's code as
-	// the caller wrote it.
+	// Identify returns the tokens of the merchant in a request, and the acquirer's code as the
+	// caller wrote it.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
@@ -49,8 +49,8 @@ type Network struct {
 	Checks  Checks
 }
 
-// maxTokens limits the tokens of a merchant in a request. A merchant has one token for each token key and each name
-// of its acquirer.
+// maxTokens limits the tokens of a merchant in a request. A merchant has one token for each
+// combination of hash key and acquirer name.
 const maxTokens = 128
 
 func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
@@ -74,35 +74,35 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 
 // tokensOf hashes a raw identifier with each of the node's token keys.
 func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer string, err error) {
-	asked, err := n.Keys.ExactTokens(risk.KindMerchant, value)
+	lookups, err := n.Keys.ExactTokens(risk.KindMerchant, value)
 	if err == nil {
 		acquirer, err = serving.AcquirerOf(value)
 	}
 	if err != nil {
 		return nil, "", status.Errorf(codes.InvalidArgument, "merchant.value: %v", err)
 	}
-	for _, a := range asked {
-		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	for _, lookup := range lookups {
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
 	return tokens, acquirer, nil
 }
 
 func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
 	view, reader, openEpochs := n.Checker.Load(), n.Store.Reader(), n.openEpochs()
-	listings, isRead := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
+	listings, seen := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
 	for _, t := range tokens {
-		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || isRead[risk.Token(t.Token)] {
+		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || seen[risk.Token(t.Token)] {
 			continue // checks ignore closed epochs too
 		}
-		asked := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
-		list, _, err := reader.StandingAt(view.Version, asked.Kind, asked.Token, listings.Now)
+		lookup := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
+		list, _, err := reader.StandingAt(view.Version, lookup.Kind, lookup.Token, listings.Now)
 		if err != nil {
 			return nil, 0, env.InternalError(err)
 		}
 		for i := range list {
 			listings.All = append(listings.All, &list[i])
 		}
-		isRead[asked.Token], listings.IsProtected = true, listings.IsProtected || view.Protects(asked, listings.Now)
+		seen[lookup.Token], listings.IsProtected = true, listings.IsProtected || view.Protects(lookup, listings.Now)
 	}
 	return listings, view.Head.Size, nil
 }
@@ -125,18 +125,17 @@ func (n *Network) Code(acquirer string) string {
 	if acquirer == "" {
 		return ""
 	}
-	written, err := serving.AcquirerOf(acquirer + "/1") // the normal form
+	normalized, err := serving.AcquirerOf(acquirer + "/1") // the normal form
 	if err != nil {
 		return acquirer
 	}
-	code, _ := n.Keys.Permits.Acquirer(written)
-	return cmp.Or(code, written)
+	code, _ := n.Keys.Permits.Acquirer(normalized)
+	return cmp.Or(code, normalized)
 }
 
-// identify returns an event with the tokens of a merchant, which should be one of the institution's
-// own. It rejects the merchant only if the code of the merchant's acquirer clearly belongs to
-// another institution that runs a node. The directory of institution codes does not record who runs
-// nodes, so identify looks up the code of each institution that does.
+// identify returns an event with the tokens of one of the institution's own merchants. Ownership
+// cannot be fully verified, so identify rejects a merchant only if its acquirer code belongs to
+// another institution that runs a node.
 func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
 	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
 	if err != nil {

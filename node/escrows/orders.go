@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// AddEscrowOrders adds orders to an escrow: all of them, or none if one is refused.
+// AddEscrowOrders adds purchase orders to an escrow. If one order is rejected, none is added.
 func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
-	events, err := s.readNewOrders(ctx, req)
+	events, err := s.parseNewOrders(ctx, req)
 	if err != nil {
 		return nil, withStatus(err)
 	}
@@ -31,7 +31,7 @@ func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrder
 	}
 	response := &apiv1.AddEscrowOrdersResponse{}
 	err = s.change(func() ([]*escrow.Event, error) {
-		added, err := s.admitNewOrders(req.Id, events)
+		added, err := s.filterNewOrders(req.Id, events)
 		if response.Added, response.Known = uint32(len(added)), uint32(len(events)-len(added)); req.DryRun {
 			return nil, err
 		}
@@ -43,8 +43,8 @@ func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrder
 	return response, nil
 }
 
-// readNewOrders validates the form of new orders, and returns their events.
-func (s *Service) readNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (events []*escrow.Event, err error) {
+// parseNewOrders validates the form of new orders, and returns their events.
+func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (events []*escrow.Event, err error) {
 	numbers := make([]string, len(req.Orders))
 	for i, o := range req.Orders {
 		numbers[i] = o.GetOrder()
@@ -56,36 +56,37 @@ func (s *Service) readNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersR
 	if err != nil {
 		return nil, err
 	}
-	accepted, by := append([]string{escrow.OtherInstitution}, names...), s.Caller(ctx).Name
+	validNames, callerName := append([]string{escrow.OtherInstitution}, names...), s.Caller(ctx).Name
 	for _, o := range req.Orders {
 		if err := cmp.Or(wire.KnownFieldsOnly(o), escrow.ValidateNewOrder(o)); err != nil {
 			return nil, err
 		}
-		paidBy := findName(accepted, o.PaidBy)
+		paidBy := findName(validNames, o.PaidBy)
 		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
 			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
-				"paid_by: order %s names %.40q, which has no node in this network; write other, or one of %s", o.Order, o.PaidBy, listNames(names))
+				"paid_by: order %s names %.40q, which has no node in this network; write other, or one of %s", o.Order, o.PaidBy, joinNames(names))
 		}
-		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: by, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
+		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: callerName, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
 	}
 	return events, nil
 }
 
-// admitNewOrders returns the events of the orders that the escrow does not have yet. The book must be locked.
-func (s *Service) admitNewOrders(id string, events []*escrow.Event) (added []*escrow.Event, err error) {
+// filterNewOrders returns the events of the orders that the escrow does not have yet. The book must
+// be locked.
+func (s *Service) filterNewOrders(id string, events []*escrow.Event) (added []*escrow.Event, err error) {
 	stored, err := s.book.findEscrow(id)
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range events {
-		switch known := s.book.order(e.Order); {
-		case known == nil:
+		switch existing := s.book.order(e.Order); {
+		case existing == nil:
 			added = append(added, e)
-		case known.Escrow != id:
-			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is in the escrow %s already; leave it out", e.Order, known.Escrow)
-		case known.Amount != e.Amount || known.Currency != e.Currency || known.PaidBy != e.PaidBy:
+		case existing.Escrow != id:
+			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is in the escrow %s already; leave it out", e.Order, existing.Escrow)
+		case existing.Amount != e.Amount || existing.Currency != e.Currency || existing.PaidBy != e.PaidBy:
 			return nil, bilingual.Errorf("订单 %s 此前登记为 %s，付款机构为 %s；如有误，请先删除（risknet escrow remove）",
-				"orders: %s was added with %s, paid by a customer of %s; if that was wrong, remove it first (risknet escrow remove)", e.Order, partner.Amount(known.Amount, known.Currency), known.PaidBy)
+				"orders: %s was added with %s, paid by a customer of %s; if that was wrong, remove it first (risknet escrow remove)", e.Order, partner.Amount(existing.Amount, existing.Currency), existing.PaidBy)
 		}
 	}
 	switch {
@@ -114,7 +115,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: looks like a phone number or other personal data, which is not stored; give the number of the delivery or refund"))
 	}
 	s.refresh(ctx)
-	if err := s.change(func() ([]*escrow.Event, error) { return s.admitAll(event, req.Orders) }); err != nil {
+	if err := s.change(func() ([]*escrow.Event, error) { return s.eventsForOrders(event, req.Orders) }); err != nil {
 		return nil, err
 	}
 	s.book.lock()
@@ -128,9 +129,9 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	return response, nil
 }
 
-// admitAll returns a copy of event for each of the given orders that the event would change. The
-// book must be locked.
-func (s *Service) admitAll(event *escrow.Event, numbers []string) (events []*escrow.Event, err error) {
+// eventsForOrders returns a copy of event for each of the given orders that the event would change.
+// The book must be locked.
+func (s *Service) eventsForOrders(event *escrow.Event, numbers []string) (events []*escrow.Event, err error) {
 	for _, number := range numbers {
 		o := s.book.order(number)
 		if o == nil && event.What == escrow.Remove && s.book.orders[number] != nil {
@@ -187,7 +188,7 @@ func (s *Service) listOrders(req *apiv1.ListEscrowOrdersRequest) (response *apiv
 	list := s.book.ordersAfter(req.After, func(o *escrow.Order) bool {
 		return (req.Id == "" || o.Escrow == req.Id) && (req.Order == "" || o.Order == req.Order) && (!req.ToDo || o.ToDo != "")
 	})
-	limit := int(cmp.Or(min(req.Limit, maxPerAnswer), maxPerAnswer))
+	limit := int(cmp.Or(min(req.Limit, maxPageSize), maxPageSize))
 	return &apiv1.ListEscrowOrdersResponse{Orders: list[:min(len(list), limit)], More: len(list) > limit}, s.book.changed, nil
 }
 

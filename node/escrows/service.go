@@ -1,14 +1,15 @@
-// Package escrows keeps the escrows of an acquirer at all of its nodes. In an escrow, the acquirer pays an order of its
-// own merchant out only after its delivery. Package escrow has the rules.
+// Package escrows stores an acquirer's escrows and replicates them among its nodes. An acquirer is
+// a merchant's bank. During an escrow, it pays the merchant for a purchase order only after the
+// goods are delivered. The rules are in package escrow.
 //
-// Each event is a record of package shared that never changes. So a change at one node cannot replace a change at
-// another node, as it would if an order were one record.
+// Every change is stored as a separate, immutable event, so concurrent changes at different nodes
+// cannot overwrite each other.
 //
 //   - service.go: opens the records, and saves events
 //   - book.go: the escrows and orders in memory
-//   - merchants.go: the tokens and listings of a merchant
-//   - escrows.go, orders.go: the calls for people and the settlement system of the acquirer
-//   - follow.go: suspends and ends escrows with their listings, and deletes old ones
+//   - merchants.go: looks up a merchant in the blacklist
+//   - escrows.go, orders.go: the API for the acquirer's staff and settlement system
+//   - follow.go: suspends and ends escrows as the blacklist changes, and deletes old ones
 //   - entries.go: the entries of the inbox
 //   - confirmations.go: at the buyer's institution, confirms deliveries and sends the confirmations
 //   - incoming.go: at the acquirer, answers the nodes of buyers' institutions
@@ -50,7 +51,7 @@ const (
 	// maxConfirmations limits the confirmations of deliveries that a buyer's institution stores.
 	maxConfirmations = 100_000
 
-	maxPerAnswer = 1_000
+	maxPageSize  = 1_000
 	maxWait      = 30 * time.Second
 	tickInterval = time.Second
 	callTimeout  = 5 * time.Second
@@ -72,7 +73,7 @@ type Holds interface {
 	RefreshHolds(context.Context)
 }
 
-// Dependencies has the other parts of the node that a [Service] uses.
+// Dependencies holds the other parts of the node that a [Service] uses.
 type Dependencies struct {
 	Merchants Merchants
 	Inbox     Inbox
@@ -88,7 +89,7 @@ type Dependencies struct {
 	Ready func() error
 }
 
-// Service keeps escrows, and answers calls about them.
+// Service stores escrows and serves their API.
 type Service struct {
 	apiv1.UnimplementedEscrowsServer
 	apiv1.UnimplementedEscrowNodesServer
@@ -110,18 +111,18 @@ type Service struct {
 }
 
 // Open reads the escrows and confirmations in the node's data directory.
-func Open(e *env.Env, records *shared.Store, parts Dependencies) (s *Service, err error) {
-	s = &Service{Env: e, Dependencies: parts, book: newBook(parts.Holds), candidates: map[string]*candidate{}}
+func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err error) {
+	s = &Service{Env: e, Dependencies: deps, book: newBook(deps.Holds), candidates: map[string]*candidate{}}
 	// These limits are deliberately too high to reach, because recording a payment must never fail for lack of space.
 	// maxOrders and the limits in package escrow bound the real size.
 	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, RemovedRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
 		return nil, err
 	}
 	s.book.applyRecords(slices.Collect(s.events.All()))
-	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, RemovedRetention: escrow.Retention, OnChange: s.recordWaiting}); err != nil {
+	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, RemovedRetention: escrow.Retention, OnChange: s.indexPending}); err != nil {
 		return nil, err
 	}
-	s.recordWaiting(slices.Collect(s.confirmations.All()))
+	s.indexPending(slices.Collect(s.confirmations.All()))
 	return s, nil
 }
 
@@ -131,7 +132,7 @@ func (s *Service) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
 	for lastError := ""; ctx.Err() == nil; env.Pause(ctx, tickInterval) {
-		s.sendWaiting(ctx, &senders)
+		s.sendPending(ctx, &senders)
 		err := s.tick()
 		if err == nil {
 			lastError = ""
@@ -148,17 +149,17 @@ func (s *Service) tick() error {
 	if s.Ready() != nil { // old listings or a wrong clock must not end an escrow
 		return nil
 	}
-	return errors.Join(s.followListings(), s.saveHoldEvents(), s.removeExpired(), s.updateEntries(), s.updatePossibleEntries())
+	return errors.Join(s.followListings(), s.saveHoldEvents(), s.removeExpired(), s.updateEntries(), s.updateSuggestions())
 }
 
 func (s *Service) now() int64 { return s.Now().UnixMilli() }
 
 // refresh fetches the changes made at the institution's other nodes.
 func (s *Service) refresh(ctx context.Context) {
-	var copies sync.WaitGroup
-	copies.Go(func() { s.Holds.RefreshHolds(ctx) })
+	var wg sync.WaitGroup
+	wg.Go(func() { s.Holds.RefreshHolds(ctx) })
 	s.events.Refresh(ctx)
-	copies.Wait()
+	wg.Wait()
 }
 
 // change saves the events that decide returns, and sets their time. No other change happens meanwhile at this node.
@@ -220,18 +221,18 @@ func (s *Service) institutions() ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// findName returns the element of names that equals written, ignoring case, or "" if there is none.
-func findName(names []string, written string) string {
-	if slices.Contains(names, written) {
-		return written
+// findName returns the element of names that equals input, ignoring case, or "" if there is none.
+func findName(names []string, input string) string {
+	if slices.Contains(names, input) {
+		return input
 	}
-	if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, strings.TrimSpace(written)) }); i >= 0 {
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, strings.TrimSpace(input)) }); i >= 0 {
 		return names[i]
 	}
 	return ""
 }
 
-func listNames(names []string) string { return strings.Join(names[:min(len(names), 20)], ", ") }
+func joinNames(names []string) string { return strings.Join(names[:min(len(names), 20)], ", ") }
 
 // isPersonal reports whether text as a whole is a phone number, an e-mail address or a personal ID
 // number. It does not look for card and account numbers, because many order numbers resemble them.
@@ -240,7 +241,7 @@ func isPersonal(text string) bool {
 	return len(found) == 1 && found[0].From == 0 && found[0].To == len(text) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind)
 }
 
-// validateOrderNumbers refuses too many orders, an order that is named twice, and malformed order numbers.
+// validateOrderNumbers refuses too many orders, duplicates, and malformed order numbers.
 func validateOrderNumbers(orders []string, maxCount int) error {
 	if len(orders) == 0 || len(orders) > maxCount {
 		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: %d are given; give from 1 to %d at a time", len(orders), maxCount))

@@ -27,7 +27,7 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	expires, err := checks.parseExpiry(req)
+	expiresAt, err := checks.parseExpiry(req)
 	if err != nil {
 		return nil, err
 	}
@@ -47,17 +47,17 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	if req.Size != 0 {
 		ledgerSize = min(ledgerSize, req.Size)
 	}
-	if expires == 0 {
-		changes, hadCheck, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, subjects))
+	if expiresAt == 0 {
+		changes, wasVerified, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, subjects))
 		checks.sendToSiblings(ctx, changes)
-		return &apiv1.IdentityCheckResponse{Changed: hadCheck}, err
+		return &apiv1.IdentityCheckResponse{Changed: wasVerified}, err
 	}
-	changes, err := checks.add(keys, ledgerSize-1, expires)
+	changes, err := checks.add(keys, ledgerSize-1, expiresAt)
 	if err != nil {
 		return nil, err
 	}
 	checks.sendToSiblings(ctx, changes)
-	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expires}, nil
+	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expiresAt}, nil
 }
 
 // identityKeysFor returns the keys under which an identity check is stored. Normally the keys tie

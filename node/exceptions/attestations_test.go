@@ -50,7 +50,7 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 		{"a placeholder", &apiv1.IdentityCheck{Result: "passed", Subjects: []*apiv1.Subject{phone, {Kind: "device", Value: "unknown"}}}, false, "is a placeholder"},
 		{"no result", &apiv1.IdentityCheck{Subjects: payerAndDevice}, false, "result: "},
 		{"more than a day", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 25 * 3_600_000}, false, "valid_ms: "},
-		{"a failed identity check without an earlier one", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, false, ""},
+		{"a failure without an earlier success", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, false, ""},
 		{"a successful identity check", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 3_600_000}, true, ""},
 		{"a failed identity check after a successful one", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, true, ""},
 	} {

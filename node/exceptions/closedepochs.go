@@ -16,8 +16,8 @@ import (
 // created.
 //
 // Once an epoch is closed, checks no longer look up its tokens. If an exception also has a newer
-// token, the old token is simply removed. Otherwise the exception is orphaned and has no effect. It
-// is still listed, so that the institution can create it again.
+// token, the old token is simply removed. Otherwise the exception is orphaned and has no effect.
+// The API still returns it, so that the institution can create it again.
 
 // orphanedExceptions tracks the number of orphaned exceptions.
 type orphanedExceptions struct {
@@ -31,8 +31,8 @@ type orphanedExceptions struct {
 }
 
 // alarm returns an error if there are orphaned exceptions.
-func (e *orphanedExceptions) alarm() error {
-	n := e.count.Load()
+func (o *orphanedExceptions) alarm() error {
+	n := o.count.Load()
 	if n == 0 {
 		return nil
 	}
@@ -40,26 +40,26 @@ func (e *orphanedExceptions) alarm() error {
 }
 
 // refresh calls update. It logs an error only if it differs from the last error logged.
-func (e *orphanedExceptions) refresh(k *Keeper) {
+func (o *orphanedExceptions) refresh(k *Keeper) {
 	epochs, err := k.state.Epochs()
 	if err == nil && len(epochs.Live) > 0 {
-		err = e.update(k, &epochs)
+		err = o.update(k, &epochs)
 	}
-	if err != nil && err.Error() != e.lastError {
-		e.lastError = err.Error()
+	if err != nil && err.Error() != o.lastError {
+		o.lastError = err.Error()
 		k.Log.Warn("cannot update the exceptions of a closed epoch; the node tries again", "error", err)
 	}
 }
 
 // update removes obsolete tokens and recounts the orphans. It does nothing if nothing has changed
 // since the last call.
-func (e *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
+func (o *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	openEpochs := make([]risk.Epoch, len(epochs.Live))
 	for i, epoch := range epochs.Live {
 		openEpochs[i] = epoch.Epoch
 	}
 	oldest, now := slices.Min(openEpochs), k.Now().UnixMilli()
-	if e.countedSet == k.currentSet() && e.oldestEpoch == oldest && now < e.nextExpiry {
+	if o.countedSet == k.currentSet() && o.oldestEpoch == oldest && now < o.nextExpiry {
 		return nil
 	}
 	var scan closedEpochScan
@@ -69,9 +69,9 @@ func (e *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	}); err != nil {
 		return err
 	}
-	e.countedSet, e.oldestEpoch, e.nextExpiry = k.currentSet(), oldest, scan.nextExpiry
-	if oldCount := e.count.Swap(scan.orphans); scan.orphans > oldCount {
-		k.Log.Error("alarm", "error", e.alarm())
+	o.countedSet, o.oldestEpoch, o.nextExpiry = k.currentSet(), oldest, scan.nextExpiry
+	if oldCount := o.count.Swap(scan.orphans); scan.orphans > oldCount {
+		k.Log.Error("alarm", "error", o.alarm())
 	}
 	return nil
 }
@@ -82,9 +82,9 @@ type closedEpochScan struct {
 	nextExpiry int64 // earliest expiry of an orphan
 }
 
-// scanClosedEpochs finds the obsolete tokens and the orphans among the exceptions in force. The
-// removals are attributed to nodeID.
-func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64, nodeID uint64) closedEpochScan {
+// scanClosedEpochs finds the obsolete tokens and the orphans among the unexpired exceptions. The
+// removals are attributed to the node with nodeNumber.
+func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64, nodeNumber uint64) closedEpochScan {
 	scan, oldest := closedEpochScan{nextExpiry: math.MaxInt64}, slices.Min(openEpochs)
 	if oldest == 1 {
 		return scan
@@ -118,7 +118,7 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 			continue
 		}
 		scan.removals = append(scan.removals, check.ExceptionChange{Tokens: tokenList,
-			Exception: check.Exception{Kind: exception.Kind, Epoch: exception.Epoch, Changed: exception.Changed + 1, By: nodeID, Keep: exception.Keep}})
+			Exception: check.Exception{Kind: exception.Kind, Epoch: exception.Epoch, Changed: exception.Changed + 1, By: nodeNumber, Keep: exception.Keep}})
 	}
 	for _, n := range orphansByContent {
 		scan.orphans += uint64(n)
@@ -127,8 +127,8 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 }
 
 // contentKey returns a map key made of epoch and the fields of e that are the same in all epochs.
-// Tokens of different epochs cannot be compared, so equal content is the only sign that two tokens
-// may belong to the same identifier.
+// Tokens of different epochs cannot be compared, so equal content is the only evidence that two
+// tokens may belong to the same identifier.
 func contentKey(e *check.Exception, epoch risk.Epoch) check.Exception {
 	if e.HasListing() { // omit the expiry, which every import changes
 		return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Reporter: e.Reporter}

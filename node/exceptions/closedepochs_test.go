@@ -29,9 +29,9 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 	node := newTestNode(t)
 	node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
 	orphan := node.addException(risk.KindPhone, "+8613800138001", risk.Limit)
-	var addedAgain *apiv1.Override
+	var recreated *apiv1.Override
 	node.rotateEpoch(func() {
-		addedAgain = node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138000")
+		recreated = node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138000")
 		node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138002")
 	})
 	wantAlarm := func(want string) {
@@ -44,7 +44,7 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 	}
 	wantAlarm("have no effect any more: 1, ")
 	if got := strings.Count(node.formatOverrides(), "\n"); got != 3 {
-		t.Errorf("%d exceptions are listed, want two in effect and one without effect:\n%s", got, node.formatOverrides())
+		t.Errorf("got %d exceptions, want two in effect and one orphaned:\n%s", got, node.formatOverrides())
 	}
 	for value, want := range map[string]string{"+8613800138000": "deny", "+8613800138001": "allow", "+8613800138002": "deny"} {
 		if got := node.checkPayee("phone", value); got.Advice.String() != want {
@@ -53,13 +53,13 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 	}
 
 	// Clients no longer have the old key, so they remove an exception by its new token only.
-	addedAgain.Tokens = slices.DeleteFunc(addedAgain.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch == 1 })
-	node.removeException(addedAgain)
+	recreated.Tokens = slices.DeleteFunc(recreated.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch == 1 })
+	node.removeException(recreated)
 	wantAlarm("have no effect any more: 1, ")
 	node.removeException(orphan)
 	wantAlarm("")
 	if got := strings.Count(node.formatOverrides(), "\n"); got != 1 {
-		t.Errorf("%d exceptions are listed, want one:\n%s", got, node.formatOverrides())
+		t.Errorf("got %d exceptions, want one:\n%s", got, node.formatOverrides())
 	}
 
 	node.addException(risk.KindPhone, "+8613800138003", risk.Deny)

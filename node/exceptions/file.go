@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// exceptionsFile is an append-only log of changes to an institution's exceptions, its local
-// overrides of the advice for an identifier. Later changes supersede earlier changes. When the log
-// has grown much larger than its live contents, it is compacted by rewriting.
+// exceptionsFile is an append-only log of changes to an institution's exceptions. An exception
+// overrides the result of payment checks for one identifier. Later changes supersede earlier
+// changes. When the log has grown much larger than its live contents, it is compacted by rewriting.
 //
 // The log is a sequence of frames. Each frame has this layout, with little-endian integers:
 //
@@ -90,9 +90,9 @@ func readFrame(r *bufio.Reader, remaining int64) (*apiv1.ExceptionsPart, int64, 
 	return part, frameHeaderSize + size, part.UnmarshalVT(message)
 }
 
-// load calls visit for each message in the file, in order. dropped is the size of an incomplete
-// trailing frame, which the next appendPart truncates.
-func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (dropped int64, err error) {
+// load calls visit for each message in the file, in order. droppedBytes is the size of an
+// incomplete trailing frame, which the next appendPart truncates.
+func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (droppedBytes int64, err error) {
 	f.size, f.rewriteThreshold = 0, minRewriteBytes
 	file, err := os.Open(f.path)
 	if errors.Is(err, os.ErrNotExist) {

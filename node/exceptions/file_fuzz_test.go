@@ -64,7 +64,7 @@ func FuzzExceptionsFile(f *testing.F) {
 			t.Fatal(err)
 		}
 		if got, err := readExceptions(file.path); err != nil || !reflect.DeepEqual(groupByToken(got), groupByToken(want)) {
-			t.Fatalf("the rewritten file has %+v, %v; want %+v", got, err, want)
+			t.Fatalf("after rewriting: got %+v, %v; want %+v", got, err, want)
 		}
 		if firstChanges, _, err := decodePart(firstPart); err == nil && len(want) < len(firstChanges) {
 			t.Fatalf("got %d changes, want at least %d", len(want), len(firstChanges))

@@ -59,12 +59,12 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 }
 
 // add records an identity check under keys and returns the changes that took effect. The identity
-// check applies only to listings made up to ledger index lastLeaf. If expires is zero, add instead
-// revokes the identity checks stored under keys.
-func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expires int64) ([]check.ExceptionChange, error) {
+// check does not excuse blacklist entries added after ledger index lastLeaf. If expiresAt is zero,
+// add instead revokes the identity checks stored under keys.
+func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expiresAt int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expires, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
-		if expires != 0 {
+		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expiresAt, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
+		if expiresAt != 0 {
 			entry.Advice = risk.Allow
 		}
 		tokens, hasValidCheck := map[risk.Epoch][]risk.Token{}, false
@@ -75,7 +75,7 @@ func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, exp
 			}
 			tokens[k.Epoch] = append(tokens[k.Epoch], k.Token)
 		}
-		if expires == 0 && !hasValidCheck {
+		if expiresAt == 0 && !hasValidCheck {
 			return nil
 		}
 		var changes []check.ExceptionChange

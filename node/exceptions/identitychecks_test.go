@@ -48,7 +48,7 @@ func (node *testNode) callPeer(req *apiv1.IdentityChecksRequest) []*apiv1.Except
 	return stream.parts
 }
 
-func TestIdentityChecksReachAllNodesOfInstitution(t *testing.T) {
+func TestIdentityChecksAreReplicated(t *testing.T) {
 	node, peer, keys := newTestNode(t), newTestNode(t), identityKeys("acme")
 	if len(keys) != 4 {
 		t.Fatalf("got %d keys, want one for each identifier and epoch", len(keys))

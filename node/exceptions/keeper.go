@@ -66,15 +66,15 @@ func (k *Keeper) overridesFile() string { return filepath.Join(k.Config.Data, "o
 
 func (k *Keeper) load() error {
 	now := k.Now().UnixMilli()
-	scopes, dropped, err := k.loadFile(now)
+	scopes, droppedBytes, err := k.loadFile(now)
 	if err != nil {
 		return fmt.Errorf("exceptions: %w", err)
 	}
-	if dropped > 0 {
+	if droppedBytes > 0 {
 		// An interrupted write was never acknowledged and is safe to drop. Warn anyway, because a
 		// corrupt last frame looks the same.
 		k.Log.Warn("the last change in the file of exceptions is incomplete and was dropped. If another node of this institution has it, it is fetched from there; if there is no other node, compare risknet override list with your records, and put missing exceptions again",
-			"file", k.file.path, "bytes", dropped)
+			"file", k.file.path, "bytes", droppedBytes)
 	}
 	legacy, err := k.readLegacyOverrides()
 	if err != nil {

@@ -55,7 +55,7 @@ func TestNodesConvergeToSameExceptions(t *testing.T) {
 			nodeB.now = nodeA.now
 			nodeA.removeException(exception)
 		}, "allow"},
-		"replaced by an exception that ends earlier": {func(nodeA, nodeB *testNode) {
+		"replaced by an exception that expires earlier": {func(nodeA, nodeB *testNode) {
 			nodeB.addExceptionFor(risk.KindPhone, phone, risk.Deny, 90*24*time.Hour)
 			nodeA.fetchFrom(nodeB)
 			nodeB.setClockAfter(nodeA)
@@ -77,7 +77,7 @@ func TestNodesConvergeToSameExceptions(t *testing.T) {
 				}
 			}
 			if nodeA.formatOverrides() != nodeB.formatOverrides() {
-				t.Errorf("the first node lists\n%sthe second node lists\n%s", nodeA.formatOverrides(), nodeB.formatOverrides())
+				t.Errorf("the nodes differ; first node:\n%ssecond node:\n%s", nodeA.formatOverrides(), nodeB.formatOverrides())
 			}
 			if fetched := nodeA.fetchFrom(nodeB) + nodeB.fetchFrom(nodeA); fetched != 0 {
 				t.Errorf("got %d tokens fetched after convergence, want 0", fetched)
@@ -90,7 +90,7 @@ func (node *testNode) setClockAfter(other *testNode) { node.now = other.now.Add(
 
 // An incomplete or corrupt last frame is dropped with a warning. Any other damage prevents startup,
 // because exceptions would silently be lost.
-func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
+func TestOpenToleratesOnlyDamagedLastFrame(t *testing.T) {
 	phones := []string{"+8613800138000", "+8613800138001", "+8613800138002"}
 	for name, c := range map[string]struct {
 		damage    func([]byte) []byte
@@ -106,7 +106,7 @@ func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
 		"a truncated last frame":                {func(b []byte) []byte { return b[:len(b)-1] }, true, -1, 1},
 		"a changed byte in the first frame":     {func(b []byte) []byte { b[frameHeaderSize+3] ^= 1; return b }, false, 0, 0},
 		"a changed length":                      {func(b []byte) []byte { b[1] ^= 1; return b }, false, 0, 0},
-		"other text at the end":                 {func(b []byte) []byte { return append(b, bytes.Repeat([]byte("x"), 300)...) }, false, 0, 0},
+		"garbage at the end":                    {func(b []byte) []byte { return append(b, bytes.Repeat([]byte("x"), 300)...) }, false, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
@@ -154,7 +154,7 @@ func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
 }
 
 // The file is compacted once most of its changes have been superseded.
-func TestExceptionsFileDoesNotGrowWithEachChange(t *testing.T) {
+func TestExceptionsFileIsCompacted(t *testing.T) {
 	node := newTestNode(t)
 	node.file.rewriteThreshold = 2000
 	for i := range 100 {
@@ -195,7 +195,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 	}
 }
 
-func TestExceptionBatchIsAppliedCompletelyOrNotAtAll(t *testing.T) {
+func TestPutOverridesIsAtomic(t *testing.T) {
 	node := newTestNode(t)
 	newValidOverride := func() *apiv1.Override {
 		return &apiv1.Override{Kind: "phone", Advice: "deny", Comment: "c", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli(),
@@ -205,13 +205,13 @@ func TestExceptionBatchIsAppliedCompletelyOrNotAtAll(t *testing.T) {
 		change func(*apiv1.OverrideBatch)
 		want   string
 	}{
-		"too many exceptions":             {func(b *apiv1.OverrideBatch) { b.Overrides = make([]*apiv1.Override, 1025) }, "at most 1024"},
-		"no expiry":                       {func(b *apiv1.OverrideBatch) { b.Overrides[1].ExpiresAtMs = 0 }, "overrides[1].expires"},
-		"the advice allow with a listing": {func(b *apiv1.OverrideBatch) { b.Overrides[1].Advice = "allow" }, "overrides[1].advice"},
-		"an invalid reporter id":          {func(b *apiv1.OverrideBatch) { b.Overrides[1].Reporter = "bank" }, "overrides[1].reporter"},
-		"an expiry after six years":       {func(b *apiv1.OverrideBatch) { b.Overrides[1].ExpiresAtMs += 6 * 366 * 24 * 3_600_000 }, "five years"},
-		"a scope of another kind":         {func(b *apiv1.OverrideBatch) { b.Overrides[1].Scope = &apiv1.Scope{Family: 1, Length: 24} }, "overrides[1].scope"},
-		"a scope family above 255":        {func(b *apiv1.OverrideBatch) { b.Overrides[1].Scope = &apiv1.Scope{Family: 256} }, "overrides[1].scope"},
+		"too many exceptions":            {func(b *apiv1.OverrideBatch) { b.Overrides = make([]*apiv1.Override, 1025) }, "at most 1024"},
+		"no expiry":                      {func(b *apiv1.OverrideBatch) { b.Overrides[1].ExpiresAtMs = 0 }, "overrides[1].expires"},
+		"allow together with a reporter": {func(b *apiv1.OverrideBatch) { b.Overrides[1].Advice = "allow" }, "overrides[1].advice"},
+		"an invalid reporter id":         {func(b *apiv1.OverrideBatch) { b.Overrides[1].Reporter = "bank" }, "overrides[1].reporter"},
+		"an expiry after six years":      {func(b *apiv1.OverrideBatch) { b.Overrides[1].ExpiresAtMs += 6 * 366 * 24 * 3_600_000 }, "five years"},
+		"a scope of another kind":        {func(b *apiv1.OverrideBatch) { b.Overrides[1].Scope = &apiv1.Scope{Family: 1, Length: 24} }, "overrides[1].scope"},
+		"a scope family above 255":       {func(b *apiv1.OverrideBatch) { b.Overrides[1].Scope = &apiv1.Scope{Family: 256} }, "overrides[1].scope"},
 	} {
 		batch := &apiv1.OverrideBatch{Overrides: []*apiv1.Override{newValidOverride(), newValidOverride()}}
 		c.change(batch)
@@ -247,8 +247,8 @@ func BenchmarkStartWithAMillionExceptions(b *testing.B) {
 	b.ReportMetric(float64(node.file.size)/float64(set.Len()), "file-B/exception")
 }
 
-// copyOverrides simulates a client refreshing its copy of the exceptions, whose checksums are sums.
-// It returns the number of tokens received and the new checksums.
+// copyOverrides simulates a client that refreshes its copy of the exceptions. sums holds the
+// checksums of that copy. It returns the number of tokens received and the new checksums.
 func (node *testNode) copyOverrides(sums []uint64) (tokens int, newSums []uint64) {
 	node.t.Helper()
 	stream := &partCollector{}
@@ -287,7 +287,7 @@ func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 
 // A node that starts before the institution's other nodes may have outdated exceptions. It raises
 // an alarm until another node responds.
-func TestNodeWithoutPeersReportsOldExceptions(t *testing.T) {
+func TestOutdatedAlarmUntilPeerResponds(t *testing.T) {
 	type round struct{ contacted, answered int }
 	for name, c := range map[string]struct {
 		rounds     []round // a second apart

@@ -49,13 +49,13 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 	return nil
 }
 
-// put atomically adds a list of exceptions. An exception is either manual, or created along with
-// one of the institution's listings, for example by an import. An exception of the second kind
-// never replaces a manual exception that is in force.
+// put atomically adds a list of exceptions. An exception is either manual, or accompanies a listing
+// (a blacklist entry) of the institution, for example from an import. One that accompanies a
+// listing never replaces an unexpired manual exception.
 func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
-			return nil, invalidError(overrides, i, err)
+			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
 	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
@@ -81,7 +81,7 @@ func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse,
 	})
 }
 
-func invalidError(overrides []*apiv1.Override, i int, err error) error {
+func invalidOverrideError(overrides []*apiv1.Override, i int, err error) error {
 	if len(overrides) > 1 {
 		err = fmt.Errorf("overrides[%d].%w", i, err)
 	}
@@ -237,7 +237,7 @@ func (k *Keeper) RemoveOverrides(_ context.Context, batch *apiv1.OverrideBatch) 
 func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := validateTokens(override); err != nil {
-			return nil, invalidError(overrides, i, err)
+			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
 	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
@@ -284,8 +284,8 @@ func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerSt
 				response = &apiv1.OverridesResponse{}
 			}
 		}
-		// Flush the manual exceptions now. Sorting a million imported exceptions is slow, and not
-		// every client waits for them.
+		// Flush the manual exceptions now. Sorting a million imported exceptions is slow, and some
+		// clients stop reading before those.
 		if err := stream.Send(response); err != nil {
 			return err
 		}

@@ -30,19 +30,19 @@ func TestExceptionWithoutScopeCoversItsDomain(t *testing.T) {
 	}
 }
 
-func TestExceptionAppliesWithoutListingOfSameScope(t *testing.T) {
+func TestExceptionAppliesWithEmptyBlacklist(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind                risk.Kind
 		value, checkedValue string
 	}{
 		"a range":                     {risk.KindIP, "203.0.113.0/24", "203.0.113.9"},
 		"a single address":            {risk.KindIP, "203.0.113.9", "203.0.113.9"},
-		"a range of IPv6":             {risk.KindIP, "2001:db8::/48", "2001:db8::7"},
+		"an IPv6 range":               {risk.KindIP, "2001:db8::/48", "2001:db8::7"},
 		"a domain":                    {risk.KindDomain, "shop.example", "shop.example"},
-		"a domain, for its subdomain": {risk.KindDomain, "shop.example", "a.b.shop.example"},
+		"a subdomain":                 {risk.KindDomain, "shop.example", "a.b.shop.example"},
 		"a domain of 5 labels":        {risk.KindDomain, "a.b.c.shop.example", "a.b.c.shop.example"},
 		"a phone, which has no scope": {risk.KindPhone, "+8613800138000", "+8613800138000"},
-		"a range of /9":               {risk.KindIP, "11.0.0.0/9", "11.1.2.3"},
+		"a /9 range":                  {risk.KindIP, "11.0.0.0/9", "11.1.2.3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
@@ -59,10 +59,10 @@ func TestExceptionAppliesWithoutListingOfSameScope(t *testing.T) {
 }
 
 // The first release stored exceptions without their scope.
-func TestOldExceptionWithoutScopeIsFound(t *testing.T) {
+func TestLegacyExceptionWithoutScopeIsFound(t *testing.T) {
 	for name, c := range map[string]struct{ kind, value string }{
 		"address":                {"ip", "203.0.113.9"},
-		"address of IPv6":        {"ip", "2001:db8::7"},
+		"IPv6 address":           {"ip", "2001:db8::7"},
 		"domain of two labels":   {"domain", "shop.example"},
 		"domain of three labels": {"domain", "www.shop.example"},
 	} {

@@ -35,7 +35,7 @@ const (
 )
 
 // checksumCache caches the bucket checksums of a set. Checksums omit changes that are past their
-// retention time, so the cache is valid only until the next change reaches that time.
+// retention time, so the cache is valid only until the next change expires.
 type checksumCache struct {
 	set        *check.Exceptions
 	validUntil int64
@@ -49,23 +49,23 @@ func bucketIndex(token *risk.Token) int {
 // computeSums computes the bucket checksums of a set. The algorithm must not change between
 // releases, or nodes would keep refetching the same exceptions.
 func computeSums(set *check.Exceptions, now int64) checksumCache {
-	s := checksumCache{set: set, validUntil: 1<<63 - 1}
+	cache := checksumCache{set: set, validUntil: 1<<63 - 1}
 	for token, e := range set.All() {
 		if e.Keep <= now {
 			continue
 		}
-		if s.sums == nil {
-			s.sums = make([]uint64, 1<<bucketBits)
+		if cache.sums == nil {
+			cache.sums = make([]uint64, 1<<bucketBits)
 		}
-		s.validUntil = min(s.validUntil, e.Keep)
+		cache.validUntil = min(cache.validUntil, e.Keep)
 		hash := binary.BigEndian.Uint64(token[:]) ^ uint64(e.Kind)
 		for _, value := range [...]uint64{binary.BigEndian.Uint64(token[8:]), uint64(e.Changed), e.By, uint64(e.Expires), uint64(e.Advice)} {
 			hash = (hash ^ value) * 0x9e3779b97f4a7c15
 			hash ^= hash >> 32
 		}
-		s.sums[bucketIndex(&token)] += hash
+		cache.sums[bucketIndex(&token)] += hash
 	}
-	return s
+	return cache
 }
 
 // currentWithSums returns the set and its checksums. An empty set has no checksums.
@@ -140,15 +140,15 @@ func (k *Keeper) Run(ctx context.Context) error {
 	lastWarning := ""
 	for pause := exchangeInterval; env.Pause(ctx, pause); {
 		siblings, err := k.Siblings()
-		started, answered := time.Now(), 0
+		started, responded := time.Now(), 0
 		for _, sibling := range siblings {
 			fetchErr := k.fetch(ctx, sibling)
 			if !isUnreachable(fetchErr) {
-				answered++
+				responded++
 			}
 			err = errors.Join(err, fetchErr)
 		}
-		k.contact.update(k.Env, len(siblings), answered)
+		k.contact.update(k.Env, len(siblings), responded)
 		k.orphans.refresh(k)
 		pause = max(exchangeInterval, pauseFactor*time.Since(started))
 		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.
@@ -165,7 +165,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 type peerContact struct {
 	isAlone        atomic.Bool // peers exist, but none has responded yet
 	firstContactAt time.Time
-	hasAnswer      bool
+	hasResponse    bool
 	hasAlarmed     bool
 }
 
@@ -176,15 +176,15 @@ var errMayBeOutdated = errors.New("the own exceptions may be old: no other node 
 const aloneAlarmDelay = 5 * time.Second
 
 // update records the outcome of one round of fetches.
-func (c *peerContact) update(e *env.Env, contacted, answered int) {
+func (c *peerContact) update(e *env.Env, contacted, responded int) {
 	now := e.Now()
 	if contacted > 0 && c.firstContactAt.IsZero() {
 		c.firstContactAt = now
 	}
 	switch {
-	case c.hasAnswer:
-	case answered > 0:
-		c.hasAnswer = true
+	case c.hasResponse:
+	case responded > 0:
+		c.hasResponse = true
 		c.isAlone.Store(false)
 		if c.hasAlarmed {
 			e.Log.Info("another node of this institution has answered; this node's exceptions are up to date")

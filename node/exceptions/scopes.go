@@ -12,9 +12,9 @@ import (
 // those used by the shared blacklist. Otherwise an exception for a /24 would match only while the
 // blacklist also contained some /24.
 //
-// The set only grows, so its size serves as a version number with which a node detects outdated
-// clients. The version must not decrease after a restart or a failover, so the set is persisted and
-// replicated along with the exceptions.
+// The set only grows, so its size serves as a version number. A node uses that number to detect
+// clients that do not know all scopes yet. The version must not decrease after a restart or a
+// failover, so the set is persisted and replicated along with the exceptions.
 type scopeSet []risk.Scope
 
 // defaultScopes apply to exceptions from clients of the first release, which send no scope. They
@@ -65,7 +65,7 @@ func (s *sharedSet) scopesInUse() scopeSet {
 }
 
 // addScopes makes checks look up additional scopes. It must be called before exceptions with these
-// scopes become visible to checks. See Service.answer in package serving for the reason.
+// scopes become visible to checks, or a check could miss them.
 func (s *sharedSet) addScopes(extra scopeSet) {
 	old := s.scopesInUse()
 	if scopes := old.union(extra); len(scopes) > len(old) {

@@ -44,15 +44,15 @@ const maxExceptions = 3 << 20
 
 // loadFile loads the set from its file. It returns the scopes in use, and the size of an ignored
 // incomplete frame at the end of the file.
-func (s *sharedSet) loadFile(now int64) (scopes scopeSet, dropped int64, err error) {
+func (s *sharedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, err error) {
 	s.set = s.checker.EmptyExceptions()
-	dropped, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
+	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
 		s.set, _ = s.set.With(now, changes)
 		scopes = scopes.union(partScopes)
 		return err
 	})
-	return scopes, dropped, err
+	return scopes, droppedBytes, err
 }
 
 // change calls buildChanges with the current set and applies the result. It persists the changes
@@ -77,7 +77,7 @@ func (s *sharedSet) change(buildChanges func(set *check.Exceptions, now int64) [
 			return nil, env.InternalError(fmt.Errorf("exceptions: %w", err))
 		}
 	}
-	// Scopes must be added before the set is published. See Service.answer in package serving.
+	// Add the scopes before publishing the set, or a check could miss the new exceptions.
 	s.addScopes(scopes)
 	s.set = newSet
 	s.publish(newSet)

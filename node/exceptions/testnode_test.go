@@ -143,8 +143,8 @@ func (node *testNode) addExceptionInAllEpochs(kind risk.Kind, value string) *api
 		node.t.Fatal(err)
 	}
 	override := &apiv1.Override{Kind: kind.String(), Advice: "deny", Comment: "again", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli()}
-	for _, asked := range tokens {
-		override.Tokens = append(override.Tokens, &apiv1.AskedListing{Epoch: uint32(asked.Epoch), Token: asked.Token[:]})
+	for _, lookup := range tokens {
+		override.Tokens = append(override.Tokens, &apiv1.AskedListing{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
 	if _, err := node.PutOverride(node.t.Context(), override); err != nil {
 		node.t.Fatal(err)

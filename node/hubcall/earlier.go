@@ -7,9 +7,9 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// ReadEarlier is like [Read], but accepts a call signed up to maxAge ago. The caller must not
-// execute such a call again. The old call only proves which institution is the hub, which lets the
-// hub's nodes make requests without access to a signing key.
+// ReadEarlier is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
+// executed again. It serves only as a credential: a node of the hub has no signing key, so it
+// presents an old signed call to prove that it acts for the hub.
 func ReadEarlier(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
 	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {

@@ -53,30 +53,30 @@ type CommandSummary struct {
 	At               int64            // time of the command, in Unix ms
 	ReportedListings []risk.ListingID // created, revised, renewed or resumed
 
-	liftedListings []risk.ListingID
-	hasLiftedError bool // some listing was lifted as a mistake
+	liftedListings   []risk.ListingID
+	hasLiftedMistake bool // a listing was removed because it was wrong
 }
 
 // SummarizeCommand summarizes the command at a leaf. The result is empty if the command was refused or
 // does not change listings.
 func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *CommandSummary {
-	r := &CommandSummary{At: leaf.At}
+	summary := &CommandSummary{At: leaf.At}
 	if _, isListings := command.Params.(*risk.Listings); !isListings || leaf.Refusal != risk.Accepted {
-		return r
+		return summary
 	}
-	r.Author = command.Author
+	summary.Author = command.Author
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
 		case risk.Created, risk.CreatedParallel:
-			r.ReportedListings = append(r.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
+			summary.ReportedListings = append(summary.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
 		case risk.Revised, risk.WasRenewed, risk.WasResumed:
-			r.ReportedListings = append(r.ReportedListings, outcome.Target)
+			summary.ReportedListings = append(summary.ReportedListings, outcome.Target)
 		case risk.Lifted:
-			r.liftedListings = append(r.liftedListings, outcome.Target)
-			r.hasLiftedError = r.hasLiftedError || command.Items[i].Reason == risk.LiftError
+			summary.liftedListings = append(summary.liftedListings, outcome.Target)
+			summary.hasLiftedMistake = summary.hasLiftedMistake || command.Items[i].Reason == risk.LiftError
 		}
 	}
-	return r
+	return summary
 }
 
 // Import describes a series of commands with which one reporter created or revised listings.
@@ -88,25 +88,26 @@ type Import struct {
 }
 
 // NewImport returns an import that starts with the command at index.
-func NewImport(index uint64, r *CommandSummary) Import {
-	return Import{Reporter: r.Author, From: index, To: index + 1, At: r.At, End: r.At, Listings: len(r.ReportedListings)}
+func NewImport(index uint64, summary *CommandSummary) Import {
+	return Import{Reporter: summary.Author, From: index, To: index + 1, At: summary.At, End: summary.At, Listings: len(summary.ReportedListings)}
 }
 
 // Add extends the import with the reporter's next command if the command belongs to it, and reports
 // whether it did.
 //
-// A command that only lifts listings can also belong to the import. But it counts as a manual
-// correction if it lifts a listing as a mistake, or lifts a listing created since the import began.
-func (run *Import) Add(index uint64, r *CommandSummary) bool {
+// A command that only lifts listings can also belong to the import. It does not if it looks like a
+// manual correction: it gives a mistake as its reason, or lifts a listing created since the import
+// began.
+func (run *Import) Add(index uint64, summary *CommandSummary) bool {
 	switch {
-	case len(r.ReportedListings) > 0:
-		if r.At-run.End > MaxPause {
+	case len(summary.ReportedListings) > 0:
+		if summary.At-run.End > MaxPause {
 			return false
 		}
-	case len(r.liftedListings) == 0 || r.hasLiftedError || r.At-run.End > MaxLiftPause ||
-		slices.ContainsFunc(r.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= run.From }):
+	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-run.End > MaxLiftPause ||
+		slices.ContainsFunc(summary.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= run.From }):
 		return false
 	}
-	run.To, run.End, run.Listings = index+1, r.At, run.Listings+len(r.ReportedListings)
+	run.To, run.End, run.Listings = index+1, summary.At, run.Listings+len(summary.ReportedListings)
 	return true
 }

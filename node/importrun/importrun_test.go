@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestAddRecognisesTheCommandsOfAnImport(t *testing.T) {
+func TestImportAdd(t *testing.T) {
 	oldListing, importedListing := risk.ListingID{Leaf: 3}, risk.ListingID{Leaf: 20}
 	for name, c := range map[string]struct {
 		next CommandSummary
@@ -17,7 +17,7 @@ func TestAddRecognisesTheCommandsOfAnImport(t *testing.T) {
 		"lifting listings dropped from the list": {CommandSummary{At: 60_000, liftedListings: []risk.ListingID{oldListing}}, true},
 		"older listings are lifted much later":   {CommandSummary{At: 60_001, liftedListings: []risk.ListingID{oldListing}}, false},
 		"manually lifting an imported listing":   {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing, importedListing}}, false},
-		"manually lifting a mistake":             {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing}, hasLiftedError: true}, false},
+		"manually lifting a mistake":             {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing}, hasLiftedMistake: true}, false},
 		"a command that changes no listing":      {CommandSummary{At: 1}, false},
 	} {
 		run := NewImport(20, &CommandSummary{ReportedListings: []risk.ListingID{importedListing}})
@@ -27,17 +27,17 @@ func TestAddRecognisesTheCommandsOfAnImport(t *testing.T) {
 	}
 }
 
-func TestReportsOfACommand(t *testing.T) {
+func TestSummarizeCommand(t *testing.T) {
 	author, target := risk.ID{7}, risk.ListingID{Leaf: 3}
 	command := &risk.Command{Author: author, Params: &risk.Listings{}, Items: []risk.Item{
 		{Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemLift, Reason: risk.LiftError}}}
 	leaf := &risk.Leaf{At: 5, Outcomes: []risk.Outcome{{Status: risk.Created}, {Status: risk.Revised, Target: target}, {Status: risk.WasRenewed, Target: target}, {Status: risk.Extended, Target: target}, {Status: risk.Lifted, Target: target}}}
-	r := SummarizeCommand(9, leaf, command)
-	if r.Author != author || r.At != 5 || len(r.ReportedListings) != 3 || r.ReportedListings[0] != (risk.ListingID{Leaf: 9}) || r.ReportedListings[1] != target || r.ReportedListings[2] != target || len(r.liftedListings) != 1 || !r.hasLiftedError {
-		t.Errorf("got %+v", r)
+	summary := SummarizeCommand(9, leaf, command)
+	if summary.Author != author || summary.At != 5 || len(summary.ReportedListings) != 3 || summary.ReportedListings[0] != (risk.ListingID{Leaf: 9}) || summary.ReportedListings[1] != target || summary.ReportedListings[2] != target || len(summary.liftedListings) != 1 || !summary.hasLiftedMistake {
+		t.Errorf("got %+v", summary)
 	}
 	leaf.Refusal = risk.NotPermitted
-	if r := SummarizeCommand(9, leaf, command); len(r.ReportedListings)+len(r.liftedListings) != 0 {
-		t.Errorf("refused command: got %+v, want no listings", r)
+	if summary := SummarizeCommand(9, leaf, command); len(summary.ReportedListings)+len(summary.liftedListings) != 0 {
+		t.Errorf("refused command: got %+v, want no listings", summary)
 	}
 }

@@ -149,8 +149,8 @@ func mergeResponse(dst, src *apiv1.FindPaidResponse) {
 	dst.WithoutJournal = append(dst.WithoutJournal, src.WithoutJournal...)
 }
 
-// findListed returns the subset of indexes whose tokens already have a listing by reporter that can
-// stop payments.
+// findListed returns the indexes of the tokens that reporter has already blacklisted. It considers
+// only the given indexes, and only listings that can stop payments.
 func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Token, indexes []uint32) (listed []uint32, err error) {
 	reporterID, err := env.ParseOptional(reporter, env.ParseReporter)
 	if err != nil {
@@ -179,8 +179,8 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 	return listed, nil
 }
 
-// canStopPayments reports whether a listing can currently stop payments. Watch list entries and
-// listings of victims cannot.
+// canStopPayments reports whether a listing can currently stop payments. Watch list entries cannot,
+// and neither can entries that identify the victim of a fraud.
 func canStopPayments(listing *risk.ListingDetail, now int64) bool {
 	return listing.ActiveAt(now) && listing.Listing.Item.List != risk.ListWatch && listing.Body.Part != risk.PartVictim
 }

@@ -55,9 +55,9 @@ func (c testConn) Invoke(ctx context.Context, _ string, req, reply any, _ ...grp
 	if c.to == nil {
 		return status.Error(codes.Unavailable, "connection refused")
 	}
-	answer, err := c.to.FindPaid(ctx, req.(*apiv1.FindPaidRequest))
+	resp, err := c.to.FindPaid(ctx, req.(*apiv1.FindPaidRequest))
 	if err == nil {
-		proto.Merge(reply.(proto.Message), answer)
+		proto.Merge(reply.(proto.Message), resp)
 	}
 	return err
 }
@@ -71,7 +71,7 @@ type testService struct {
 	connections map[string]testConn
 }
 
-func newTestService(t *testing.T, paidJournal *fakeJournal) *testService {
+func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -96,7 +96,7 @@ func newTestService(t *testing.T, paidJournal *fakeJournal) *testService {
 	service.inbox, err = inbox.Open(filepath.Join(t.TempDir(), "inbox"), now)
 	must(err)
 	records := shared.New(e)
-	service.Service, err = New(e, records, paidJournal, service.Store, checker, service.inbox)
+	service.Service, err = New(e, records, journal, service.Store, checker, service.inbox)
 	must(err)
 	t.Cleanup(func() {
 		for _, err := range []error{records.Close(), service.inbox.Close(), service.Store.Close()} {
@@ -115,17 +115,17 @@ func (service *testService) addNode(number byte, name, institution string) {
 
 func testToken(n byte) risk.Token { return risk.Token{15: n} }
 
-func TestFindPaidMergesTheAnswersOfAllNodes(t *testing.T) {
+func TestFindPaidMergesAllNodes(t *testing.T) {
 	service := newTestService(t, &fakeJournal{paid: []risk.Token{testToken(1), testToken(4)}, since: time.UnixMilli(2_000)})
 	service.addNode(1, "first", "member")
-	for i, name := range []string{"second", "bare", "down"} {
+	for i, name := range []string{"second", "no-journal", "down"} {
 		service.addNode(byte(i+2), name, "member")
 	}
 	service.addNode(9, "stranger", "another") // must not be called
 	service.connections["second"] = testConn{to: newTestService(t, &fakeJournal{paid: []risk.Token{testToken(1), testToken(3)}, since: time.UnixMilli(1_000)}).Service}
 	withoutJournal := newTestService(t, nil)
-	withoutJournal.addNode(1, "bare", "member")
-	service.connections["bare"] = testConn{to: withoutJournal.Service}
+	withoutJournal.addNode(1, "no-journal", "member")
+	service.connections["no-journal"] = testConn{to: withoutJournal.Service}
 	service.Report(service.Members[0], 1, testToken(4))
 	service.Report(service.Members[1], 1, testToken(3))
 
@@ -135,7 +135,7 @@ func TestFindPaidMergesTheAnswersOfAllNodes(t *testing.T) {
 		tokens = append(tokens, token[:]...)
 	}
 	got, err := service.FindPaid(t.Context(), &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Reporter: service.Members[0].ID.String()})
-	want := &apiv1.FindPaidResponse{Paid: []uint32{1, 3, 4}, Listed: []uint32{4}, SinceMs: 1_000, Silent: []string{"down"}, WithoutJournal: []string{"bare"}}
+	want := &apiv1.FindPaidResponse{Paid: []uint32{1, 3, 4}, Listed: []uint32{4}, SinceMs: 1_000, Silent: []string{"down"}, WithoutJournal: []string{"no-journal"}}
 	if err != nil || !proto.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
@@ -157,8 +157,9 @@ func TestInvalidFindPaidRequestsAreRefused(t *testing.T) {
 	}
 }
 
-// importList judges an import and records it. It returns the verdict and the ID of any inbox entry
-// created.
+// importList evaluates and records an import. subjects is the number of entries in the list, and
+// paid is how many of them appeared in recent payments. It returns whether the import is unusual,
+// and the ID of any inbox entry created.
 func (service *testService) importList(t *testing.T, list string, subjects, paid uint64, confirmed bool) (unusual bool, entryID string) {
 	t.Helper()
 	share := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: paid}

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// minUnusualPaid is the minimum number of paid subjects in an unusual import. A subject is an
-	// entry of the imported blacklist. It is "paid" if it appeared in one of the institution's
-	// recent payments.
+	// A subject is an entry of the imported blacklist. It is "paid" if it appeared in one of the
+	// institution's recent payments. An import with fewer than minUnusualPaid paid subjects is
+	// never unusual.
 	minUnusualPaid = 20
 	// unusualFactor is the factor by which an import must exceed earlier imports to count as
 	// unusual.
@@ -35,31 +35,31 @@ const (
 )
 
 // JudgeImport reports whether a planned import has unusually many paid subjects.
-func (s *Service) JudgeImport(ctx context.Context, share *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
-	if err := validateShare(share); err != nil {
+func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
+	if err := validateShare(counts); err != nil {
 		return nil, err
 	}
 	s.lists.Refresh(ctx)
-	baseline, err := s.baselineImports(share.List)
+	baseline, err := s.baselineImports(counts.List)
 	if err != nil {
 		return nil, err
 	}
-	resp := &apiv1.JudgeImportResponse{Unusual: isUnusual(share, baseline), Stop: s.Config.Imports.Stop}
+	resp := &apiv1.JudgeImportResponse{Unusual: isUnusual(counts, baseline), Stop: s.Config.Imports.Stop}
 	for _, previous := range baseline {
 		resp.Largest = max(resp.Largest, previous.Subjects)
 	}
 	return resp, nil
 }
 
-func validateShare(share *apiv1.ImportShare) error {
-	if share == nil {
+func validateShare(counts *apiv1.ImportShare) error {
+	if counts == nil {
 		return status.Error(codes.InvalidArgument, "share: is missing; give the number of subjects in the list, and the number of them that were paid")
 	}
-	if len(share.GetList()) > maxListName {
-		return status.Errorf(codes.InvalidArgument, "list: has %d bytes; at most %d are allowed", len(share.List), maxListName)
+	if len(counts.GetList()) > maxListName {
+		return status.Errorf(codes.InvalidArgument, "list: has %d bytes; at most %d are allowed", len(counts.List), maxListName)
 	}
-	if share.GetPaid() > share.GetSubjects() {
-		return status.Errorf(codes.InvalidArgument, "paid: is %d, but the list has only %d subjects", share.Paid, share.Subjects)
+	if counts.GetPaid() > counts.GetSubjects() {
+		return status.Errorf(codes.InvalidArgument, "paid: is %d, but the list has only %d subjects", counts.Paid, counts.Subjects)
 	}
 	return nil
 }
@@ -68,26 +68,26 @@ func validateShare(share *apiv1.ImportShare) error {
 // that of the baseline. The proportion alone would not do: if it is above a tenth in the baseline,
 // it can never grow tenfold. Without a baseline, any import with at least minUnusualPaid paid
 // subjects is unusual.
-func isUnusual(share *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
+func isUnusual(counts *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
 	var subjects, paid, maxPaid uint64
 	for _, previous := range baseline {
 		subjects, paid, maxPaid = subjects+previous.Subjects, paid+previous.Paid, max(maxPaid, previous.Paid)
 	}
-	return share.Paid >= minUnusualPaid &&
-		(float64(share.Paid)*float64(subjects) >= unusualFactor*float64(paid)*float64(share.Subjects) || share.Paid >= unusualFactor*maxPaid)
+	return counts.Paid >= minUnusualPaid &&
+		(float64(counts.Paid)*float64(subjects) >= unusualFactor*float64(paid)*float64(counts.Subjects) || counts.Paid >= unusualFactor*maxPaid)
 }
 
 // baselineImports returns a list's earlier imports, except unusual imports that nobody has
 // confirmed.
-func (s *Service) baselineImports(list string) ([]*apiv1.KeptImport, error) {
-	saved, err := s.savedImports(list)
+func (s *Service) baselineImports(listName string) ([]*apiv1.KeptImport, error) {
+	saved, err := s.savedImports(listName)
 	return slices.DeleteFunc(saved, func(previous *apiv1.KeptImport) bool { return previous.Entry != "" && !s.isConfirmed(previous.Entry) }), err
 }
 
 // savedImports returns all remembered imports of a list.
-func (s *Service) savedImports(list string) ([]*apiv1.KeptImport, error) {
-	record, ok := s.lists.Get(list)
-	if !ok || list == "" {
+func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
+	record, ok := s.lists.Get(listName)
+	if !ok || listName == "" {
 		return nil, nil
 	}
 	saved := &apiv1.KeptImports{}
@@ -105,38 +105,38 @@ func (s *Service) isConfirmed(entryID string) bool {
 // NoteImport records an import, and creates an inbox entry if it is unusual. The entry is created
 // first, so that a crash in between cannot add an unreviewed import to the baseline.
 func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) (*apiv1.NoteImportResponse, error) {
-	share := req.GetShare()
-	if err := validateShare(share); err != nil {
+	counts := req.GetShare()
+	if err := validateShare(counts); err != nil {
 		return nil, err
 	}
 	if _, err := env.ParseOptional(req.Kind, risk.ParseKind); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	s.lists.Refresh(ctx)
-	baseline, err := s.baselineImports(share.GetList())
+	baseline, err := s.baselineImports(counts.GetList())
 	if err != nil {
 		return nil, err
 	}
 	resp := &apiv1.NoteImportResponse{}
-	if isUnusual(share, baseline) && !req.Confirmed {
+	if isUnusual(counts, baseline) && !req.Confirmed {
 		resp.Entry = fmt.Sprintf("import-%d-%d", req.From, req.To)
 		if err := s.inbox.Put(resp.Entry, func(e *apiv1.InboxEntry) bool {
-			e.What, e.Kind, e.Count, e.Subjects = "import_hits_payees", req.Kind, uint32(share.Paid), share.Subjects
+			e.What, e.Kind, e.Count, e.Subjects = "import_hits_payees", req.Kind, uint32(counts.Paid), counts.Subjects
 			e.SinceMs, e.UndoFrom, e.UndoTo = req.SinceMs, req.From, req.To
 			return true
 		}); err != nil {
 			return nil, err
 		}
 	}
-	if share.GetList() == "" {
+	if counts.GetList() == "" {
 		return resp, nil
 	}
-	return resp, s.saveImport(share, resp.Entry)
+	return resp, s.saveImport(counts, resp.Entry)
 }
 
-func (s *Service) saveImport(share *apiv1.ImportShare, entryID string) error {
+func (s *Service) saveImport(counts *apiv1.ImportShare, entryID string) error {
 	return s.lists.Change(func() ([]shared.Record, error) {
-		saved, err := s.savedImports(share.List)
+		saved, err := s.savedImports(counts.List)
 		if err != nil {
 			return nil, err
 		}
@@ -145,8 +145,8 @@ func (s *Service) saveImport(share *apiv1.ImportShare, entryID string) error {
 				previous.Entry = "" // stay confirmed even after the inbox entry expires
 			}
 		}
-		saved = append(saved, &apiv1.KeptImport{Subjects: share.Subjects, Paid: share.Paid, Entry: entryID})
+		saved = append(saved, &apiv1.KeptImport{Subjects: counts.Subjects, Paid: counts.Paid, Entry: entryID})
 		value, err := (&apiv1.KeptImports{Imports: saved[max(0, len(saved)-maxSavedImports):]}).MarshalVT()
-		return []shared.Record{{ID: share.List, Value: string(value), EndsAt: s.Now().Add(listRetention).UnixMilli()}}, err
+		return []shared.Record{{ID: counts.List, Value: string(value), EndsAt: s.Now().Add(listRetention).UnixMilli()}}, err
 	})
 }

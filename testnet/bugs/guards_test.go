@@ -93,7 +93,7 @@ var guards = map[string]bug{
 	"nothing comes between a step and what it is judged by": {"consensus/step.go",
 		"for ; taken < maxInFlight; taken++ {", "for ; taken < 0; taken++ {", "consensus", "TestAllServersCheckAStep"},
 	"a step follows from the node records": {"node/raft.go",
-		"Permit:            r.permitStep,", "", "testnet", "TestEntryForgedByLeaderIsRefused"},
+		"Permit:            r.validateConfigChange,", "", "testnet", "TestEntryForgedByLeaderIsRefused"},
 	"the servers of an image follow from its records": {"node/serverchanges.go",
 		"if 2*len(present) <= len(recordedVoters) {", "if false {", "node", "TestServersOfASnapshot"},
 	"an image has the nodes that are accepted": {"store/staging.go",
