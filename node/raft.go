@@ -142,7 +142,7 @@ func (r *replication) syncMembers(ctx context.Context) error {
 				wait = 100 * time.Millisecond
 				if lastError != err.Error() {
 					lastError = err.Error()
-					r.log.Info("the servers of raft do not match the node records yet", "error", err)
+					r.log.Info("the raft configuration does not match the node records yet", "error", err)
 				}
 			}
 		}

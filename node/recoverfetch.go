@@ -190,7 +190,7 @@ func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.PermissionDenied:
-			return fmt.Errorf("its program is older and does not send its state to other nodes; %s", manualRecoveryAdvice)
+			return fmt.Errorf("it runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
 		case err != nil:
 			return fmt.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}

@@ -156,7 +156,7 @@ func finishRejoin(cfg *Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	log.Warn("an interrupted `risknet node rejoin` is finished now", "data", info.SavedDir)
+	log.Warn("completed an interrupted `risknet node rejoin`", "data", info.SavedDir)
 	if info.File != "" {
 		log.Warn("your institution has commands to report again, with `risknet list republish`", "file", info.File)
 	}

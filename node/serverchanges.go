@@ -44,7 +44,7 @@ func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) erro
 		}
 	}
 	if votersAfter < votersBefore && 2*votersAfter <= recordedVoters {
-		return fmt.Errorf("the step leaves only %d of the %d recorded voters", votersAfter, recordedVoters)
+		return fmt.Errorf("the configuration change leaves only %d of the %d recorded voters", votersAfter, recordedVoters)
 	}
 	return nil
 }

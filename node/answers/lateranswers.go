@@ -32,7 +32,7 @@ func (s *Service) HaveLaterAnswers(ctx context.Context, answers []*apiv1.Decisio
 	}
 	otherAnswers, _, err := s.findPayments(ctx, siblings, payments, s.Institution())
 	if err != nil {
-		s.Log.Warn("the answers of the institution's other nodes are not known", "error", err)
+		s.Log.Warn("cannot fetch the answers of the institution's other nodes", "error", err)
 	}
 	for i, d := range answers {
 		hasLater[i] = slices.ContainsFunc(otherAnswers.Of(i), func(other *apiv1.Decision) bool {

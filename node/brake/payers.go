@@ -217,7 +217,7 @@ func (p *payers) saveIfDue(now time.Time) {
 		return
 	}
 	if err := p.save(now); err != nil {
-		p.log.Warn("cannot save the known payers; after a crash, the brake does not know the newest of them", "file", p.path, "error", err)
+		p.log.Warn("cannot save the known payers; a crash would lose those added since the last save", "file", p.path, "error", err)
 	}
 }
 

@@ -75,7 +75,7 @@ func (tracker *backupTracker) recordSent(madeAtMs int64, info *store.ArchiveInfo
 	tracker.history.Sent = append(tracker.history.Sent, backupInfo{MadeAtMs: madeAtMs, Size: info.Size, Root: info.Root.String()})
 	tracker.history.Sent = tracker.history.Sent[max(0, len(tracker.history.Sent)-maxSentBackups):]
 	if err := tracker.save(); err != nil {
-		tracker.Log.Warn("if this node is restarted before the backup is verified, its time will not be known", "error", err)
+		tracker.Log.Warn("cannot save the backup history; if this node restarts before the backup is verified, the backup will not be recorded", "error", err)
 	}
 }
 

@@ -57,7 +57,7 @@ func (d *Decisions) validate() error {
 		return fmt.Errorf("decisions.keep: %s; give 0 to keep none, or %s to %s, such as 4320h", shortDuration(d.Keep), shortDuration(minDecisionKeep), shortDuration(maxDecisionKeep))
 	}
 	if d.KeepAllowed != 0 && d.Keep == 0 {
-		return fmt.Errorf("decisions.keep_allowed: %s, and decisions.keep is 0, so that no answer is kept; take keep_allowed out, or give decisions.keep at least as much", shortDuration(d.KeepAllowed))
+		return fmt.Errorf("decisions.keep_allowed: %s, and decisions.keep is 0, so no answer is kept; remove keep_allowed, or set decisions.keep to at least the same duration", shortDuration(d.KeepAllowed))
 	}
 	if d.KeepAllowed != 0 && (d.KeepAllowed < minDecisionKeep || d.KeepAllowed > d.Keep) {
 		return fmt.Errorf("decisions.keep_allowed: %s; give %s to %s, which is decisions.keep, or 0 for as long as the others", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))

@@ -181,7 +181,7 @@ func (r *Raft) validate() error {
 	case r.Election < r.Heartbeat:
 		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat, %s; make it at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
-		return fmt.Errorf("raft.trailing_bytes: %d is more than a disk holds; give %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
+		return fmt.Errorf("raft.trailing_bytes: %d is too large; give %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
 	}
 	return nil
 }
@@ -255,7 +255,7 @@ func (l *Limits) validate() error {
 		return fmt.Errorf("limits.message: %d bytes are too few for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
 	}
 	if l.Message > math.MaxInt32 {
-		return fmt.Errorf("limits.message: %d bytes are more than gRPC can take; use %d or less", l.Message, math.MaxInt32)
+		return fmt.Errorf("limits.message: %d bytes exceed the limit of gRPC; use %d or less", l.Message, math.MaxInt32)
 	}
 	return nil
 }

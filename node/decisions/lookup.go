@@ -63,7 +63,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no answer of this id is kept")
+		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no answer with this id is kept")
 	}
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case lost > 0:
 		reason = "; it may be lost: the disk of this node had no space then, or was too slow"
 	case skipped > 0:
-		reason = "; it may have been an answer of allow: this node was too busy then to store all of them"
+		reason = "; it may have been an \"allow\" answer: this node was too busy then to store all of them"
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: retainedSince(a.logs.Allowed), AdvisedFromMs: retainedSince(a.logs.Advised)}
 		if answeredAt < a.CompleteSince() {

@@ -180,7 +180,7 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 	case len(o.Note) > risk.MaxNameBytes:
 		return fmt.Errorf("note: has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
 	case a.containsPersonalData(o.Note):
-		return errors.New("note: holds a number of a person, such as a card or a phone; remove it")
+		return errors.New("note: contains personal data, such as a card or phone number; remove it")
 	case o.PaidToMs != 0 && o.PaidToMs <= o.PaidFromMs:
 		return errors.New("paid_to_ms: must be later than paid_from_ms")
 	}
@@ -212,7 +212,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	}
 	d, err := a.findByID(ctx, id, institution)
 	if d == nil && err == nil {
-		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no answer of this id is kept")
+		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no answer with this id is kept")
 	}
 	return []*apiv1.Decision{d}, nil, err
 }

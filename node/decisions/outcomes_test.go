@@ -148,11 +148,11 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		"an incomplete decision id": {&apiv1.PaymentOutcome{DecisionId: id[:8], Result: "approved"}, "decision id: ", false},
 		"a time in seconds":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: startTime / 1000}, "at_ms: ", false},
 		"a time in the future":      {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: node.now + 2*dayMillis}, "at_ms: ", false},
-		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: holds a number of a person", false},
+		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: contains personal data", false},
 		"a note of 256 bytes":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: strings.Repeat("x", 256)}, "note: has 256 bytes", false},
 		"an unknown payment":        {&apiv1.PaymentOutcome{TransactionId: "T-9", Result: "approved"}, `transaction_id: no answer about "T-9" is kept`, true},
 		"a payment that is too old": {&apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}, `transaction_id: no answer about "T-1" is kept`, true},
-		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer of this id is kept", true},
+		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer with this id is kept", true},
 	} {
 		n, err := node.report(t, c.outcome)
 		_, isNotFound := errors.AsType[*NotFoundError](err)

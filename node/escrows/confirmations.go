@@ -166,7 +166,7 @@ func (s *Service) sendPending(ctx context.Context, senders *sync.WaitGroup) {
 			defer s.sending.Delete(acquirer)
 			for batch := range slices.Chunk(ids, escrow.MaxConfirmationsPerCall) {
 				if err := s.send(ctx, acquirer, batch); err != nil {
-					s.Log.Debug("confirmations of deliveries wait for an acquirer", "institution", acquirer, "error", err)
+					s.Log.Debug("cannot send delivery confirmations to an acquirer yet", "institution", acquirer, "error", err)
 					env.Pause(ctx, retryDelay)
 					return
 				}

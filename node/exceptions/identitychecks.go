@@ -35,7 +35,7 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
 	now := checks.Now().UnixMilli()
 	if _, _, err := checks.loadFile(now); err != nil {
-		checks.Log.Warn("cannot read the identity checks; the payers are asked for another one", "error", err)
+		checks.Log.Warn("cannot read the identity checks; payers will have to verify their identity again", "error", err)
 		if err := checks.file.rewrite(checks.snapshotParts(checks.set, now)); err != nil {
 			return nil, err
 		}
