@@ -12,7 +12,7 @@ import (
 // ownInstitution has the network's data about the institution that runs this node:
 //
 //   - stage.go: whether it is live, and what follows if it has left the network
-//   - ownauthor.go: its reporting id, if the configuration does not contain it
+//   - ownreporter.go: its reporting id, if the configuration does not contain it
 type ownInstitution struct {
 	*base
 	reporter risk.ID // from the configuration; zero if it is not there

@@ -76,7 +76,7 @@ var bugs = map[string]bug{
 		"case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):", "case false:",
 		"node", "TestDataIsUntrustedIfAPeerHasSeen"},
 	"a node that lost its data goes on under its old id": {"node/datacheck.go",
-		"return startPlan{number: next(anchored.Number), startEmpty: true, reason: \"the data is missing, and the anchor shows that there was some\"}, nil", "return startPlan{number: anchored.Number, startEmpty: true}, nil",
+		"return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: \"the data is missing, and the anchor shows that there was some\"}, nil", "return startPlan{number: inAnchor.Number, startEmpty: true}, nil",
 		"node", "TestDecideStart"},
 	"one node talks another out of its data": {"node/evidence.go",
 		"return ready, voters/2 + 1", "return ready, 1",

@@ -20,7 +20,7 @@ import (
 //
 // So when a node claims a different address than its record, we ask the node at the recorded
 // address which raft address it uses. Unless it confirms the new address, we reject raft messages
-// from the new address. See twice.go for clones that claim the same address.
+// from the new address. See cloneprocess.go for clones that claim the same address.
 
 // copies tracks nodes that may be running twice because they were cloned.
 type copies struct {
@@ -28,7 +28,7 @@ type copies struct {
 	addressChecks map[claimedAddress]*addressCheck
 	runningChecks int // address checks in progress
 
-	histories map[risk.ID]*processHistory // by node; see twice.go
+	histories map[risk.ID]*processHistory // by node; see cloneprocess.go
 	moments   atomic.Uint64               // logical clock; see nextMoment
 }
 
