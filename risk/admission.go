@@ -144,7 +144,7 @@ func (p *Advance) apply(s *step) error {
 	case inst.Stage == StageExited:
 		return refuse(Ended, "to", "the institution has left the network and cannot come back")
 	case inst.Stage == StageSuspended && p.To != StageExited:
-		err = s.validateReturn(p)
+		err = s.validateReinstatement(p)
 	case !slices.Contains(nextStages[inst.Stage], p.To):
 		return refuse(BadField, "to", "an institution that is %s cannot become %s; use %s", inst.Stage, p.To, joinStages(nextStages[inst.Stage]))
 	default:

@@ -68,13 +68,13 @@ func isDigits(text string) bool {
 	return text != ""
 }
 
-var errLargeAmount = bilingual.Errorf("过大，最多为 %d 个最小货币单位", "is too large; an amount has at most %d minor units", int64(math.MaxInt64))
+var errAmountTooLarge = bilingual.Errorf("过大，最多为 %d 个最小货币单位", "is too large; an amount has at most %d minor units", int64(math.MaxInt64))
 
 func appendDigits(n int64, digits string) (int64, error) {
 	for i := range len(digits) {
 		digit := int64(digits[i] - '0')
 		if n > (math.MaxInt64-digit)/10 {
-			return 0, errLargeAmount
+			return 0, errAmountTooLarge
 		}
 		n = 10*n + digit
 	}

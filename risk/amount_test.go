@@ -33,7 +33,7 @@ func TestParseAmountUsesTheDecimalsOfTheCurrency(t *testing.T) {
 	}
 }
 
-func TestParseAmountReadsFormattedAmounts(t *testing.T) {
+func TestParseAmountRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		currency := rapid.SampledFrom(Currencies.Words()).Draw(t, "currency")
 		decimals, known := Decimals(currency)

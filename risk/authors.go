@@ -15,7 +15,7 @@ type Authorship struct {
 func Authors() []Authorship {
 	var table []Authorship
 	for kind := KindAdmit; kind < commandKindCount; kind++ {
-		row := Authorship{Kind: kind, Roles: slices.Clone(kind.row().authors), Quorum: kind.row().quorum || kind == KindAdmit}
+		row := Authorship{Kind: kind, Roles: slices.Clone(kind.spec().authors), Quorum: kind.spec().quorum || kind == KindAdmit}
 		if kind == KindAdvance {
 			row.Quorum, row.To = true, thresholdStages()
 		}
@@ -50,7 +50,7 @@ func Stages() []StageRights {
 	for stage := StageApplied; stage <= StageExited; stage++ {
 		row := StageRights{Stage: stage, Ways: slices.Clone(nextStages[stage])}
 		for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
-			if stageAllows[stage](kind) && slices.Contains(kind.row().authors, RoleMember) {
+			if stageAllows[stage](kind) && slices.Contains(kind.spec().authors, RoleMember) {
 				row.May = append(row.May, kind)
 			}
 		}

@@ -19,8 +19,8 @@ type CaseMember struct {
 
 // Case links a listing to the other listings of its case.
 //
-// In the listing's record, the case follows the [MeasureCounts] counters, which are then written
-// even if they are all zero. The layout is:
+// In the listing's stored record, the case follows the [MeasureCounts] counters. If there is a
+// case, the counters are written even if they are all zero. The layout is:
 //
 //	u8 flags; flag 1 is Beside
 //	with flag 2, Says: u64 leaf | u16 item
@@ -29,20 +29,20 @@ type CaseMember struct {
 //	with flag 8, the listing's [Dispute]
 //	with flag 16, the listing's [VersionHistory]: u64 leaf | u8 count
 //
-// If the listing has no case, cause, dispute or version history, all of these bytes are omitted,
-// and the record is the same as under protocol 2.
+// If the listing has no case, cause, dispute or version history, all of these bytes are omitted.
+// The record is then the same as in protocol version 2.
 type Case struct {
 	// Members holds all listings of the case, including this listing. It is empty if there is no
 	// case.
 	Members []CaseMember
-	// Says identifies the report that speaks for this listing: a later report that revised the case
-	// but omitted this listing's identifier. The listing keeps its token and takes all other fields
-	// from the body of the later report. Says is zero if there was no such report.
+	// Says is set if a later report revised the case but omitted this listing's identifier. It is
+	// the ID of that report. The listing keeps its token and takes all other fields from the body
+	// of that report.
 	Says ItemID
-	// Beside is set if the reporter already had a current listing with the same [ListingKey] when
-	// this listing was created. For example, two merchants with the same owner are two cases, so
-	// the owner is listed twice. The second listing stands beside the first and is indexed under a
-	// separate key; see [ListingKey.Beside].
+	// Beside is set if this is a parallel listing: when it was created, the reporter already had a
+	// current listing with the same [ListingKey]. For example, two merchants with the same owner
+	// are two cases, so the owner is listed twice. A parallel listing is indexed under a separate
+	// key; see [ListingKey.Beside].
 	Beside bool
 }
 
@@ -178,8 +178,9 @@ func (l *Listing) copyShared(source *Listing) {
 // ForIdentifier returns a copy of b adapted to another listing of the same case. The token is taken from
 // target, which is the body of that listing.
 //
-// If target lists a person's name, the advice is capped at step_up, because many people share a
-// name. If only b lists a name, Category and Action are taken from target too.
+// If the identifier of target is a person's name, the advice is capped at [StepUp] (extra
+// authentication), because many people share a name. If the identifier of b is a name and that of
+// target is not, Category and Action are taken from target too.
 func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch
@@ -203,7 +204,8 @@ func (c *Case) ID() ListingID {
 	return oldest
 }
 
-// SameCase reports whether the reason is about this listing, or about another listing of its case.
+// SameCase reports whether r, a reason for a check's verdict, refers to the given listing or to
+// another listing of the same case.
 func (r *Reason) SameCase(listing ListingID) bool {
 	return r.Listing == listing || r.Case != nil && slices.ContainsFunc(r.Case.Members, func(m CaseMember) bool { return m.Listing == listing })
 }

@@ -69,7 +69,7 @@ func TestCaseCountsAsOneReport(t *testing.T) {
 		return r
 	}
 	if r := reputation(); r.Reported != 1 || r.Errors != 0 {
-		t.Errorf("got reputation %+v, want 1 report and no errors", r)
+		t.Errorf("got reputation %+v, want 1 report and no false reports", r)
 	}
 	second := network.publish(acquirer, 1, newCaseReports(network, func(r *report) { r.item.Expiry, r.item.SourceDate = foundingTime+30*day, foundingTime-day }, KindPhone, KindMerchant, KindPerson, KindCompany)...)
 	if got := outcomeStatuses(second); slices.Contains(got, Created) {
@@ -85,12 +85,12 @@ func TestCaseCountsAsOneReport(t *testing.T) {
 		}
 	}
 	if r := reputation(); r.Reported != 1 || r.Errors != 1 {
-		t.Errorf("got reputation %+v, want 1 report and 1 error", r)
+		t.Errorf("got reputation %+v, want 1 report and 1 false report", r)
 	}
 }
 
 // Reporting a case again with an identifier added or removed does not create a second case.
-func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
+func TestRepeatedReportUpdatesCaseIdentifiers(t *testing.T) {
 	sameDay := func(r *report) { r.item.SourceDate = foundingTime - 2*day }
 	nextDay := func(r *report) { r.item.SourceDate = foundingTime - day }
 	for _, c := range []struct {
@@ -123,7 +123,7 @@ func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 				case len(list) == 1:
 					currentKinds = append(currentKinds, kind)
 					if len(list[0].members()) != len(c.currentKinds) {
-						t.Errorf("the case of the %s has %d identifiers", kind, len(list[0].members()))
+						t.Errorf("%s listing: got a case of %d identifiers", kind, len(list[0].members()))
 					}
 				}
 			}
@@ -140,7 +140,7 @@ func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 
 // Two merchants with the same owner are two cases. If one case is lifted, the owner stays listed
 // through the other case.
-func TestCasesWithASharedIdentifierEndSeparately(t *testing.T) {
+func TestCasesWithSharedIdentifierEndSeparately(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchant := func(n uint64) []report {
 		shop, owner := reportOn(KindMerchant, n, foundingTime), reportOn(KindPerson, 1, foundingTime)
@@ -162,8 +162,9 @@ func TestCasesWithASharedIdentifierEndSeparately(t *testing.T) {
 	}
 }
 
-// Even if many merchants share an agency's phone, a check of that phone reads few listings.
-func TestSubjectOfManyCasesHasFewListings(t *testing.T) {
+// The number of listings of one identifier is capped, so that a check stays fast even if many
+// merchants share a phone number.
+func TestParallelListingsAreCapped(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchantReports := func(n uint64) []report {
 		merchant, phone := reportOn(KindMerchant, n, foundingTime), reportOn(KindPhone, 1, foundingTime)
@@ -235,7 +236,7 @@ func TestCaseIsRefusedAsAWhole(t *testing.T) {
 	for name, c := range map[string]struct {
 		reports []report
 		want    Refusal
-	}{"an identifier twice": {duplicate, BadField}, "too many identifiers": {largeCase, TooMany}, "a further identifier without a first one": {withoutFirst, BadField}} {
+	}{"an identifier twice": {duplicate, BadField}, "too many identifiers": {largeCase, TooMany}, "ItemAddIdentifier as the first item": {withoutFirst, BadField}} {
 		for _, o := range network.publish(acquirer, 1, c.reports...).Outcomes {
 			if o.Status != Refused || o.Refusal != c.want {
 				t.Errorf("%s: %+v", name, o)
@@ -257,7 +258,7 @@ func TestOlderProtocolsRefuseCases(t *testing.T) {
 		items, bodies = append(items, item), append(bodies, body)
 	}
 	if res := network.mustRefuse(network.command(acquirer, 1, &Listings{}, items...), bodies, Malformed); res.Leaf {
-		t.Error("the refused command left a leaf, which older nodes would not have")
+		t.Error("the refused command was added to the ledger; older nodes would not add it")
 	}
 }
 

@@ -1,17 +1,20 @@
 package risk
 
-// A command that lifts, suspends or resumes listings, or ends protections, includes a free-text
-// reason. That text is called the cause. The network stores one cause per command, taken from the
-// first accepted item that has a reason. All listings changed by the command refer to that cause.
+// A listing is an entry in the shared blacklist. A command that ends, suspends or resumes listings
+// includes a free-text reason, called the cause. So does a command that ends the protection of a
+// subject against listing. One cause is stored per command, taken from the first accepted item that
+// has a reason. All listings changed by the command refer to that cause.
 
 // firstProtocolWithCauses is the first protocol that stores causes.
 const firstProtocolWithCauses = 3
 
-// Cause is the record that tracks a stored reason. It is also used for the encrypted texts of
-// complaints. A cause is kept at least as long as the listings that refer to it, unless [Erase]
-// destroys it. The byte layout of the record's key and value is:
+// Cause is the record that tracks a stored reason. The text is stored separately, and Commitment is
+// its hash. Such records also track the encrypted texts of complaints. A cause is kept at least as
+// long as the listings that refer to it, unless [Erase] destroys it. The record's key and value
+// are:
 //
-//	key C u64 leaf u16 item | commitment 32 | i64 until
+//	key:   'C' | u64 leaf | u16 item
+//	value: commitment 32 | i64 until
 type Cause struct {
 	ID         ItemID
 	Commitment Hash
@@ -32,8 +35,8 @@ func ReadCause(key, value []byte) (*Cause, error) {
 	return c, readRecord(value, c.read)
 }
 
-// applyWithCause calls apply for an item whose body contains a reason. If apply changes a listing,
-// apply must call [step.keepCauseUntil].
+// applyWithCause calls apply for an item whose body contains a reason. The apply function must call
+// [step.keepCauseUntil] if it changes a listing.
 func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item, Body) (Outcome, error)) (Outcome, error) {
 	if s.net.Protocol < firstProtocolWithCauses {
 		return apply(item, body)
@@ -41,9 +44,9 @@ func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item
 	if s.cause.Until == 0 { // no earlier item was accepted, so this one provides the cause
 		s.cause = Cause{ID: id, Commitment: item.Commitment}
 	}
-	s.statesCause = true
+	s.itemHasCause = true
 	out, err := apply(item, body)
-	s.statesCause = false
+	s.itemHasCause = false
 	return out, err
 }
 
@@ -52,7 +55,7 @@ func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item
 // it only once the item is certain to be accepted, because the first accepted item provides the
 // cause.
 func (s *step) keepCauseUntil(until int64) ItemID {
-	if !s.statesCause {
+	if !s.itemHasCause {
 		return ItemID{}
 	}
 	s.cause.Until = max(s.cause.Until, until)

@@ -20,7 +20,7 @@ func (network *testNetwork) causeText(l *Listing) string {
 	return string(body.Data)
 }
 
-func TestReasonOfACommandIsKept(t *testing.T) {
+func TestCauseIsStoredAndExpires(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
 	network.publish(acquirer, 1, reportOn(KindIP, 1, network.now), reportOn(KindIP, 2, network.now))
@@ -39,7 +39,7 @@ func TestReasonOfACommandIsKept(t *testing.T) {
 	}
 	changeListings(ItemSuspend, "looked at", ListingID{Leaf: 99}, firstID, secondID) // the first item is refused
 	if a, b := network.listing(firstID), network.listing(secondID); network.causeText(a) != "looked at" || a.Cause != b.Cause || network.state.count(TableCauses) != 1 {
-		t.Fatalf("%q and %q, %d texts", network.causeText(a), network.causeText(b), network.state.count(TableCauses))
+		t.Fatalf("got causes %q and %q in %d records, want one shared cause", network.causeText(a), network.causeText(b), network.state.count(TableCauses))
 	}
 	changeListings(ItemResume, "cleared", firstID)
 	if reason := network.causeText(network.listing(firstID)) + ", " + network.causeText(network.listing(secondID)); reason != "cleared, looked at" {
@@ -58,7 +58,7 @@ func TestReasonOfACommandIsKept(t *testing.T) {
 	}
 }
 
-func TestOlderProtocolsKeepNoReason(t *testing.T) {
+func TestOlderProtocolsStoreNoCause(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(2)
 	network.publish(acquirer, 1, reportOn(KindIP, 1, network.now))

@@ -2,27 +2,31 @@ package risk
 
 import "time"
 
-// From protocol 6 on, a listing is cleared if it is lifted as an error or ended by a complaint.
-// Clearing has two phases. The listing's text, meaning everything in its body but the hashed
-// identifier (the token), is destroyed at once. The token is destroyed after [TokenDays].
+// From protocol 6 on, a listing (a blacklist entry) is cleared if it is lifted as a false report or
+// ended by a complaint. Clearing has two phases. First the listing's text is destroyed. The text is
+// everything in the body except the token, which is the hashed identifier. After [TokenDays], the
+// token is destroyed too.
 //
-// Three values remain, so that the network can recognise an import that repeats the mistake. They
-// are called the remains. The first is the mark, a hash of the token, the reporter and the source.
-// The second is four bytes of the hash of the reporter's reference. The third is the day of the
-// last fraud. In the listing's record, the remains take the place of the body's hash (the
-// commitment), with this byte layout:
+// Three values, called the remains, are kept so that a repetition of the false report can be
+// recognised:
+//
+//   - the mark, which is a hash of the token, the reporter and the source
+//   - four bytes of the hash of the reporter's reference number
+//   - the day of the last fraud
+//
+// In the listing's record, the remains replace the body's hash (the commitment). The layout is:
 //
 //	mark 16 | reference 4 | u16 day | u8 phase | zeros 9
 //
-// The remains are also written to the command's outcome in the ledger, because anyone who replays
-// the ledger later may lack the body from which they are computed.
+// The remains are also written to the command's outcome in the ledger, because a later replay of
+// the ledger cannot compute them from the destroyed body.
 //
-// An [Undo] destroys the text too. But the reporter may send an undone report again, so no remains
-// are needed, and the whole record is removed after [TokenDays]. If the undo flags the report as
-// abuse, the record stays.
+// An [Undo] also destroys the text. The reporter may send an undone report again, so no remains are
+// needed, and the whole record is removed after [TokenDays]. If the undo flags the report as abuse,
+// the record stays.
 const (
-	// TokenDays is the time, in days, after which the token of a listing that was lifted as an
-	// error is destroyed. Until then, the listing can still be looked up.
+	// TokenDays is the number of days for which a cleared listing keeps its token. Until the token
+	// is destroyed, the listing can still be looked up.
 	TokenDays = 30
 
 	remainsBytes = 16 + 4 + 2 // mark, reference and day
@@ -74,9 +78,9 @@ func (l *Listing) clearedPhase() uint8 {
 	return c[remainsBytes]
 }
 
-// lacksEvidenceOf reports whether body contains evidence that the cleared listing l lacked. New
+// isNewEvidence reports whether body contains evidence that the cleared listing l lacked. New
 // evidence is a different reference or a later day of fraud.
-func (l *Listing) lacksEvidenceOf(body *ListingBody) bool {
+func (l *Listing) isNewEvidence(body *ListingBody) bool {
 	c := &l.Item.Commitment
 	return body.Reference != "" && string(referenceHash(body.Reference)) != string(c[16:20]) || fraudDay(body) > uint16(c[20])<<8|uint16(c[21])
 }
@@ -131,9 +135,9 @@ func (s *step) destroyCaseText(id ListingID) (allRemains string, err error) {
 	return allRemains, nil
 }
 
-// destroyText destroys the text of one listing and returns its remains. A replay that lacks the
-// body copies the remains from the recorded outcome. The outcome has remains for each listing of
-// the case, and position is the index of l among them.
+// destroyText reduces the body of one listing to its token, and returns the listing's remains. In a
+// replay the body may be missing, so the remains are copied from the recorded outcome. That outcome
+// has remains for each listing of the case, and position is the index of l among them.
 func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remainsBytes]byte, err error) {
 	body, err := s.Body(l.Rev)
 	if err != nil {
@@ -174,8 +178,8 @@ func (s *step) destroyToken(l *Listing, raw []byte) error {
 }
 
 // replaceBodyWithBare replaces the body of a listing, or removes it if body is nil. The new body is
-// stored under an item number of at least MaxItems. No command has such an item, so the body cannot
-// be mistaken for signed content.
+// stored under an item number of at least MaxItems. Real items have lower numbers, so the body
+// cannot be mistaken for part of a signed command.
 func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
 	if err := s.unlink(l); err != nil {
 		return err
@@ -197,21 +201,21 @@ func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body
 	return s.Link(l.indexKey(token), l.ID)
 }
 
-// refuseRepeatedMistake refuses a report if its author was wrong about the same subject before and
-// the earlier token has been destroyed. It finds the earlier listing by its mark. See
+// refuseRepeatedFalseReport refuses a report that repeats a false report by the same author, even
+// though the earlier listing's token has been destroyed. It finds that listing by its mark. See
 // [step.refuseRepeated].
-func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) error {
+func (s *step) refuseRepeatedFalseReport(key ListingKey, item *Item, body Body) error {
 	if s.net.Protocol < firstProtocolWithComplaints {
 		return nil
 	}
-	if s.authorHasErrors == nil { // most reporters have no errors, so this saves a lookup
+	if s.authorHasFalseReports == nil { // most reporters have none, which saves a lookup
 		r, err := LoadReputation(s, s.cmd.Author)
 		if err != nil {
 			return err
 		}
-		s.authorHasErrors = new(r.Errors > 0)
+		s.authorHasFalseReports = new(r.Errors > 0)
 	}
-	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link is not counted in Errors, so links always need the lookup
+	if !*s.authorHasFalseReports && item.Origin.Kind != OriginLink { // Errors does not count false links
 		return nil
 	}
 	key.Token = computeMark(key.Token, key.Reporter, item.Origin)

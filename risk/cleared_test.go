@@ -16,7 +16,7 @@ func (network *testNetwork) storedBody(id ListingID) *ListingBody {
 	return content
 }
 
-func TestTokenOfAWrongListingIsDestroyed(t *testing.T) {
+func TestFalseReportLosesItsToken(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	r.body.Note = "seen at the counter"
 	network.publish(acquirer, 1, r)
@@ -53,7 +53,7 @@ func TestTokenOfAWrongListingIsDestroyed(t *testing.T) {
 	}
 	for leaf, h := range network.log {
 		if strings.Contains(string(h.leaf.Encode()), string(r.body.Token[:])) {
-			t.Errorf("leaf %d has the token", leaf)
+			t.Errorf("ledger entry %d contains the token", leaf)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestHubCanEraseListingsAndComplaints(t *testing.T) {
 	}
 }
 
-func TestTextsOfAComplaintAreDestroyedAfter30Days(t *testing.T) {
+func TestComplaintTextsAreDestroyedAfter30Days(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	textID := network.complaint("one").Steps[0].Words

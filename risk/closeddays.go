@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// DayCommitment is the salted hash of an institution's payment totals for one day. The institution
-// closes the day by publishing this hash. The totals stay private, but a later change to them can
-// be detected. The hub and the auditors receive the totals encrypted.
+// DayCommitment is the salted hash of an institution's payment totals for one day. Publishing this
+// hash is called closing the day. The totals stay private, but a later change to them can be
+// detected. The network's operator (the hub) and the auditors receive the totals encrypted.
 type DayCommitment struct {
 	Day     uint32 // such as 20261203
 	Version uint16 // 1 at first, and higher for each correction
@@ -29,8 +29,8 @@ const (
 )
 
 const (
-	// FirstProtocolWithWalletNames is the first protocol in which a day's totals include the names
-	// of foreign wallets. That changes the hashed text, so older programs cannot verify the hash.
+	// FirstProtocolWithWalletNames is the first protocol version in which a day's totals include
+	// the names of foreign wallets. Older programs cannot verify the hash of such totals.
 	FirstProtocolWithWalletNames = 8
 	// FirstProtocolWithEarlierTotals is the first protocol in which the hub can close
 	// EarlierTotalsDay.
@@ -61,14 +61,15 @@ func (p *CloseDays) read(r *reader) {
 	}
 }
 
-// ClosedDay is an institution's newest [DayCommitment] for one day. It is unrelated to the closed
-// periods in [Holidays]. The byte layout of the record's key and value is:
+// ClosedDay is the stored record of an institution's newest [DayCommitment] for one day. Its byte
+// layout is:
 //
-//	key M reporter 16 | u32 day | u16 version | hash 32 | i64 at
+//	key:   'M' | reporter 16 | u32 day
+//	value: u16 version | hash 32 | i64 at
 type ClosedDay struct {
 	Reporter ID
 	DayCommitment
-	At int64
+	At int64 // when it was published, in Unix milliseconds
 }
 
 func (d *ClosedDay) key() []byte { return putU32(keyOf(tableClosedDay, d.Reporter[:]), d.Day) }

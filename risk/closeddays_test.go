@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCorrectionOfAClosedDayNeedsAHigherVersion(t *testing.T) {
+func TestCloseDays(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
 	dayNumber := func(days int) uint32 {
@@ -49,7 +49,7 @@ func TestCorrectionOfAClosedDayNeedsAHigherVersion(t *testing.T) {
 
 // Protocol 7 nodes refuse EarlierTotalsDay as an invalid date. Newer nodes must do the same until
 // the protocol is raised.
-func TestOnlyTheHubEntersEarlierTotalsFromProtocol8On(t *testing.T) {
+func TestEarlierTotalsNeedHubAndProtocol8(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		protocol uint32

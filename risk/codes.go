@@ -34,7 +34,8 @@ func RiskTypeOf(code uint16) (CodeName, bool) {
 }
 
 // IsSecretRisk reports whether the law forbids telling a subject that it is listed with this risk
-// type (反洗钱法: 对依法报告可疑交易的信息保密).
+// type. China's Anti-Money Laundering Law (反洗钱法) keeps reports of suspicious transactions
+// confidential.
 func IsSecretRisk(code uint32) bool { return code == 29 || code == 41 }
 
 // ChannelName is one of the PCAC's source channels (信息来源渠道). A channel is the kind of organisation

@@ -96,7 +96,7 @@ func DecodeCommand(header []byte) (*Command, error) {
 // readParams reads the fields of a command. Calling read() through the interface allocates a reader on the
 // heap. Most commands are listings, which have no fields, so they skip the call.
 func readParams(r *reader, kind CommandKind) Params {
-	row := kind.row()
+	row := kind.spec()
 	if row.params == nil {
 		r.fail("is of kind %d, which this protocol does not know", kind)
 		return nil
@@ -144,7 +144,7 @@ func (c *Command) validate() error {
 			}
 		}
 	}
-	want := c.Params.Kind().row().firstItem
+	want := c.Params.Kind().spec().firstItem
 	for i := range c.Items {
 		if itemOperations[c.Items[i].Op].comesWith != want {
 			return refuse(Malformed, fmt.Sprintf("items[%d]", i), "a %s command cannot carry this item", c.Params.Kind())

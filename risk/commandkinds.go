@@ -10,7 +10,7 @@ type CommandKind uint8
 
 // The kinds of commands.
 const (
-	KindFoundNetwork  CommandKind = 1  // found a network; the first leaf of its ledger
+	KindFoundNetwork  CommandKind = 1  // create a network; the first entry of its ledger
 	KindAdmit         CommandKind = 2  // admit an institution under a pseudonymous reporting id
 	KindAddKey        CommandKind = 3  // add a key of an institution
 	KindRetireKey     CommandKind = 4  // retire a key of an institution
@@ -20,17 +20,17 @@ const (
 	KindPublishRules  CommandKind = 8  // publish a rule set, without activating it
 	KindActivateRules CommandKind = 9  // activate a published rule set
 	KindRollbackRules CommandKind = 10 // go back to the previous rule set
-	KindOpenEpoch     CommandKind = 11 // start to use a new token key
-	KindCloseEpoch    CommandKind = 12 // stop using an old token key
-	KindRaiseProtocol CommandKind = 13
-	KindResetTime     CommandKind = 14 // set the network's time, with a quorum of hub keys
+	KindOpenEpoch     CommandKind = 11 // start using a new key for hashing identifiers
+	KindCloseEpoch    CommandKind = 12 // stop using an old key for hashing identifiers
+	KindRaiseProtocol CommandKind = 13 // upgrade the network to a newer protocol version
+	KindResetTime     CommandKind = 14 // set the network's time
 
 	// From protocol 2 on:
 	KindRecordApplication CommandKind = 15 // record the application of an institution
 	KindAdvance           CommandKind = 16 // change the admission stage of an institution
 	KindRevokeCertificate CommandKind = 17 // revoke a TLS certificate
-	KindSetPolicy         CommandKind = 18 // set how reports are weighed
-	KindSetMaxLifetimes   CommandKind = 19 // set the maximum lifetime of listings per code
+	KindSetPolicy         CommandKind = 18 // set how much weight reports carry
+	KindSetMaxLifetimes   CommandKind = 19 // set the maximum lifetime of listings per risk code
 	KindFeedback          CommandKind = 20 // report measures taken because of listings
 	KindProtect           CommandKind = 21 // shield subjects from reports, or stop doing so
 
@@ -38,7 +38,7 @@ const (
 	KindSetInstitutionCodes CommandKind = 22 // change the directory of institution codes
 
 	// From protocol 4 on:
-	KindReplaceHubKeys CommandKind = 23 // replace lost hub keys, if the voters agree
+	KindReplaceHubKeys CommandKind = 23 // replace lost hub keys, if the voting nodes agree
 
 	// From protocol 5 on:
 	KindRestoreRules CommandKind = 24 // activate any rule set that was active before
@@ -47,7 +47,7 @@ const (
 	// From protocol 6 on:
 	KindComplain         CommandKind = 26 // open complaints about listings
 	KindAnswerComplaints CommandKind = 27 // act on complaints; see [ComplaintAct]
-	KindSetHolidays      CommandKind = 28 // set the periods in which no deadline runs
+	KindSetHolidays      CommandKind = 28 // set the holidays, which do not count towards deadlines
 	KindSetSealingKey    CommandKind = 29 // set an institution's public encryption key
 	KindErase            CommandKind = 30 // destroy the content of listings and complaints
 	KindFindings         CommandKind = 31 // report an institution's findings about listings
@@ -59,25 +59,26 @@ const (
 
 	// From protocol 8 on:
 	KindUndo           CommandKind = 35 // revert a reporter's changes to listings
-	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or set its stop limit
-	KindRollbackPolicy CommandKind = 37 // go back to the previous policy
+	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or set its automatic stop
+	KindRollbackPolicy CommandKind = 37 // go back to the previous policy for weighing reports
 	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
-	KindExtend         CommandKind = 39 // report listings again with new dates
+	KindExtend         CommandKind = 39 // extend listings without changing their content
 )
 
 const commandKindCount = CommandKind(len(commands))
 
-// commandRow describes a kind of command. The command's fields, encoding and effect are defined by
+// commandSpec describes a kind of command. The command's fields, encoding and effect are defined by
 // its [Params] type.
-type commandRow struct {
+type commandSpec struct {
 	name     string
 	purpose  string // for messages, such as "activate rule sets"
 	chinese  string // the purpose in Chinese
 	params   func() Params
 	protocol uint32            // the protocol that introduced the command
 	authors  []InstitutionRole // roles that may send it; see also [step.authorize]
-	// quorum is true if the command always needs signatures from several hub keys. The required
-	// number was set when the network was founded. See also [step.needsQuorum].
+	// quorum is true if the command always needs signatures from several keys of the hub, the
+	// network's operator. The required number was set when the network was created. See also
+	// [step.needsQuorum].
 	quorum    bool
 	firstItem ItemOp // operation of the first item; zero if the command has no items
 }
@@ -88,10 +89,10 @@ var (
 	allRoles      = []InstitutionRole{RoleHub, RoleMember, RoleAuditor}
 )
 
-// commands is indexed by kind. KindFoundNetwork has no authors, because no roles exist before the network
-// is founded. KindPermits needs only one hub key, because a permission is easy to revoke and moves
+// commands is indexed by kind. KindFoundNetwork has no authors, because no roles exist before the
+// network is created. KindPermits needs no quorum, because a permission is easy to revoke and moves
 // no money by itself.
-var commands = [...]commandRow{
+var commands = [...]commandSpec{
 	KindFoundNetwork:  {name: "found", purpose: "found the network", chinese: "创建网络", params: newParams[FoundNetwork], protocol: 1},
 	KindAdmit:         {name: "admit", purpose: "admit institutions", chinese: "接入机构", params: newParams[Admit], protocol: 1, authors: hubOnly},
 	KindAddKey:        {name: "add_key", purpose: "add keys", chinese: "登记密钥", params: newParams[AddKey], protocol: 1, authors: allRoles},
@@ -150,9 +151,8 @@ func newParams[T any, P interface {
 	return P(new(T))
 }
 
-// row returns the row of a kind in commands. The row is empty if this program does not know the
-// kind.
-func (k CommandKind) row() *commandRow {
+// spec returns the kind's entry in commands. The entry is empty if the kind is unknown.
+func (k CommandKind) spec() *commandSpec {
 	if k >= commandKindCount {
 		k = 0
 	}
@@ -160,32 +160,32 @@ func (k CommandKind) row() *commandRow {
 }
 
 func (k CommandKind) String() string {
-	if name := k.row().name; name != "" {
+	if name := k.spec().name; name != "" {
 		return name
 	}
 	return fmt.Sprintf("command(%d)", uint8(k))
 }
 
 // Protocol returns the protocol that introduced this kind of command, or 0 if the kind is unknown.
-func (k CommandKind) Protocol() uint32 { return k.row().protocol }
+func (k CommandKind) Protocol() uint32 { return k.spec().protocol }
 
 // Description describes the command's purpose for messages, such as "activate rule sets".
 func (k CommandKind) Description() string {
-	if purpose := k.row().purpose; purpose != "" {
+	if purpose := k.spec().purpose; purpose != "" {
 		return purpose
 	}
 	return "send a " + k.String() + " command"
 }
 
 // DescriptionInChinese returns Description in Chinese, such as 启用规则集.
-func (k CommandKind) DescriptionInChinese() string { return k.row().chinese }
+func (k CommandKind) DescriptionInChinese() string { return k.spec().chinese }
 
-// roleRefusal returns the error text for an author whose role may not send the command. The text
+// roleErrorText returns the error text for an author whose role may not send the command. The text
 // lists the permitted roles.
-func (k CommandKind) roleRefusal() string {
+func (k CommandKind) roleErrorText() string {
 	plural := [...]string{RoleHub: "the hub", RoleMember: "members", RoleAuditor: "auditors"}
 	var roles []string
-	for _, role := range k.row().authors {
+	for _, role := range k.spec().authors {
 		roles = append(roles, plural[role])
 	}
 	return fmt.Sprintf("only %s may %s", strings.Join(roles, " and "), k.Description())

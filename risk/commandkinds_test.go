@@ -3,20 +3,20 @@ package risk
 import "testing"
 
 func commandNames() (names []string) {
-	for _, row := range commands {
-		names = append(names, row.name)
+	for _, spec := range commands {
+		names = append(names, spec.name)
 	}
 	return names
 }
 
-func TestEachCommandKindHasACompleteRow(t *testing.T) {
+func TestCommandSpecsAreComplete(t *testing.T) {
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
-		row := kind.row()
-		if row.name == "" || row.purpose == "" || row.chinese == "" || row.protocol == 0 || len(row.authors) == 0 != (kind == KindFoundNetwork) {
-			t.Errorf("the row of command %d lacks a field: %+v", kind, row)
+		spec := kind.spec()
+		if spec.name == "" || spec.purpose == "" || spec.chinese == "" || spec.protocol == 0 || len(spec.authors) == 0 != (kind == KindFoundNetwork) {
+			t.Errorf("the spec of command %d has an empty field: %+v", kind, spec)
 		}
-		if row.params == nil || row.params().Kind() != kind {
-			t.Errorf("the row of %s has no params, or params of another kind", kind)
+		if spec.params == nil || spec.params().Kind() != kind {
+			t.Errorf("the spec of %s has no params, or params of another kind", kind)
 		}
 	}
 }

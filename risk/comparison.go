@@ -1,8 +1,8 @@
 package risk
 
-// Comparison is a query that finds out which reports merely repeat an existing listing. The
-// reporter can then send a much smaller [Extend] instead of those reports. A Comparison is not
-// replicated: a single node answers it from local state. Its byte layout is:
+// Comparison is a query that finds out which reports merely repeat an existing blacklist entry (a
+// listing). The reporter can then send a much smaller [Extend] command instead of those reports. A
+// Comparison is not replicated: a single node answers it from local state. Its byte layout is:
 //
 //	reporter 16 | u16 n { item | u32 length | data of the body }
 type Comparison struct {
@@ -15,13 +15,13 @@ type Comparison struct {
 // Match is a report that has exactly the same content and identifiers as an existing listing or
 // group of listings (a [Case]).
 type Match struct {
-	Index   int       // of the report's first item
+	Index   int       // index in Items of the report's first item
 	Listing ListingID // the listing of that item
 	Extends bool      // the report's dates would extend the listing
 }
 
-// Compared is the result of a [Comparison]. Size and Time are the ledger size and network time of
-// the compared state; see [Extend].
+// Compared is the result of a [Comparison]. Size and Time identify the state that was compared, by
+// the number of ledger entries and the network's time. They are passed on to [Extend].
 type Compared struct {
 	Size    uint64
 	Time    int64
@@ -56,9 +56,9 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 	return c, nil
 }
 
-// Run compares the reports with st at time now, without changing st. The size parameter is the size
-// of the ledger. Run finds listings the way a [Listings] command does, except that earlier reports
-// do not affect later ones. A report that the network would refuse has no match.
+// Run compares the reports with st at time now, without changing st. size is the number of ledger
+// entries. Run matches reports to listings as a [Listings] command does, except that earlier
+// reports do not affect later ones. A report that the network would refuse has no match.
 func (c *Comparison) Run(st State, size uint64, now int64) (Compared, error) {
 	s := &step{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
 	if err := s.loadTime(now); err != nil || s.net == nil {

@@ -2,13 +2,13 @@ package risk
 
 import "slices"
 
-// A complaint is an objection to a listing and to the other listings of its case. The institution
-// that opens it is the filer. The listing's reporter must answer. If the reporter insists on the
-// listing, the hub decides.
+// A complaint is an objection to a listing (a blacklist entry) and to the other listings from the
+// same report. The institution that opens it is the filer. The listing's reporter must answer. If
+// the reporter insists on the listing, the network's operator (the hub) decides.
 //
-// If the reporter or the hub misses a deadline, the listing's advice becomes milder. No timer is
-// involved. Instead, the deadlines are saved in the listing's record whenever the complaint
-// changes, and payment checks compare them with the current time; see [Dispute].
+// If the reporter or the hub misses a deadline, the action that the listing advises becomes milder.
+// No timer is involved. Instead, the deadlines are saved in the listing's record, and payment
+// checks compare them with the current time; see [Dispute].
 
 // firstProtocolWithComplaints is the first protocol that has complaints.
 const firstProtocolWithComplaints = 6
@@ -19,15 +19,15 @@ const (
 	// AnswerDays is how long the reporter has to answer.
 	AnswerDays = 7
 	// LateDays is the time from a missed answer deadline to the end of the listing. During this
-	// time, the listing's advice is capped at step_up.
+	// time, the listing advises at most [StepUp], that is, extra authentication.
 	LateDays = 14
 	// PapersDays is how long the filer has to send supporting documents ("papers"). The reporter's
 	// deadline is postponed by the same time.
 	PapersDays = 7
 	// DecisionDays is how long the hub has to decide.
 	DecisionDays = 14
-	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing's
-	// advice is capped at step_up.
+	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing
+	// advises at most [StepUp].
 	HubLateDays = 30
 	// RepeatComplaintDays is the waiting period after a complaint ends. During this period, a new
 	// complaint about the same listing is refused, unless the listing was revised.
@@ -93,12 +93,12 @@ const (
 	Open       ComplaintState = 1  // the reporter has to answer
 	MorePapers ComplaintState = 2  // the reporter waits for papers
 	Confirmed  ComplaintState = 3  // the reporter insists on the listing; the hub decides
-	Referred   ComplaintState = 4  // the reporter is not a live member; the hub decides
+	Referred   ComplaintState = 4  // the reporter is not allowed to answer; the hub decides
 	Conceded   ComplaintState = 5  // the reporter agrees that the listing is wrong
 	Upheld     ComplaintState = 6  // the hub keeps the listing
-	Milder     ComplaintState = 7  // the advice is reduced, or the subject is a victim
+	Milder     ComplaintState = 7  // the hub reduced the advice or ruled the subject a victim
 	Overturned ComplaintState = 8  // the hub has ended the listing
-	Cancelled  ComplaintState = 9  // by the institution that opened the complaint
+	Cancelled  ComplaintState = 9  // the filer withdrew the complaint
 	Lapsed     ComplaintState = 10 // nobody answered in time, so the listing ended
 	Void       ComplaintState = 11 // the listing ended for an unrelated reason
 )
@@ -134,13 +134,13 @@ func (s ComplaintState) WaitsFor() string {
 	}
 }
 
-// Complaint is the record of a complaint. Its texts are sealed, that is, encrypted for the
-// institutions that may read them. Each text is tracked by a separate [Cause] record, keyed by the
-// id of the item that carried the text. The byte layout of the record's key and value is:
+// Complaint is the stored record of a complaint. Its texts are sealed, that is, encrypted for the
+// institutions that may read them. They are stored separately; see [Cause]. The byte layout is:
 //
-//	key K complaint 16 | u64 leaf u16 item of the listing | reporter 16 | filer 16 |
-//	u8 ground | u8 state | u8 basis | i64 by | i64 ends | i64 papers | i64 next |
-//	u16 revisions | u8 steps { u64 leaf | u16 item of its text | u8 act | i64 at }
+//	key:   'K' | complaint 16
+//	value: u64 leaf | u16 item (of the listing) | reporter 16 | filer 16 |
+//	       u8 ground | u8 state | u8 basis | i64 by | i64 ends | i64 papers | i64 next |
+//	       u16 revisions | u8 steps { u64 leaf | u16 item (of the text) | u8 act | i64 at }
 type Complaint struct {
 	ID       ID // computed from the receipt; see [ComplaintID]
 	Listing  ListingID
@@ -159,8 +159,8 @@ type Complaint struct {
 
 // ComplaintStep is one event in a complaint's history. The first step is the filing.
 type ComplaintStep struct {
-	Words ItemID       // the item that carries the sealed text
-	Act   ComplaintAct // zero for the filing, and for an end without an answer
+	Words ItemID       // the command item that carries the sealed text
+	Act   ComplaintAct // zero for the filing, or if the complaint ended unanswered
 	At    int64
 }
 
@@ -174,8 +174,8 @@ func (c *Complaint) Since() int64 {
 	return 0 // unreachable: the filing is always a step
 }
 
-// Due returns the deadline that is running at time t, for the party named by
-// [ComplaintState.WaitsFor]. It returns zero if the complaint is closed by then.
+// Due returns the deadline of the party that must act at time t; see [ComplaintState.WaitsFor]. It
+// returns zero if the complaint is closed by then.
 func (c *Complaint) Due(t int64) int64 {
 	switch state := c.StateAt(t); {
 	case state.Closed():
@@ -257,9 +257,10 @@ func LoadComplaint(st State, id ID) (*Complaint, error) {
 }
 
 // OpenComplaintCount counts the open complaints that an institution has filed. The hub's complaints
-// are not counted. The byte layout of the record's key and value is:
+// are not counted. The byte layout is:
 //
-//	key Q reporter 16 | u16 open
+//	key:   'Q' | filer 16
+//	value: u16 open
 type OpenComplaintCount struct {
 	Filer ID
 	Open  uint16
@@ -338,7 +339,7 @@ type ComplaintAnswer struct {
 	Complaint ID
 	Act       ComplaintAct
 	Basis     Basis  // only for [Confirm]
-	AtMost    Advice // only for [Amend]: cap on the advice; zero rules the subject a victim
+	AtMost    Advice // for [Amend]: the strongest advice allowed, or zero for a victim
 }
 
 // AnswerComplaints acts on complaints. The command's item i carries the sealed text of Answers[i].
@@ -371,10 +372,10 @@ func (p *AnswerComplaints) read(r *reader) {
 // and To are Unix milliseconds, and To is exclusive.
 type ClosedPeriod struct{ From, To int64 }
 
-// Holidays lists the closed periods in chronological order. The hub sets them. The byte layout of
-// the record's key and value is:
+// Holidays lists the closed periods in chronological order. The hub sets them. The byte layout is:
 //
-//	key D | u8 n { i64 from | i64 to }
+//	key:   'D'
+//	value: u8 n { i64 from | i64 to }
 type Holidays struct{ Periods []ClosedPeriod }
 
 // SetHolidays replaces the list of closed periods. Deadlines that were computed earlier do not
@@ -449,14 +450,14 @@ func (p *SetHolidays) apply(s *step) error {
 			return refuse(BadField, "periods", "periods must be in order, with at least %d days between them", ClosedApartMillis/dayMillis)
 		}
 	}
-	days := &Holidays{}
-	raw, err := s.load(days.key(), days.read)
+	holidays := &Holidays{}
+	raw, err := s.load(holidays.key(), holidays.read)
 	if err != nil {
 		return err
 	}
-	if slices.Equal(days.Periods, p.Periods) {
+	if slices.Equal(holidays.Periods, p.Periods) {
 		return refuse(NothingToDo, "periods", "these periods are set already")
 	}
-	days.Periods = p.Periods
-	return s.save(raw, days)
+	holidays.Periods = p.Periods
+	return s.save(raw, holidays)
 }

@@ -53,7 +53,8 @@ func (network *testNetwork) complaint(name string) *Complaint {
 	return c
 }
 
-// newNetworkWithListing returns a network of the newest protocol with a listing of the acquirer.
+// newNetworkWithListing returns a network at the newest protocol version, in which the acquirer has
+// reported one phone number.
 func newNetworkWithListing(t rapid.TB) (*testNetwork, ListingID, report) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
@@ -63,7 +64,7 @@ func newNetworkWithListing(t rapid.TB) (*testNetwork, ListingID, report) {
 	return network, ListingID{Leaf: uint64(len(network.log) - 1)}, r
 }
 
-func (network *testNetwork) countErrors(reporter actor) uint64 {
+func (network *testNetwork) countFalseReports(reporter actor) uint64 {
 	r, err := LoadReputation(network.state, reporter.id)
 	if err != nil {
 		network.t.Fatal(err)
@@ -75,8 +76,8 @@ func (network *testNetwork) countErrors(reporter actor) uint64 {
 // refused.
 var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "hub": hub, "auditor": auditor}
 
-// tryShare has role share the texts of a complaint, and verifies that the complaint's state does
-// not change. The prepare function first moves the complaint into the given state.
+// tryShare sends a Share action as the given role, and verifies that the complaint's state does not
+// change. The prepare function first moves the complaint into the given state.
 func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
 	t.Helper()
 	network, id, _ := newNetworkWithListing(t)
@@ -94,7 +95,7 @@ func tryShare(t *testing.T, state ComplaintState, role string, prepare func(netw
 
 // This test tries every action by every party in every state. Each string in nextStates lists the
 // resulting states, in the order of acts. A "-" means that the action must be refused.
-func TestComplaintActsInEachStateByEachRole(t *testing.T) {
+func TestComplaintTransitions(t *testing.T) {
 	acts := []ComplaintAct{Concede, Confirm, AskPapers, SendPapers, Cancel, Uphold, Amend, Overturn}
 	runSteps := func(network *testNetwork, steps ...func()) {
 		for _, step := range steps {
@@ -163,18 +164,18 @@ func TestComplaintActsInEachStateByEachRole(t *testing.T) {
 
 // If the reporter does not answer a complaint, the advice of the listing becomes milder, and later
 // the listing ends.
-func TestListingWeakensWithoutAnAnswerToAComplaint(t *testing.T) {
+func TestUnansweredComplaintWeakensListing(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	openedAt := network.now
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	for _, c := range []struct {
-		day      int64
-		state    ListingState
-		verifies bool
+		day         int64
+		state       ListingState
+		wantLimited bool
 	}{{1, Disputed, false}, {6, Disputed, false}, {8, Disputed, true}, {20, Disputed, true}, {22, Expired, true}} {
 		l := network.listing(id)
-		if at := openedAt + c.day*day; l.StateAt(at) != c.state || l.IsLimitedToStepUpAt(at) != c.verifies {
-			t.Errorf("day %d: %s, verifies %t", c.day, l.StateAt(at), l.IsLimitedToStepUpAt(at))
+		if checkTime := openedAt + c.day*day; l.StateAt(checkTime) != c.state || l.IsLimitedToStepUpAt(checkTime) != c.wantLimited {
+			t.Errorf("day %d: got state %s, limited to step-up = %t", c.day, l.StateAt(checkTime), l.IsLimitedToStepUpAt(checkTime))
 		}
 	}
 	r.item.SourceDate, r.item.Expiry = network.now, network.now+300*day // the next import of the same list
@@ -187,8 +188,8 @@ func TestListingWeakensWithoutAnAnswerToAComplaint(t *testing.T) {
 	if got := resultOf(network.publishAs(acquirer, r)); got != "cleared" {
 		t.Errorf("next import of the same list: got %s, want cleared", got)
 	}
-	if c := network.complaint("one"); c.State != Lapsed || network.countErrors(acquirer) != 2 {
-		t.Errorf("got state %s and %d errors, want lapsed and 2", c.State, network.countErrors(acquirer))
+	if c := network.complaint("one"); c.State != Lapsed || network.countFalseReports(acquirer) != 2 {
+		t.Errorf("got state %s and %d false reports, want lapsed and 2", c.State, network.countFalseReports(acquirer))
 	}
 }
 
@@ -198,12 +199,12 @@ func (network *testNetwork) publishAs(author actor, r report) Result {
 	return network.signAndApply(network.command(author, 1, &Listings{}, item), []Body{body})
 }
 
-func TestAnswerRestoresTheExpiryOfTheListing(t *testing.T) {
+func TestClosedComplaintRestoresExpiry(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		endComplaint func(network *testNetwork)
 		state        ListingState
-		errors       uint64
+		falseReports uint64
 		atMost       Advice
 	}{
 		{"upheld", func(network *testNetwork) {
@@ -233,52 +234,52 @@ func TestAnswerRestoresTheExpiryOfTheListing(t *testing.T) {
 			network.fileComplaint(wallet, id, "one", WrongFacts)
 			c.endComplaint(network)
 			l := network.listing(id)
-			if l.StateAt(network.now) != c.state || l.Item.Expiry != r.item.Expiry || l.Disputed() || l.Dispute.AtMost != c.atMost || network.countErrors(acquirer) != c.errors {
-				t.Errorf("the listing is %s, ends %d, %+v; %d errors", l.StateAt(network.now), l.Item.Expiry, l.Dispute, network.countErrors(acquirer))
+			if l.StateAt(network.now) != c.state || l.Item.Expiry != r.item.Expiry || l.Disputed() || l.Dispute.AtMost != c.atMost || network.countFalseReports(acquirer) != c.falseReports {
+				t.Errorf("got state %s, expiry %d, dispute %+v and %d false reports", l.StateAt(network.now), l.Item.Expiry, l.Dispute, network.countFalseReports(acquirer))
 			}
 		})
 	}
 }
 
-func TestConcedingACuredReportCountsNoError(t *testing.T) {
+func TestCuredComplaintIsNotPenalised(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", Cured)
 	network.answerComplaint(acquirer, "one", Concede)
-	if l := network.listing(id); l.State != Withdrawn || network.countErrors(acquirer) != 0 {
-		t.Errorf("got state %s and %d errors, want withdrawn and 0", l.State, network.countErrors(acquirer))
+	if l := network.listing(id); l.State != Withdrawn || network.countFalseReports(acquirer) != 0 {
+		t.Errorf("got state %s and %d false reports, want withdrawn and 0", l.State, network.countFalseReports(acquirer))
 	}
 }
 
-func TestDeadlineMovesWhilePapersAreMissing(t *testing.T) {
+func TestAskPapersPostponesDeadline(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	deadline := network.complaint("one").By
 	network.now += 2 * day
 	network.answerComplaint(acquirer, "one", AskPapers)
 	if c := network.complaint("one"); c.By < deadline+7*day-hour || c.By > deadline+7*day+hour {
-		t.Errorf("without papers the answer is due %d h later", (c.By-deadline)/hour)
+		t.Errorf("after AskPapers: the deadline moved by %d h, want 7 days", (c.By-deadline)/hour)
 	}
 	network.now += 3 * day
 	network.answerComplaint(wallet, "one", SendPapers)
 	if c := network.complaint("one"); c.By < deadline+3*day-hour || c.By > deadline+3*day+hour || network.listing(id).Dispute.Late != c.By {
-		t.Errorf("after three days without papers the answer is due %d h later", (c.By-deadline)/hour)
+		t.Errorf("after SendPapers: the deadline moved by %d h, want 3 days", (c.By-deadline)/hour)
 	}
 	if got := network.answerComplaint(acquirer, "one", AskPapers); got != "too_many" {
 		t.Errorf("second request for papers: got %s, want too_many", got)
 	}
 }
 
-func TestListingWeakensWithoutADecisionOfTheHub(t *testing.T) {
+func TestOverdueHubDecisionWeakensListing(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	network.answerComplaint(acquirer, "one", Confirm)
 	l := network.listing(id)
 	if l.IsLimitedToStepUpAt(network.now+43*day) || !l.IsLimitedToStepUpAt(network.now+45*day) || l.isUnansweredAt(network.now+45*day) || l.Item.Expiry != r.item.Expiry {
-		t.Errorf("%+v, ends %d", l.Dispute, l.Item.Expiry)
+		t.Errorf("got dispute %+v and expiry %d", l.Dispute, l.Item.Expiry)
 	}
 }
 
-func TestDecisionAboutAListingOfTheHubNeedsAnAuditor(t *testing.T) {
+func TestHubDecisionOnOwnListingNeedsAuditor(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
 	network.publish(hub, 1, reportOn(KindPhone, 1, network.now))
@@ -318,24 +319,24 @@ func TestInvalidComplaintsAreRefused(t *testing.T) {
 	}
 }
 
-func TestSecondComplaintNeeds90DaysOrARevision(t *testing.T) {
+func TestSecondComplaintNeeds90DaysOrRevision(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	network.answerComplaint(wallet, "one", Cancel)
 	if got := network.fileComplaint(hub, id, "two", NotMe); got != "too_many" {
-		t.Errorf("at the end of the first complaint: %s", got)
+		t.Errorf("right after the first complaint: got %s, want too_many", got)
 	}
 	closedAt := network.now
 	network.now += 91 * day
 	if got := network.fileComplaint(hub, id, "two", NotMe); got != "noted" {
-		t.Errorf("after 91 days: %s", got)
+		t.Errorf("after 91 days: got %s, want noted", got)
 	}
 	network.answerComplaint(hub, "two", Cancel)
 	network.now = max(network.now, closedAt)
 	r.body.Note = "more"
 	network.publish(acquirer, 1, r)
 	if got := network.fileComplaint(hub, id, "three", NotMe); got != "noted" {
-		t.Errorf("after a revision: %s", got)
+		t.Errorf("after a revision: got %s, want noted", got)
 	}
 }
 
@@ -369,7 +370,7 @@ func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	}
 }
 
-func TestInstitutionCanHaveFiftyOpenComplaints(t *testing.T) {
+func TestOpenComplaintsAreLimited(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
 	var ids []ListingID
@@ -403,20 +404,20 @@ func TestClosedPeriodsDoNotCountForDeadlines(t *testing.T) {
 
 // After any sequence of actions and idle periods, the count of open complaints must be correct. A
 // replay without the encrypted texts must produce the same records.
-func TestAnyOrderOfComplaintActsKeepsTheStateConsistent(t *testing.T) {
+func TestRandomComplaintActsKeepStateConsistent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		network, id, r := newNetworkWithListing(t)
 		names := []string{"a", "b", "c"}
 		authors := []actor{acquirer, wallet, hub}
 		for range rapid.IntRange(1, 25).Draw(t, "steps") {
-			author, name := rapid.SampledFrom(authors).Draw(t, "who"), rapid.SampledFrom(names).Draw(t, "complaint")
-			switch rapid.IntRange(0, 5).Draw(t, "what") {
+			author, name := rapid.SampledFrom(authors).Draw(t, "author"), rapid.SampledFrom(names).Draw(t, "complaint")
+			switch rapid.IntRange(0, 5).Draw(t, "action") {
 			case 0:
 				network.fileComplaint(author, id, name, Ground(rapid.IntRange(1, 5).Draw(t, "ground")))
 			case 1, 2:
 				network.answerComplaint(author, name, ComplaintAct(rapid.IntRange(1, 9).Draw(t, "act")))
 			case 3:
-				network.now += rapid.Int64Range(0, 40*day).Draw(t, "silence")
+				network.now += rapid.Int64Range(0, 40*day).Draw(t, "idle time")
 			case 4:
 				r.item.SourceDate, r.item.Expiry = network.now, network.now+300*day
 				network.publishAs(acquirer, r)
@@ -443,7 +444,7 @@ func TestAnyOrderOfComplaintActsKeepsTheStateConsistent(t *testing.T) {
 
 // A payment check reads the record of every listing it finds, so a complaint must not slow that
 // read down.
-func TestComplaintAddsNoAllocationToReadingAListing(t *testing.T) {
+func TestComplaintAddsNoAllocations(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	countAllocations := func() float64 {
 		raw := network.listing(id).appendTo(nil)

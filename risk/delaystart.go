@@ -2,37 +2,36 @@ package risk
 
 import "cmp"
 
-// A single report that customers' prepayments are at risk delays the merchant's settlement for
-// [FirstDelayMillis]. The reporter must not be able to restart this delay by reporting again. The
-// delay therefore cannot be computed from the listing's dates: a new listing replaces an ended one
-// in the index, and a revision replaces the body, so the old dates are lost.
+// If a merchant is reported for putting customers' prepayments at risk, its settlement is delayed
+// for [FirstDelayMillis]. The reporter must not be able to restart this delay by reporting again. A
+// new report overwrites the dates of the blacklist entry (the listing), so the delay cannot be
+// computed from them.
 //
 // Instead, from protocol 8 on, a listing stores the start of its delay in [Listing.DelayFrom]. The
 // start never moves to a later time, and a new listing inherits it from the listing that it
-// replaces. A listing with a different [ListingKey] replaces nothing, so both stay in the index,
-// and [DelayEnd] uses the earlier start.
+// replaces. If several listings apply, [DelayEnd] uses the earliest start.
 //
-// The start depends on the report's body, which a replay of the ledger may lack. So the start is
-// also recorded in the item's outcome.
+// The start depends on the report's body, which may have been erased by the time the ledger is
+// replayed. So the start is also recorded in the ledger, in the item's outcome.
 
-// delayMark is the byte that precedes [Listing.DelayFrom] in a listing's record. It cannot be
-// confused with cleanMark, or with the flags byte of a [Case], which is always smaller.
-const delayMark = 0x81
+// delayMarker is the byte that precedes [Listing.DelayFrom] in a listing's record. It differs from
+// the other bytes that can appear there: cleanMarker, and the flags of a [Case].
+const delayMarker = 0x81
 
-// delayFollows is a flag in the status byte of an encoded outcome. It means that
+// outcomeHasDelayFlag is a flag in the status byte of an encoded outcome. It means that
 // [Outcome.DelayFrom] comes next.
-const delayFollows = 0x80
+const outcomeHasDelayFlag = 0x80
 
 func appendDelayStart(dst []byte, from int64) []byte {
 	if from == 0 {
 		return dst
 	}
-	return putI64(append(dst, delayMark), from)
+	return putI64(append(dst, delayMarker), from)
 }
 
 // readDelayStart reads what appendDelayStart wrote.
 func readDelayStart(r *reader) int64 {
-	if len(r.rest) == 0 || r.rest[0] != delayMark {
+	if len(r.rest) == 0 || r.rest[0] != delayMarker {
 		return 0
 	}
 	r.u8()
@@ -99,9 +98,9 @@ func (s *step) findDelayStart(report *Item, kind Kind, body Body) (int64, error)
 	return earlierStart(from, previous.DelayFrom), nil
 }
 
-// mayBeCredible reports whether a report can lead to step_up by itself. A mere suspicion cannot,
-// and so starts no delay. Otherwise the delay might be over before a later report with evidence
-// arrives. The replicated state depends on the result, so this function must stay the same even if
+// mayBeCredible reports whether a report is strong enough to lead to [StepUp] by itself. A weaker
+// report starts no delay, because the delay might be over before a report with evidence arrives.
+// The replicated state depends on the result, so this function must stay the same even if
 // [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	tier := b.Tier
@@ -129,10 +128,9 @@ func (s *step) recordDelayStarts() {
 	}
 }
 
-// delayStartAfterUndo returns the start of the delay that a listing has after an undo. An undo puts
-// an ended listing back into the index, possibly replacing a later listing whose delay has already
-// elapsed. That must not allow a fresh delay. So if the ended listing has no start, its delay
-// counts as having started when it was reported.
+// delayStartAfterUndo returns the listing's delay start after an undo. An undo can bring back an
+// ended listing in place of a newer one whose delay has already elapsed. To prevent a fresh delay,
+// an ended listing without a start gets its report time as the start.
 func (l *Listing) delayStartAfterUndo(now int64) int64 {
 	if l.DelayFrom == 0 && EndangersPrepayments(l.Item.Code) && l.StateAt(now).Terminal() {
 		return l.ReportedAt

@@ -181,8 +181,8 @@ func (r PermitReason) WayOut() (english, chinese string) { return r.NextStep() }
 func (f *RulesActivation) Of(textHash Hash, now int64) []RuleOff { return f.RulesOffAt(textHash, now) }
 
 // Deprecated: Use [ProtectionIndex.Lookup].
-func (s *ProtectionIndex) Of(asked *TokenLookup, now int64) *ProtectionDetail {
-	return s.Lookup(asked, now)
+func (s *ProtectionIndex) Of(lookup *TokenLookup, now int64) *ProtectionDetail {
+	return s.Lookup(lookup, now)
 }
 
 // Deprecated: Use [Stage.NeedsThreshold].

@@ -1,17 +1,17 @@
 package risk
 
-// Dispute holds the effect of complaints on a listing. It is stored in the listing's record, so a
-// payment check needs no extra read. All listings of a [Case] have the same Dispute. In the record,
-// it follows the case's members, with this byte layout:
+// Dispute holds the effect of complaints on a listing (a blacklist entry). It is stored in the
+// listing's record, so a payment check needs no extra read. All listings of a [Case] have the same
+// Dispute. Times are in Unix milliseconds. The byte layout is:
 //
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
-	Late      int64 // when the advice becomes milder; zero if no complaint is open
+	Late      int64 // when the advice is capped at step_up; zero if no complaint is open
 	Ends      int64 // when the listing ends if the reporter does not answer, or zero
 	Expiry    int64 // the expiry that the reporter set; zero if Ends is zero
 
-	AtMost Advice // the hub's cap on the advice; zero means no cap
+	AtMost Advice // cap on the advice, set by the network's operator (the hub), or zero
 	Victim bool   // the hub ruled that the subject is a victim
 	Freed  bool   // a complaint ended the listing
 }
@@ -47,15 +47,15 @@ func readDispute(r *reader) Dispute {
 // Disputed reports whether a complaint about the listing is open.
 func (l *Listing) Disputed() bool { return l.Dispute.Late != 0 }
 
-// IsLimitedToStepUpAt reports whether the listing's advice is capped at step_up at time t. The cap applies
-// if the reporter's answer or the hub's decision is overdue.
+// IsLimitedToStepUpAt reports whether the listing advises at most step_up (extra authentication) at
+// time t. The cap applies if the reporter's answer or the hub's decision is overdue.
 func (l *Listing) IsLimitedToStepUpAt(t int64) bool {
 	return l.Dispute.Late != 0 && t >= l.Dispute.Late
 }
 
-// MayDelayMoneyAt reports whether the listing may delay a settlement or justify an escrow at time t,
-// as far as complaints are concerned. It may not if an answer to a complaint is overdue, or if the
-// hub has capped its advice below delay_settlement.
+// MayDelayMoneyAt reports whether complaints allow the listing to delay a settlement or justify an
+// escrow at time t. They do not if an answer to a complaint is overdue, or if the hub has capped
+// the advice below delay_settlement.
 func (l *Listing) MayDelayMoneyAt(t int64) bool {
 	return !l.IsLimitedToStepUpAt(t) && (l.Dispute.AtMost == 0 || l.Dispute.AtMost >= DelaySettlement)
 }
@@ -66,8 +66,8 @@ func (l *Listing) isUnansweredAt(t int64) bool {
 	return l.Dispute.Ends != 0 && l.IsLimitedToStepUpAt(t)
 }
 
-// endsByComplaint reports whether a complaint has ended the listing, or will end it if the reporter does not
-// answer.
+// endsByComplaint reports whether a complaint has ended the listing, or will end it if the reporter
+// does not answer.
 func (l *Listing) endsByComplaint() bool {
 	return l.Dispute.Freed || l.Dispute.Ends != 0 && l.Item.Expiry == l.Dispute.Ends
 }

@@ -2,29 +2,28 @@ package risk
 
 import "slices"
 
-// [Undo] lets a reporter restore the listings that it changed by mistake. To support this, a
-// command that revises, renews or withdraws its author's listings saves the earlier version of each
-// listing. Merely extending a listing saves no version, because a nightly import extends most
-// listings.
+// [Undo] lets a reporter restore the listings (blacklist entries) that it changed by mistake. To
+// support this, a command that revises, renews or withdraws its author's listings saves the earlier
+// version of each. A change of the dates alone saves no version, because nightly imports make that
+// change to most listings.
 
 const firstProtocolWithEarlierVersions = 8
 
 // EarlierVersionMillis is the time for which an earlier version is kept.
 const EarlierVersionMillis = 7 * dayMillis
 
-// EarlierVersion is a listing as it was before a command changed it. A leaf is the index of a
-// command in the ledger. The byte layout of the record's key and value is:
+// EarlierVersion is a listing as it was before a command changed it. Leaf is the index of that
+// command in the ledger. The byte layout is:
 //
-//	key B u64 leaf u16 item of the listing | u64 leaf of the command |
-//	i64 until | u8 has_words | the listing's record
+//	key:   'B' | u64 leaf | u16 item (of the listing) | u64 leaf (of the command)
+//	value: i64 until | u8 has_words | the listing's record
 //
-// The earlier body stays stored under its [Listing.Rev]. If the command replaced the body, this
-// record owns the old body, and both are destroyed together.
+// The listing's body is stored separately, under its [Listing.Rev].
 type EarlierVersion struct {
 	ID       ListingID
 	Leaf     uint64
 	Until    int64 // when the record can be removed
-	HasWords bool  // the command replaced the body ("words"), so this record owns the old one
+	HasWords bool  // the command replaced the body; the old one is destroyed with this record
 	Listing  Listing
 }
 
@@ -62,9 +61,9 @@ const EarlierVersionKeyBytes = 1 + ItemIDBytes + 8
 // stored bodies.
 func EarlierVersionHasWords(value []byte) bool { return len(value) > 8 && value[8] != 0 }
 
-// keepEarlierVersions makes [step.saveListing] save the earlier version of each listing that it
+// startSavingVersions makes [step.saveListing] save the earlier version of each listing that it
 // changes, until the returned function is called.
-func (s *step) keepEarlierVersions() (end func()) {
+func (s *step) startSavingVersions() (stop func()) {
 	s.savesEarlierVersions = s.net.Protocol >= firstProtocolWithEarlierVersions
 	return func() { s.savesEarlierVersions = false }
 }
@@ -154,8 +153,8 @@ func (s *step) dropOldestVersions(l *Listing) error {
 }
 
 // reserveRemovals counts the earlier versions that would be destroyed if l and the other listings
-// of its case ended. It refuses the item if the command's total would exceed the limit. Call it
-// before the first write.
+// of its [Case] ended. It refuses the change if the command's total would exceed
+// MaxRemovedVersions. Call it before the first write.
 func (s *step) reserveRemovals(l *Listing) error {
 	return s.reserveRemovalsFor(int(l.VersionHistory.Count) * len(l.members()))
 }

@@ -1,8 +1,9 @@
 package risk
 
-// Extend sets new dates on the author's listings and leaves their content unchanged. It has the
-// same effect as publishing the listings again, but takes only about one bit of the ledger per
-// listing. The author finds the unchanged listings with a [Comparison]. The byte layout is:
+// Extend is a command that sets new dates on the author's listings (blacklist entries) and leaves
+// their content unchanged. It has the same effect as publishing the listings again, but takes only
+// about one bit of the ledger per listing. The author finds the unchanged listings with a
+// [Comparison]. The byte layout is:
 //
 //	u64 size | i64 time | i64 expiry | i64 source_date | u16 leaves { u64 leaf | u16 n | n bytes }
 //
@@ -10,8 +11,8 @@ package risk
 // leaf's items, most significant bit first. Leaves are in ascending order, and no bitmap ends with
 // a zero byte.
 //
-// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger omits trailing
-// outcomes that repeat the previous outcome; see [AllOutcomes].
+// The outcome for a listing is [Extended], [Unchanged] or [Refused]. If the last outcomes are all
+// the same, the ledger records only the first of them; see [AllOutcomes].
 type Extend struct {
 	// Size and Time are the size of the ledger and the network's time when the author compared the
 	// listings. A listing is refused if its content may have changed since.
@@ -98,8 +99,7 @@ func (p *Extend) apply(s *step) error {
 	return nil
 }
 
-// extendListing applies the new dates to p.Listings[i]. wasEpochClosed is true during a replay if
-// the recorded outcome is EpochClosed.
+// extendListing applies the new dates to p.Listings[i]. wasEpochClosed is passed to validateEpoch.
 func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, error) {
 	l, raw, err := s.loadTarget(p.Listings[i])
 	switch {
@@ -138,8 +138,9 @@ func (p *Extend) mayHaveChanged(l *Listing) bool {
 	return max(l.Rev.Leaf, l.ContentItem().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
 }
 
-// validateEpoch refuses a listing whose token key is no longer in use. The key's epoch is stored in
-// the body. If a replay lacks the body, wasClosed is used instead.
+// validateEpoch refuses a listing whose identifier was hashed with a key that is no longer in use.
+// The key's number, the epoch, is stored in the body. When the ledger is replayed, the body may be
+// missing. validateEpoch then relies on wasClosed, which comes from the recorded outcome.
 func (s *step) validateEpoch(l *Listing, wasClosed bool) error {
 	body, err := s.Body(l.Rev)
 	if err != nil {

@@ -23,13 +23,13 @@ func drawExtendParams(t *rapid.T) *Extend {
 func drawExtend(t *rapid.T, network *testNetwork) *Command {
 	p := network.newExtend()
 	p.Size -= rapid.Uint64Range(0, 2).Draw(t, "age")
-	p.Expiry = network.now + rapid.SampledFrom([]int64{0, day, 60 * day}).Draw(t, "life")
+	p.Expiry = network.now + rapid.SampledFrom([]int64{0, day, 60 * day}).Draw(t, "lifetime")
 	for _, l := range network.state.listings() {
-		if rapid.IntRange(0, 3).Draw(t, "names") > 0 {
+		if rapid.IntRange(0, 3).Draw(t, "include") > 0 {
 			p.Listings = append(p.Listings, l.ID)
 		}
 	}
-	return network.command(rapid.SampledFrom([]actor{acquirer, wallet, hub}).Draw(t, "extends"), 1, p)
+	return network.command(rapid.SampledFrom([]actor{acquirer, wallet, hub}).Draw(t, "author"), 1, p)
 }
 
 // newExtend returns a 60-day extension based on the current state.
@@ -50,18 +50,18 @@ func newNetworkWithPhones(t *testing.T, count int) (network *testNetwork, report
 	return network, reports, ids
 }
 
-func TestExtendRecordsOutcomesUntilTheyRepeat(t *testing.T) {
+func TestExtendOmitsRepeatedOutcomes(t *testing.T) {
 	network, _, ids := newNetworkWithPhones(t, MaxItems)
 	network.lift(acquirer, ids[1], LiftWithdrawn)
 	p := network.newExtend(ids...)
 	recorded := network.mustAccept(network.command(acquirer, 1, p), nil).Outcomes
 	if want := []Outcome{{Status: Extended, Target: ids[0]}, {Status: Refused, Refusal: Ended}, {Status: Extended, Target: ids[2]}}; !slices.Equal(recorded, want) {
-		t.Fatalf("the leaf has the outcomes %v, want %v", recorded, want)
+		t.Fatalf("got recorded outcomes %v, want %v", recorded, want)
 	}
 	all := AllOutcomes(p, recorded)
 	for i, id := range ids[2:] {
 		if l := network.listing(id); all[i+2] != (Outcome{Status: Extended, Target: id}) || l.Item.Expiry != p.Expiry || l.Item.SourceDate != p.SourceDate {
-			t.Fatalf("listing %s has the outcome %v, and is %+v", id, all[i+2], l)
+			t.Fatalf("listing %s was not extended: got outcome %v and listing %+v", id, all[i+2], l)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 				got = out.Refusal.String()
 			}
 			if l := network.listing(ids[0]); got != c.want || l.Item.Expiry != reports[0].item.Expiry {
-				t.Errorf("the outcome is %s, want %s; the listing is %+v", got, c.want, l)
+				t.Errorf("got outcome %s, want %s; listing: %+v", got, c.want, l)
 			}
 			if replayed := network.replay(t, true, func(int, ItemID) bool { return false }); replayed.digest() != network.state.digest() {
 				t.Error("a replay without bodies produced a different state")
@@ -118,7 +118,7 @@ func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 	}
 }
 
-func TestExtendIsRefusedAsAWhole(t *testing.T) {
+func TestExtendRejectsEmptyOrFutureComparison(t *testing.T) {
 	network, _, ids := newNetworkWithPhones(t, 1)
 	network.mustRefuse(network.command(acquirer, 1, network.newExtend()), nil, BadField)
 	later := network.newExtend(ids...)
@@ -126,7 +126,7 @@ func TestExtendIsRefusedAsAWhole(t *testing.T) {
 	network.mustRefuse(network.command(acquirer, 1, later), nil, BadField)
 }
 
-func TestExtendHasOneEncoding(t *testing.T) {
+func TestExtendRejectsNonCanonicalEncoding(t *testing.T) {
 	var tooMany []ListingID
 	for i := range uint64(MaxItems + 1) {
 		tooMany = append(tooMany, ListingID{Leaf: i / 2, Item: uint16(i % 2)})

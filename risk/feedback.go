@@ -196,10 +196,10 @@ func (s *step) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, err
 	return Outcome{Status: Noted, Target: l.ID}, s.saveWithSameDue(l, raw)
 }
 
-// removeTakings removes the [MeasureRecord] records of a listing that is about to be removed, but no more
+// removeMeasureRecords removes the [MeasureRecord] records of a listing that is about to be removed, but no more
 // than removalsLeft. It subtracts their number from removalsLeft, and returns the listing's new
 // record.
-func (s *step) removeTakings(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
+func (s *step) removeMeasureRecords(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
 	n := min(l.Taken.Total(), *removalsLeft)
 	if n == 0 {
 		return raw, nil

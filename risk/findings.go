@@ -5,11 +5,12 @@ import (
 	"strconv"
 )
 
-// An institution that encounters a listing can investigate and report its finding. Other
-// institutions see only anonymous counts of the findings. The counts show a reporter whether it was
-// right, and show the hub which listings to review.
+// An institution that encounters a listing (a blacklist entry) can investigate and report its
+// finding. Other institutions see only anonymous counts of the findings. The counts show the
+// listing's reporter whether it was right, and show the network's operator which listings to
+// review.
 //
-// A finding does not count as more evidence against the subject, because it often rests on the
+// A finding does not count as more evidence against the subject, because it is often based on the
 // listing alone. It does affect the reporter's reputation, which grows only if others confirm some
 // of the reports; see [GoodReportsPerConfirmation].
 
@@ -23,11 +24,11 @@ type FindingResult uint16
 const (
 	FoundRight FindingResult = 1001
 	FoundWrong FindingResult = 1002
-	// FoundClean means that a place where stolen cards were used now has legitimate payments again;
-	// see [Policy.Rest]. It requires protocol 8.
+	// FoundClean applies to a merchant or terminal where stolen cards were used. It means that its
+	// payments are legitimate again; see [Policy.Rest]. It requires protocol 8.
 	FoundClean FindingResult = 1003
 
-	maxHandling FindingResult = 99
+	maxHandlingResult FindingResult = 99
 )
 
 func (f FindingResult) String() string {
@@ -45,13 +46,12 @@ func (f FindingResult) String() string {
 
 // Valid reports whether f is a known result.
 func (f FindingResult) Valid() bool {
-	return f == FoundRight || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandling
+	return f == FoundRight || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandlingResult
 }
 
 // confirms reports whether the result implies that the report was right. That is true of
-// FoundRight, and of measures that are too severe to be a mere precaution. For example, suspending
-// settlement or rejecting a merchant may be a reaction to the listing alone, so it confirms
-// nothing.
+// FoundRight, and of measures that are too severe to be a mere precaution. Milder measures, such as
+// suspending settlement, may be a reaction to the listing alone.
 func (f FindingResult) confirms() bool {
 	const contractEnded, terminalTakenBack, suspiciousTransaction FindingResult = 1, 9, 11 // see [HandlingResults]
 	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == suspiciousTransaction
@@ -71,8 +71,8 @@ func ParseFindingResult(text string) (FindingResult, error) {
 	return 0, fmt.Errorf("result: %q must be confirmed, wrong, clean or the number of a handling result; see risknet codes", text)
 }
 
-// Finding is its author's finding about one listing. It replaces the author's earlier finding about
-// this listing.
+// Finding is an institution's finding about one listing. It replaces any earlier finding of that
+// institution about the listing.
 type Finding struct {
 	Target ListingID
 	Result FindingResult
@@ -104,12 +104,13 @@ func (p *Findings) read(r *reader) {
 }
 
 // FindingRecord is an institution's newest finding about a listing. It is removed once the listing
-// is gone. The byte layout of the record's key and value is:
+// is gone. The byte layout is:
 //
-//	key F u64 leaf u16 item reporter 16 | u16 result | i64 at | i64 until
+//	key:   'F' | u64 leaf | u16 item | reporter 16
+//	value: u16 result | i64 at | i64 until
 type FindingRecord struct {
 	Target   ListingID
-	Reporter ID
+	Reporter ID // the author of the finding
 	Result   FindingResult
 	At       int64
 	Until    int64 // when [step.sweepFindings] checks if the listing still exists
@@ -180,7 +181,7 @@ func (s *step) applyFinding(f Finding) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	if err := s.countClean(l.ID, wasClean, f.Result == FoundClean); err != nil {
+	if err := s.updateCleanCount(l.ID, wasClean, f.Result == FoundClean); err != nil {
 		return Outcome{}, err
 	}
 	oldUntil := record.Until

@@ -2,18 +2,19 @@ package risk
 
 const firstProtocolWithFormerPolicy = 8
 
-// FormerPolicy is the sharing policy that preceded the active policy. [RollbackPolicy] restores it.
-// The byte layout of the record's key and value is:
+// FormerPolicy is the [Policy] that preceded the active policy. [RollbackPolicy] restores it. The
+// byte layout is:
 //
-//	key W | u8 rolled_back | as in [SetPolicy]
+//	key:   'W'
+//	value: u8 rolled_back | the policy, as in [SetPolicy]
 type FormerPolicy struct {
 	RolledBack bool // ended by a rollback rather than by [SetPolicy]
 	Policy     Policy
 }
 
 // RollbackPolicy swaps the active policy with the [FormerPolicy]. The restored policy gets a new
-// version number, so that a version always identifies the same parameters. One hub key is enough,
-// because a quorum of hub keys has already approved both policies. The byte layout is:
+// version number, so that a version always identifies the same parameters. A single signature of
+// the network's operator is enough, because both policies were approved before. The byte layout is:
 //
 //	u32 from
 type RollbackPolicy struct {

@@ -26,7 +26,7 @@ func (network *testNetwork) expectPolicy(version uint32, deny uint16) {
 	}
 }
 
-func TestOneKeyCanRollBackAPolicy(t *testing.T) {
+func TestRollbackPolicyNeedsOneKey(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(firstProtocolWithFormerPolicy)
 	builtIn := network.policy()
@@ -36,7 +36,7 @@ func TestOneKeyCanRollBackAPolicy(t *testing.T) {
 	network.mustAccept(network.command(hub, 1, &RollbackPolicy{From: 1}), nil)
 	network.expectPolicy(2, builtIn.Deny)
 	if active := network.policy(); active.Copied != builtIn.Copied {
-		t.Errorf("the restored policy is %+v; it was %+v", active, builtIn)
+		t.Errorf("got restored policy %+v, want %+v", active, builtIn)
 	}
 	network.mustRefuse(network.command(hub, 1, &RollbackPolicy{From: 1}), nil, NothingToDo) // sent by a second operator
 

@@ -10,7 +10,7 @@ import (
 )
 
 // The glossary must explain every keyword that can appear in the response to a check.
-func TestGlossaryExplainsAnswerKeywords(t *testing.T) {
+func TestGlossaryExplainsResponseKeywords(t *testing.T) {
 	page, err := os.ReadFile("../docs/glossary.md")
 	if err != nil {
 		t.Fatal(err)

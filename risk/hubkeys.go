@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// ReplaceHubKeys installs new keys for the hub after it has lost too many keys to sign commands.
-// The operator of every voting node must consent, by signing with the node's checkpoint key. As an
-// exception, the nodes of a single institution, normally the hub, may be listed as absent, as long
-// as the consenting nodes are a majority.
+// ReplaceHubKeys installs new keys for the hub, the institution that runs the network, after it has
+// lost too many keys to sign commands. The operator of every voting node must consent, by signing
+// with the node's log key. As an exception, the nodes of a single institution, normally the hub,
+// may be listed as absent, as long as the consenting nodes are a majority.
 //
-// The command itself is signed with the new keys. It needs the number of hub signatures that was
-// set when the network was founded. The byte layout is:
+// The command itself is signed with the new keys. It needs as many signatures as other important
+// commands of the hub. The byte layout is:
 //
 //	i64 until | keys | u8 n { ended key 16 } | u8 n { absent node 16 } |
 //	u8 n { node 16 | signature 64 }
@@ -93,37 +93,37 @@ func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 	return p.appendSignedPart(append([]byte(domainHubKeys), network[:]...))
 }
 
-// verifyConsent verifies the nodes' consent. It must run as part of verifying the command's
-// signatures, which alone prove nothing: the command supplies its own keys. If the consent were
-// verified later, anybody could sign with made-up keys, and the refused command would be recorded
-// in the ledger under the hub's name.
+// verifyConsent verifies the nodes' consent. It must run together with the verification of the
+// command's signatures. Those signatures alone prove nothing, because the command supplies its own
+// keys. If the consent were verified later, anybody could have a refused command recorded in the
+// ledger under the hub's name.
 func (s *step) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
-	var voters []ID
+	var seen []ID
 	absentInstitution := ""
 	for _, id := range p.Absent {
-		node, err := s.loadVoter(id, voters)
+		node, err := s.loadVoter(id, seen)
 		if err != nil {
 			return err
 		}
-		if len(voters) > 0 && node.Institution != absentInstitution {
+		if len(seen) > 0 && node.Institution != absentInstitution {
 			return refuse(BadField, "absent", "only the nodes of one institution may be missing, but nodes of %s and %s are", absentInstitution, node.Institution)
 		}
-		voters, absentInstitution = append(voters, id), node.Institution
+		seen, absentInstitution = append(seen, id), node.Institution
 	}
 	for _, consent := range p.Consent {
-		node, err := s.loadVoter(consent.Node, voters)
+		node, err := s.loadVoter(consent.Node, seen)
 		if err != nil {
 			return err
 		}
 		if !ed25519.Verify(node.LogKey.Bytes[:], message, consent.Signature[:]) {
 			return refuse(BadSignature, "consent", "the signature of node %s does not verify; its operator must sign the unchanged request with the node's log key", node.Name)
 		}
-		voters = append(voters, consent.Node)
+		seen = append(seen, consent.Node)
 	}
 	switch {
-	case len(voters) < int(s.net.Voters):
-		return refuse(NeedsCosigner, "consent", "%d nodes have a vote, and %d are named; all must agree, except the hub's own nodes", s.net.Voters, len(voters))
+	case len(seen) < int(s.net.Voters):
+		return refuse(NeedsCosigner, "consent", "%d nodes have a vote, and %d are named; all must agree, except the hub's own nodes", s.net.Voters, len(seen))
 	case 2*len(p.Consent) <= int(s.net.Voters):
 		return refuse(NeedsCosigner, "consent", "%d of %d nodes with a vote agree; a majority must agree, so the hub's own nodes must sign too", len(p.Consent), s.net.Voters)
 	}

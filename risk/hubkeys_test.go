@@ -60,7 +60,7 @@ func TestNodesCanReplaceTheHubKeys(t *testing.T) {
 	}
 }
 
-func TestInvalidReplacementOfHubKeysIsRefused(t *testing.T) {
+func TestInvalidHubKeyReplacementIsRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*testNetwork, *ReplaceHubKeys, []ed25519.PrivateKey, Hash)
 		want   Refusal
@@ -82,7 +82,7 @@ func TestInvalidReplacementOfHubKeysIsRefused(t *testing.T) {
 			keys[4] = keys[3]
 			p.addConsent(networkID, keys, 2, 3, 4)
 		}, BadSignature},
-		"with keys that nobody agreed to": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, networkID Hash) {
+		"with a change after the consent was signed": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, networkID Hash) {
 			p.addConsent(networkID, keys, 2, 3, 4).Until++
 		}, BadSignature},
 		"for another network": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, _ Hash) {
@@ -111,14 +111,14 @@ func TestInvalidReplacementOfHubKeysIsRefused(t *testing.T) {
 			c.change(network, p, keys, networkRecord.ID)
 			res := network.mustRefuse(network.command(hubWithNewKeys(), 2, p), nil, c.want)
 			if res.Leaf && len(p.Consent) < 3 || !res.Leaf && network.state.digest() != before.digest() {
-				t.Errorf("the refused command left a leaf (%t) or changed the state", res.Leaf)
+				t.Errorf("the refused command was added to the ledger (%t) or changed the state", res.Leaf)
 			}
 		})
 	}
 }
 
 // If the hub runs most of the voters, the other operators cannot replace the hub's keys alone.
-func TestMinorityOfNodesCannotReplaceTheHubKeys(t *testing.T) {
+func TestMinorityCannotReplaceHubKeys(t *testing.T) {
 	network, keys := newNetworkWithVoters(t)
 	for _, i := range []int{3, 4} {
 		network.mustAccept(network.command(hub, 1, &RemoveNode{Node: nodeNumber(i, 0).Node}), nil)
@@ -133,7 +133,7 @@ func TestMinorityOfNodesCannotReplaceTheHubKeys(t *testing.T) {
 	network.mustAccept(network.command(hubWithNewKeys(), 2, p.addConsent(networkRecord.ID, keys, 0, 1, 2)), nil)
 }
 
-func TestSuspensionCanBeUndoneForADay(t *testing.T) {
+func TestSuspensionIsReversibleForOneDay(t *testing.T) {
 	moveTo := func(stage Stage) *Advance { return &Advance{Reporter: acquirer.id, To: stage} }
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)

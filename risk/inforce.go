@@ -8,8 +8,8 @@ const (
 	listingStateOffset  = 16 + itemBytes - 1 + ItemIDBytes + 2
 )
 
-// InForceUntil returns the Unix time in milliseconds at which the listing will stop counting in
-// payment checks. It returns 0 if the listing's state rules out counting at all; see
+// InForceUntil returns the Unix time in milliseconds at which a listing stops affecting payment
+// checks. It returns 0 if the listing's state already keeps it from affecting them; see
 // [Listing.ActiveAt]. It decodes only two fields of the record, so that callers can scan millions
 // of listings.
 func InForceUntil(record []byte) int64 {

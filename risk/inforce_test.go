@@ -9,7 +9,7 @@ func TestInForceUntilAgreesWithActiveAt(t *testing.T) {
 		until := InForceUntil(l.appendTo(nil))
 		for _, now := range []int64{network.now, l.Item.Expiry - 1, l.Item.Expiry} {
 			if (now < until) != l.ActiveAt(now) {
-				t.Errorf("%s, %d ms before its expiry: in force until %d, and ActiveAt says %v", state, l.Item.Expiry-now, until, l.ActiveAt(now))
+				t.Errorf("%s, %d ms before expiry: InForceUntil = %d, but ActiveAt = %v", state, l.Item.Expiry-now, until, l.ActiveAt(now))
 			}
 		}
 	}

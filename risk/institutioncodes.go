@@ -6,12 +6,12 @@ import (
 	"unicode"
 )
 
-// InstitutionCodes is the directory of institution codes, sorted by code. In a merchant, terminal
-// or store identifier, the code is the part before the slash. In an account identifier, the code
-// identifies the bank. The directory does not contain the pseudonyms under which institutions
-// report. The byte layout of the record's key and value is:
+// InstitutionCodes is the directory of institution codes, sorted by code. An identifier of a
+// merchant, terminal, store or account begins with such a code, as in 0102/4711. The code
+// identifies the acquirer or bank that issued the number. The byte layout is:
 //
-//	key j | as in [SetInstitutionCodes]
+//	key:   'j'
+//	value: as in [SetInstitutionCodes]
 type InstitutionCodes struct {
 	Version uint32 // 0 if there is no directory yet
 	// Closed means that the directory is complete, so imports refuse all other codes.
@@ -26,9 +26,9 @@ type InstitutionCode struct {
 	Names []InstitutionName
 }
 
-// InstitutionName is a normalised code or name, in any script. Imports warn about a retired name,
-// but checks still look it up for a while; see [InstitutionName.NeedsLookupAt]. Retiring an entry's first
-// name retires the whole institution.
+// InstitutionName is a normalised code or name, such as 102 or ICBKCNBJ. Imports warn about a
+// retired name, but payment checks still look it up for a while; see
+// [InstitutionName.NeedsLookupAt]. Retiring an entry's first name retires the whole institution.
 type InstitutionName struct {
 	Name      string
 	RetiredAt int64 // zero while it is in use
@@ -98,8 +98,8 @@ func (c *InstitutionCodes) read(r *reader) {
 // Code returns the code of the institution, which is its first name.
 func (i *InstitutionCode) Code() string { return i.Names[0].Name }
 
-// NeedsLookupAt reports whether checks must still look up the name at time now. A listing under a retired
-// name can be in force for up to [MaxListingMillis] after the retirement.
+// NeedsLookupAt reports whether checks must still look up the name at time now. A listing under a
+// retired name can be in force for up to [MaxListingMillis] after the retirement.
 func (n *InstitutionName) NeedsLookupAt(now int64) bool {
 	return n.RetiredAt == 0 || now < n.RetiredAt+MaxListingMillis
 }
@@ -203,7 +203,7 @@ func (p *SetInstitutionCodes) apply(s *step) error {
 	}
 	next, err := previous.applyChange(&p.Change)
 	if err == nil {
-		err = s.validateRemoved(next, &p.Change)
+		err = s.validateRemovedCodes(next, &p.Change)
 	}
 	if err != nil {
 		return err

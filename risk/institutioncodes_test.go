@@ -75,15 +75,15 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 	}
 }
 
-// A query built before a directory change lacks the tokens for the new names. A node detects a
-// stale query by comparing the query's ledger size with Scopes.Since. A directory change must
-// therefore update Scopes.Since.
-func TestChangeOfInstitutionCodesOutdatesKeyrings(t *testing.T) {
+// A query that a client built before a directory change does not cover the new names. A node
+// detects such a query by comparing the query's ledger size with Scopes.Since, so a directory
+// change must update Scopes.Since.
+func TestSetInstitutionCodesUpdatesScopesSince(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
 	network.mustAccept(network.directoryCommand(false, institutionCode(KindsWithCodes, "1")), nil)
 	if scopes, err := LoadScopes(network.state); err != nil || scopes.Since != uint64(len(network.log)) {
-		t.Errorf("the table of scopes has the ledger size %d, want %d, %v", scopes.Since, len(network.log), err)
+		t.Errorf("got Scopes.Since = %d, want %d (error: %v)", scopes.Since, len(network.log), err)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestDirectorySizeIsLimited(t *testing.T) {
 	}
 }
 
-func TestRetiredNameIsLookedUpWhileItsListingsCanBeCurrent(t *testing.T) {
+func TestNeedsLookupAt(t *testing.T) {
 	for _, c := range []struct {
 		retiredAt, now int64
 		wantLookup     bool
@@ -122,6 +122,6 @@ func TestProtocol2RefusesInstitutionCodes(t *testing.T) {
 	network.raiseProtocol(2)
 	before := network.state.digest()
 	if res := network.mustRefuse(network.directoryCommand(false, institutionCode(KindsWithCodes, "1")), nil, Malformed); res.Leaf || network.state.digest() != before {
-		t.Error("the refused command left a leaf or changed the state")
+		t.Error("the refused command was added to the ledger or changed the state")
 	}
 }

@@ -16,9 +16,9 @@ func (s *step) authorize() error {
 	if err != nil {
 		return err
 	}
-	allowed := author != nil && slices.Contains(kind.row().authors, author.Role)
+	allowed := author != nil && slices.Contains(kind.spec().authors, author.Role)
 	if !allowed {
-		return refuse(NotPermitted, "author", "%s; use a profile of such an institution", kind.roleRefusal())
+		return refuse(NotPermitted, "author", "%s; use a profile of such an institution", kind.roleErrorText())
 	}
 	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
 		return refuse(NotPermitted, "author", "an institution that is %s may not send a %s command", author.Stage, kind)
@@ -43,7 +43,7 @@ func (s *step) needsQuorum() bool {
 	case *Advance:
 		return needsThreshold[p.To]
 	default:
-		return p.Kind().row().quorum
+		return p.Kind().spec().quorum
 	}
 }
 
@@ -355,7 +355,7 @@ func (p *ResetTime) apply(s *step) error {
 	if err := s.save(old, s.net); err != nil {
 		return err
 	}
-	if err := errors.Join(s.resetRulesForce(p.Time), s.resetStagedRules(p.Time)); err != nil {
+	if err := errors.Join(s.resetActivationTimes(p.Time), s.resetStagedRules(p.Time)); err != nil {
 		return err
 	}
 	return s.setClock(Clock{Time: p.Time, Floor: max(s.clock.Floor, p.Time)})

@@ -5,11 +5,10 @@ import (
 	"slices"
 )
 
-// A case is the group of listings created by one report. If a command lifts, suspends, resumes,
-// extends or revises one listing of a case, the other listings change in the same way. Feedback on
-// measures taken also applies to the whole case. A listing can end without the rest of its case in
-// only two ways: through [step.leaveCase], or because a newer report omits its identifier (see
-// law_cases.go).
+// A listing is a blacklist entry, and a case is the group of listings created by one report. If a
+// command changes one listing of a case, the other listings change in the same way. A listing can
+// end without the rest of its case in only two ways: through [step.leaveCase], or because a newer
+// report omits its identifier (see law_cases.go).
 
 // loadMember reads a listing of a case. A missing record is an error, because the listings of a
 // case are always removed together.
@@ -31,13 +30,14 @@ func (l *Listing) others() []CaseMember {
 }
 
 // reserveChanges counts the listings that change together with l: the rest of its case, and the
-// listings that the hub has linked to the case (see link.go). It refuses the item if the command
-// would change too many listings. Call it before the first write.
+// listings that are linked to the case (see link.go). It returns an error if the command would
+// change too many listings. Call it before the first write.
 func (s *step) reserveChanges(l *Listing) error {
 	return s.reserveCaseChanges(len(l.others()), l.members())
 }
 
-// reserveCaseChanges is like [step.reserveChanges], but counts n listings plus the links of members.
+// reserveCaseChanges is like [step.reserveChanges], but counts n listings plus the listings that
+// are linked to members.
 func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
 	links, err := s.countLinks(members)
 	if err != nil {
@@ -47,15 +47,15 @@ func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
 }
 
 func (s *step) reserveChangesFor(n int) error {
-	if s.changedOthers+n > MaxIndirectChanges {
+	if s.indirectChanges+n > MaxIndirectChanges {
 		return refuse(TooMany, "items", "the cases of these listings have more than %d further identifiers; send fewer items in one command", MaxIndirectChanges)
 	}
-	s.changedOthers += n
+	s.indirectChanges += n
 	return nil
 }
 
 // updateOthers copies the shared fields of a changed listing to the other listings of its case. If
-// overrideID is not zero, the body of that item also overrides their content; see [Case.Says].
+// overrideID is not zero, they also take their content from the body with that ID; see [Case.Says].
 func (s *step) updateOthers(changed *Listing, overrideID ItemID) error {
 	for _, m := range changed.others() {
 		l, raw, err := s.loadMember(m.Listing)
@@ -74,8 +74,7 @@ func (s *step) updateOthers(changed *Listing, overrideID ItemID) error {
 }
 
 // leaveCase ends one listing of a case and keeps the others, for example when a phone number has a
-// new owner. If the ended listing's body overrode the content of the others, the override is
-// removed.
+// new owner. If the others took their content from the ended listing, they revert to their own.
 func (s *step) leaveCase(l *Listing, raw []byte) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
@@ -103,7 +102,7 @@ func (s *step) leaveCase(l *Listing, raw []byte) error {
 }
 
 // effectiveBody returns the listing's body, merged with the overriding body if there is one; see
-// [Listing.ContentItem]. If a replay lacks either body, the result is an erased body.
+// [Listing.ContentItem]. If either body has been erased, so is the result.
 func (s *step) effectiveBody(l *Listing) (Body, error) {
 	ownBody, err := s.Body(l.Rev)
 	overrideID := l.ContentItem()
@@ -127,9 +126,9 @@ func (s *step) effectiveBody(l *Listing) (Body, error) {
 }
 
 // removeCase removes a listing whose retention period is over. It also removes the other listings
-// of the case, because they may share a body. Their feedback records are removed first, and
-// *removalsLeft limits how many. If the limit is reached, removeCase returns false and a later
-// command continues the work.
+// of the case, because they may share a body. First it removes their [MeasureRecord] records, but
+// at most *removalsLeft of them. If any remain, removeCase returns false and a later command
+// continues the work.
 func (s *step) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
 	listings := []storedListing{{l, raw}}
 	for _, m := range l.others() {
@@ -141,7 +140,7 @@ func (s *step) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, erro
 	}
 	for i := range listings {
 		var err error
-		if listings[i].record, err = s.removeTakings(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (MeasureCounts{}) {
+		if listings[i].record, err = s.removeMeasureRecords(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (MeasureCounts{}) {
 			return false, err
 		}
 	}

@@ -3,17 +3,19 @@ package risk
 import "slices"
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
-// listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
-// and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as
-// one report.
+// listings (blacklist entries) form a case. Each identifier is an item of the command: the first is
+// an [ItemPublish], and the rest are [ItemAddIdentifier]. The items are accepted or refused
+// together, and count as one report.
 //
-// A report continues a current case if the case has all of the report's identifiers, or the report
-// has all of the case's. New identifiers then join the case, even if they were listed separately
-// before. If the report omits an identifier and is newer than the case, that identifier's listing
-// is withdrawn. If the report is not newer, the listing stays, because one imported file can
-// describe a merchant in two rows, each with different identifiers. If a report merges several
-// cases, one listing per identifier remains. A report with a single identifier withdraws nothing,
-// but still changes the whole case; see [step.updateOthers].
+// A report continues an existing case if its identifiers are a subset or a superset of the case's.
+// Then:
+//
+//   - New identifiers join the case, even if they were listed separately before.
+//   - An omitted identifier is withdrawn if the report is newer than the case. Otherwise it stays,
+//     because one imported file can spread a merchant over two rows.
+//   - If the report continues several cases, they are merged, with one listing per identifier.
+//   - A report with a single identifier withdraws nothing, but still changes the whole case; see
+//     [step.updateOthers].
 //
 // Reports that only partly overlap are separate cases, and a shared identifier is listed once per
 // case. So the cases of two merchants with the same owner end independently. If too many cases
@@ -79,11 +81,11 @@ func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 }
 
 // readParts reads the n identifiers of a report, and does the validation that needs no stored
-// listings. Kind, scope and commitment come from each item. All other public fields come from the
-// first item.
+// listings. Kind, Scope and Commitment come from each identifier's item. All other fields come from
+// the first item.
 //
-// A case may have only one identifier of each kind. Otherwise a reporter could bundle sixteen
-// merchants into one case, and sixteen wrong listings would count as one error.
+// A case may have only one identifier of each kind. Otherwise a reporter could bundle many
+// merchants into one case, and all of these listings would count as only one false report.
 func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	if n > MaxCaseIdentifiers {
 		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCaseIdentifiers)
@@ -116,7 +118,7 @@ func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 }
 
 // createCase saves the listings of a new case. It increments the reporter's report count, unless
-// the case was copied from another source.
+// the reporter only passes on information from another source.
 func (s *step) createCase(parts []reportPart) error {
 	members := partsToMembers(parts)
 	for i := range parts {
@@ -166,7 +168,7 @@ func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error
 // current listing.
 func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
 	var caseListings []CaseMember   // all listings of the cases that the report continues
-	caseCount, ownCaseCount := 0, 0 // ownCaseCount counts those with OriginOwn
+	caseCount, ownCaseCount := 0, 0 // all cases, and those with OriginOwn
 	for i := range parts {
 		if previous := parts[i].current; previous != nil {
 			s.recordSuspended(previous, parts[i].id)
@@ -189,12 +191,12 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 		}
 	}
 	if isUnchanged {
-		return s.repeatCase(parts, base, isReplay)
+		return s.applyRepeatedReport(parts, base, isReplay)
 	}
 	if err := s.reserveCaseChanges(len(omitted), caseListings); err != nil {
 		return err
 	}
-	defer s.keepEarlierVersions()()
+	defer s.startSavingVersions()()
 	renewed, err := s.renewsCase(base, isReplay)
 	if err != nil {
 		return err
@@ -258,9 +260,9 @@ func (s *step) renewsCase(base *reportPart, isReplay bool) (bool, error) {
 	return s.renews(base.current, &base.item, previous)
 }
 
-// repeatCase handles a report that leaves the content of a case unchanged. Such a report can still
+// applyRepeatedReport handles a report that leaves the content of a case unchanged. Such a report can still
 // extend the expiry.
-func (s *step) repeatCase(parts []reportPart, base *reportPart, isReplay bool) error {
+func (s *step) applyRepeatedReport(parts []reportPart, base *reportPart, isReplay bool) error {
 	status := Unchanged
 	if base.current.extendedBy(&base.item) {
 		status = Extended
@@ -313,17 +315,17 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 		if p.body.Erased() {
 			continue
 		}
-		if err := s.restoreLink(l, p.key.Token); err != nil {
+		if err := s.restoreIndexEntry(l, p.key.Token); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// restoreLink adds a listing to the index if it is missing there. This happens only in a replay of
+// restoreIndexEntry adds a listing to the index if it is missing there. This happens only in a replay of
 // the ledger. The index is keyed by the token in the listing's body, and that body may have been
 // missing when the listing was created.
-func (s *step) restoreLink(l *Listing, token Token) error {
+func (s *step) restoreIndexEntry(l *Listing, token Token) error {
 	key := l.indexKey(token)
 	if id, found, err := s.Find(key); err != nil || found && id == l.ID {
 		return err

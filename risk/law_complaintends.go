@@ -1,11 +1,12 @@
 package risk
 
-// This file closes complaints whose listing ends before the complaint is decided. That happens if
-// the listing is lifted, is undone or expires, or if its reporter does not answer in time.
+// This file closes a complaint if the disputed listing (a blacklist entry) ends before the
+// complaint is decided. That happens if the listing is removed or expires, or if its reporter does
+// not answer in time.
 
-// closeListingComplaint closes the open complaint about a listing that is being undone or lifted,
-// and returns the updated listing. An undo, or a lift by the reporter, counts as conceding the
-// complaint.
+// closeListingComplaint closes the open complaint about a listing that is being undone or lifted
+// (removed), and returns the updated listing. An undo, or a lift by the listing's reporter, counts
+// as conceding the complaint.
 func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
 	if !l.Disputed() {
 		return l, raw, nil
@@ -20,10 +21,10 @@ func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) 
 	}
 	endState := Void
 	if s.cmd.Params.Kind() == KindUndo {
-		endState = Conceded // countUndone charges the reporter for it
+		endState = Conceded // countUndone lowers the reporter's reputation
 	} else if l.Reporter == s.cmd.Author {
 		endState = Conceded
-		s.countConcession(l, countComplaintErrors(Conceded, c.Ground, l.isUnansweredAt(s.now)), reason)
+		s.countConcession(l, complaintPenalty(Conceded, c.Ground, l.isUnansweredAt(s.now)), reason)
 	}
 	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
@@ -36,10 +37,9 @@ func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) 
 	return s.loadTarget(l.ID)
 }
 
-// reserveChangesTwice is like [step.reserveChanges], but for an item that changes the case twice. A
-// command may change only a limited number of listings. reserveChangesTwice checks that both
-// changes fit within that limit, but counts only the first, because the second is counted when it
-// is made.
+// reserveChangesTwice is like [step.reserveChanges], but for an operation that changes l and its
+// case twice. It checks that both changes fit within the command's limit, but counts only the
+// first. The second is counted when it is made.
 func (s *step) reserveChangesTwice(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *step) reserveChangesTwice(l *Listing) error {
 	if err := s.reserveChangesFor(2 * n); err != nil {
 		return err
 	}
-	s.changedOthers -= n
+	s.indirectChanges -= n
 	return nil
 }
 
@@ -83,7 +83,7 @@ func (s *step) sweepComplaints(now int64) error {
 		if err == nil && c.State.Closed() {
 			err = s.Put(Change{Key: key, Old: complaintRaw, OldDue: c.Next})
 		} else if err == nil {
-			err = s.closeLapsed(c, complaintRaw, now)
+			err = s.closeIfListingEnded(c, complaintRaw, now)
 		}
 		if err != nil {
 			return err
@@ -92,9 +92,9 @@ func (s *step) sweepComplaints(now int64) error {
 	return nil
 }
 
-// closeLapsed closes a complaint if its listing has ended. Otherwise it schedules the complaint's
+// closeIfListingEnded closes a complaint if its listing has ended. Otherwise it schedules the complaint's
 // next sweep.
-func (s *step) closeLapsed(c *Complaint, complaintRaw []byte, now int64) error {
+func (s *step) closeIfListingEnded(c *Complaint, complaintRaw []byte, now int64) error {
 	l, err := LoadListing(s, c.Listing)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (s *step) closeLapsed(c *Complaint, complaintRaw []byte, now int64) error {
 	case c.Ends != 0 && l.endsByComplaint():
 		canAnswer, err := s.canAnswer(l.Reporter)
 		if canAnswer {
-			s.countLostComplaint(l, countComplaintErrors(Lapsed, c.Ground, true))
+			s.countLostComplaint(l, complaintPenalty(Lapsed, c.Ground, true))
 		}
 		if err != nil {
 			return err

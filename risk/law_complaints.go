@@ -9,7 +9,7 @@ type complaintParty uint8
 const (
 	byReporter complaintParty = 1 + iota // the institution that reported the listing
 	byFiler                              // the institution that opened the complaint
-	byHub                                // needs an auditor's signature to rule on its own listings
+	byHub                                // the network's operator
 )
 
 // complaintTransitions defines, for each action, who may take it, in which states, and the
@@ -29,19 +29,19 @@ var complaintTransitions = map[ComplaintAct]struct {
 	Overturn:   {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
 }
 
-// countComplaintErrors returns the number of errors charged to the reporter when a complaint ends
-// in the given state. Conceding early is cheapest, so that ignoring a complaint or insisting on a
-// wrong listing does not pay. The charge is one error lower if the ground is [Cured], which means
-// that the report was true but the subject has since fixed the problem.
-func countComplaintErrors(endState ComplaintState, ground Ground, isLate bool) uint64 {
-	errorCount := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[endState]
+// complaintPenalty returns the number of false reports that are charged to the reporter when a
+// complaint ends in the given state. Conceding in time costs less than ignoring a complaint or
+// being overturned. The penalty is one lower if the ground is [Cured], which means that the report
+// was true but the subject has since fixed the problem.
+func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint64 {
+	penalty := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[endState]
 	if endState == Conceded && isLate {
-		errorCount++
+		penalty++
 	}
-	if ground == Cured && errorCount > 0 {
-		errorCount--
+	if ground == Cured && penalty > 0 {
+		penalty--
 	}
-	return errorCount
+	return penalty
 }
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
@@ -89,7 +89,7 @@ func (s *step) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
 	if err := s.reserveChanges(l); err != nil {
 		return Outcome{}, err
 	}
-	if err := s.countFiled(s.cmd.Author, 1); err != nil {
+	if err := s.addOpenComplaints(s.cmd.Author, 1); err != nil {
 		return Outcome{}, err
 	}
 	c := &Complaint{ID: f.Complaint, Listing: l.ID, Reporter: l.Reporter, Filer: s.cmd.Author, Ground: f.Ground, State: Open, Seen: l.Revisions,
@@ -136,9 +136,9 @@ func (s *step) validateFiling(l *Listing, f *Filing) error {
 	return nil
 }
 
-// MayComplain returns nil if author could file a complaint about the listing at now, in Unix
-// milliseconds. Otherwise it returns the refusal that the complaint would get. It ignores the limit
-// on an institution's open complaints.
+// MayComplain returns nil if author could file a complaint about the listing at time now, in Unix
+// milliseconds. Otherwise it returns the error that filing would produce. It ignores the limit on
+// an institution's open complaints.
 func MayComplain(st State, author ID, listing ListingID, now int64) error {
 	net, err := LoadNetwork(st)
 	if err != nil || net == nil {
@@ -152,11 +152,11 @@ func MayComplain(st State, author ID, listing ListingID, now int64) error {
 	return s.validateFiling(l, &Filing{Listing: listing, Complaint: ID{1}, Ground: WrongFacts})
 }
 
-// countFiled adds delta to an institution's number of open complaints. The number is limited,
+// addOpenComplaints adds delta to an institution's number of open complaints. The number is limited,
 // because a listing ends if a complaint about it goes unanswered. A flood of complaints could
 // otherwise end correct listings. The hub is exempt, because it reviews complaints before filing
 // them.
-func (s *step) countFiled(filer ID, delta int) error {
+func (s *step) addOpenComplaints(filer ID, delta int) error {
 	if filer == s.net.Hub {
 		return nil
 	}
@@ -250,24 +250,24 @@ func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error)
 	}
 	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: a.Act, At: s.now})
 	out := Outcome{Status: Noted, Target: l.ID}
-	switch late := l.isUnansweredAt(s.now); a.Act {
+	switch isLate := l.isUnansweredAt(s.now); a.Act {
 	case Confirm:
 		c.State, c.Basis = Confirmed, a.Basis
 		return out, s.enterState(c, complaintRaw, l, raw)
 	case AskPapers, SendPapers:
-		return out, s.moveDeadlines(a.Act, c, complaintRaw, l, raw)
+		return out, s.adjustDeadlinesForPapers(a.Act, c, complaintRaw, l, raw)
 	default:
-		errorCount := countComplaintErrors(complaintTransitions[a.Act].toState, c.Ground, late)
+		penalty := complaintPenalty(complaintTransitions[a.Act].toState, c.Ground, isLate)
 		text.Until = s.now + SealedTextDays*dayMillis
 		if err := s.closeComplaint(c, complaintRaw, complaintTransitions[a.Act].toState, s.now, text.ID); err != nil {
 			return out, err
 		}
-		return s.applyDecision(a, c, l, raw, errorCount)
+		return s.applyDecision(a, c, l, raw, penalty)
 	}
 }
 
-// shareTexts records that more keys can decrypt a complaint's texts. It does not change the
-// complaint's state, so it is allowed in every state, until [SealedTextDays] after the complaint ends.
+// shareTexts gives more readers access to a complaint's encrypted texts. It is allowed in every
+// state, until [SealedTextDays] after the complaint ends, and does not change the state.
 func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
@@ -342,10 +342,10 @@ func (s *step) requireAuditor() error {
 	return refuse(NeedsCosigner, "signers", "the listing is the hub's own, so an auditor's key must sign the decision too")
 }
 
-// moveDeadlines postpones a complaint's deadlines when the filer is asked for more papers
-// (documents), by the time allowed for sending them. When the papers arrive, it moves the deadlines
-// back by the unused part of that time.
-func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
+// adjustDeadlinesForPapers handles requests for supporting documents (papers). AskPapers postpones
+// the complaint's deadlines by the time allowed for sending the papers. SendPapers brings the
+// deadlines forward again by the unused part of that time.
+func (s *step) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
@@ -368,9 +368,9 @@ func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, complaintRaw []byte
 	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// closeComplaint ends a complaint and schedules the destruction of its texts. newTextID is the item
-// that carries the current command's text, which is not saved yet. It is zero if the complaint ends
-// without an answer.
+// closeComplaint ends a complaint and schedules the destruction of its texts. newTextID identifies
+// the current command's text, which is skipped because it is not saved yet. newTextID is zero if
+// the complaint ends without an answer.
 func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState ComplaintState, endedAt int64, newTextID ItemID) error {
 	for _, step := range c.Steps {
 		if step.Words == newTextID || step.Words == (ItemID{}) {
@@ -390,7 +390,7 @@ func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState Compla
 			return err
 		}
 	}
-	if err := s.countFiled(c.Filer, -1); err != nil {
+	if err := s.addOpenComplaints(c.Filer, -1); err != nil {
 		return err
 	}
 	oldNext := c.Next
@@ -402,9 +402,9 @@ func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState Compla
 }
 
 // applyDecision applies the result of a closed complaint to the listing.
-func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, errorCount uint64) (Outcome, error) {
+func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, penalty uint64) (Outcome, error) {
 	out := Outcome{Status: Noted, Target: l.ID}
-	if err := s.countComplaintEnd(l, c.State, errorCount); err != nil {
+	if err := s.countComplaintEnd(l, c.State, penalty); err != nil {
 		return out, err
 	}
 	oldPurgeAt := l.purgeAt()

@@ -2,12 +2,12 @@ package risk
 
 import "slices"
 
-// besideFinder is a [State] that can find all listings under a key. A reporter can list one subject
-// several times, for different cases or sources. [State.Find] returns only the primary listing, and
-// the others are stored "beside" it. This is a separate interface so that older implementations of
-// State still compile.
-type besideFinder interface {
-	// Beside returns the listings stored beside the key's primary listing, sorted by id.
+// parallelFinder is a [State] that can find all listings (blacklist entries) under a key. A
+// reporter can list one subject several times, for different cases or sources. [State.Find] returns
+// only the primary listing. The others are called parallel listings. This is a separate interface
+// so that older implementations of State still compile.
+type parallelFinder interface {
+	// Beside returns the parallel listings under the key, sorted by id.
 	Beside(ListingKey) ([]ListingID, error)
 }
 
@@ -24,12 +24,12 @@ func (s *step) loadCurrent(id ListingID) (storedListing, bool, error) {
 	return storedListing{l, raw}, err == nil && raw != nil && !l.StateAt(s.now).Terminal(), err
 }
 
-// findCases finds the current listings that a report continues, and sets the outcome of each
-// identifier that has no such listing.
+// findCases finds the existing listings that a report updates, and stores them in parts, which has
+// one element per identifier. For an identifier without such a listing, it sets the outcome.
 //
-// The local slices are indexed like parts. candidates holds an identifier's current listings.
-// isIndexed is true if the index has any listing for it. refusals is non-nil if the identifier
-// repeats a report that turned out to be wrong.
+// The local slices are indexed like parts. candidates holds the current listings of a part,
+// isIndexed says whether the index has any listing for it, and refusals holds an error if it
+// repeats a false report.
 func (s *step) findCases(parts []reportPart) error {
 	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
 	for i := range parts {
@@ -38,7 +38,7 @@ func (s *step) findCases(parts []reportPart) error {
 			return err
 		}
 		if isIndexed[i] = isLinked; !isLinked {
-			if refusals[i], err = splitRefusal(s.refuseRepeatedMistake(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
+			if refusals[i], err = splitRefusal(s.refuseRepeatedFalseReport(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
 				return err
 			}
 			continue
@@ -55,9 +55,9 @@ func (s *step) findCases(parts []reportPart) error {
 			}
 		}
 	}
-	// The first identifier is the subject of the case, so a repeated mistake about it refuses the
-	// whole report. Any other identifier can belong to several cases, and may have been wrong in
-	// only one of them.
+	// The first identifier is the subject of the case. If it repeats a false report, the whole
+	// report is refused. Any other identifier can belong to several cases, of which only one may
+	// have been false.
 	if refusals[0] != nil || !slices.Contains(refusals, nil) {
 		return refusals[0]
 	}
@@ -72,7 +72,7 @@ func (s *step) findCases(parts []reportPart) error {
 		if !isIndexed[i] {
 			continue
 		}
-		otherListings, indexedCount, err := s.loadBeside(parts[i].key)
+		otherListings, indexedCount, err := s.loadParallel(parts[i].key)
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (s *step) findCases(parts []reportPart) error {
 	}
 	chooseCases(parts, candidates)
 	if isIndexed[0] && parts[0].current == nil {
-		if err := s.refuseRepeatedBeside(parts[0].key, &parts[0].item, parts[0].body); err != nil {
+		if err := s.refuseRepeatedParallel(parts[0].key, &parts[0].item, parts[0].body); err != nil {
 			return err
 		}
 	}
@@ -101,13 +101,13 @@ func (s *step) findCases(parts []reportPart) error {
 	return nil
 }
 
-// loadBeside returns the current listings stored beside the key's primary listing. indexedCount
-// also includes those that have ended.
+// loadParallel returns the current parallel listings under the key. indexedCount also includes the
+// ones that have ended.
 //
 // findCases skips this call if there is no primary listing. A primary listing is removed only half
-// a year after it ends, and by then the listings beside it have usually ended too.
-func (s *step) loadBeside(key ListingKey) (list []storedListing, indexedCount int, err error) {
-	index, ok := s.State.(besideFinder)
+// a year after it ends, and by then the parallel listings have usually ended too.
+func (s *step) loadParallel(key ListingKey) (list []storedListing, indexedCount int, err error) {
+	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < ItemAddIdentifier.Protocol() {
 		return nil, 0, nil
 	}
@@ -124,7 +124,7 @@ func (s *step) loadBeside(key ListingKey) (list []storedListing, indexedCount in
 	return list, len(ids), err
 }
 
-// chooseCases picks, from each identifier's candidates, the listings that a report continues. It
+// chooseCases picks, from each identifier's candidates, the listing that the report updates. It
 // reports whether it found a case with exactly the report's identifiers.
 func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool) {
 	for i := range parts {
@@ -142,7 +142,7 @@ func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool
 			}
 			switch {
 			case sharedCount == len(parts) && sharedCount == len(members):
-				continueWith(parts, candidates, members)
+				assignCaseListings(parts, candidates, members)
 				return true
 			case sharedCount == len(members):
 				containedCases = append(containedCases, members)
@@ -155,7 +155,7 @@ func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool
 		containedCases = [][]CaseMember{containingCase}
 	}
 	for _, members := range containedCases {
-		continueWith(parts, candidates, members)
+		assignCaseListings(parts, candidates, members)
 	}
 	return false
 }
@@ -168,9 +168,9 @@ func indexInCase(list []storedListing, members []CaseMember) int {
 	})
 }
 
-// continueWith assigns the listings of a case to the report's identifiers. It skips identifiers
+// assignCaseListings assigns the listings of a case to the report's identifiers. It skips identifiers
 // that are already assigned to another case.
-func continueWith(parts []reportPart, candidates [][]storedListing, members []CaseMember) {
+func assignCaseListings(parts []reportPart, candidates [][]storedListing, members []CaseMember) {
 	for i := range parts {
 		if index := indexInCase(candidates[i], members); index >= 0 && parts[i].current == nil {
 			parts[i].current, parts[i].record = candidates[i][index].Listing, candidates[i][index].record
@@ -178,9 +178,9 @@ func continueWith(parts []reportPart, candidates [][]storedListing, members []Ca
 	}
 }
 
-// readRecordedParts is the replay counterpart of findCases. It takes the continued listings from
-// the recorded outcomes, because during a replay of the ledger the index lacks the listings whose
-// body was destroyed. It still validates the public fields of the items.
+// readRecordedParts replaces findCases when the ledger is replayed. During a replay, the index
+// lacks the listings whose body was destroyed, so readRecordedParts takes the listings from the
+// recorded outcomes. It still verifies that they match the items.
 func (s *step) readRecordedParts(parts []reportPart) error {
 	for i := range parts {
 		p := &parts[i]

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// A link is a listing that must stay in step with another listing, its source; see link.go. Many
-// commands can change a source: lifts, complaints, undos, renewals and erasures. Instead of
-// handling links in each of them, [step.Put] records every change to a source or a link, and
-// [step.updateLinks] updates the links at the end of the command. updateLinks reads no bodies, so
-// it has the same result in a replay that lacks them.
+// A link is a listing (a blacklist entry) that must stay in step with another listing, its source;
+// see link.go. Many commands can change a source. To avoid handling links in each of them,
+// [step.Put] records every change to a source or a link, and [step.updateLinks] updates the links
+// at the end of the command. updateLinks reads no bodies, so a replay of the ledger gives the same
+// result even after bodies were erased.
 
 // Offsets of further fields in a listing's record; see [Listing].
 const (
-	listingKindAt   = 16
-	listingOriginAt = listingExpiryOffset - len(ID{}) - 1
+	listingKindOffset   = 16
+	listingOriginOffset = listingExpiryOffset - len(ID{}) - 1
 )
 
 // sourceChange records what the current command did to one source and its links.
@@ -39,25 +39,25 @@ func (s *step) recordLinkChange(change *Change) error {
 	if record == nil {
 		record = change.New
 	}
-	if OriginKind(record[listingOriginAt]) == OriginLink {
-		changed := s.changeOfSource(ReadItemID(record[listingOriginAt+1:]))
+	if OriginKind(record[listingOriginOffset]) == OriginLink {
+		changed := s.sourceChangeFor(ReadItemID(record[listingOriginOffset+1:]))
 		if change.Old == nil {
 			changed.newLinks = append(changed.newLinks, id)
 		}
 		return nil
 	}
-	if change.Old == nil || Kind(record[listingKindAt]) != KindCompany {
+	if change.Old == nil || Kind(record[listingKindOffset]) != KindCompany {
 		return nil
 	}
 	_, raw, err := s.loadLinks(id)
 	if raw != nil {
-		changed := s.changeOfSource(id)
+		changed := s.sourceChangeFor(id)
 		changed.wasSuspended = changed.wasSuspended || ListingState(record[listingStateOffset]) == Suspended
 	}
 	return err
 }
 
-func (s *step) changeOfSource(source ListingID) *sourceChange {
+func (s *step) sourceChangeFor(source ListingID) *sourceChange {
 	if s.changedSources == nil {
 		s.changedSources = map[ListingID]*sourceChange{}
 	}
@@ -88,8 +88,8 @@ func (s *step) countLinks(members []CaseMember) (n int, err error) {
 	return n, nil
 }
 
-// validateLink validates the plaintext part of a link. Under an older protocol, it refuses the link with the same
-// code that older programs use for an unknown origin.
+// validateLink validates a link, except for its body. Under an older protocol, it returns BadField,
+// as older programs do for an unknown origin.
 func (s *step) validateLink(item *Item) error {
 	if s.net.Protocol < LinkProtocol {
 		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub raises it", LinkProtocol, s.net.Protocol)
@@ -138,7 +138,7 @@ func (s *step) updateLinks() error {
 }
 
 func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
-	list, old, err := s.loadLinks(id)
+	list, listRaw, err := s.loadLinks(id)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
 		if raw == nil || source == nil { // a source is removed long after its links have ended
 			continue
 		}
-		if err := s.followSource(link, raw, source, change.wasSuspended); err != nil {
+		if err := s.syncLinkWithSource(link, raw, source, change.wasSuspended); err != nil {
 			return err
 		}
 		if link.clearedPhase() != phaseMark {
@@ -167,16 +167,16 @@ func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
 	case slices.Equal(remaining.links, list.links):
 		return nil
 	case len(remaining.links) == 0:
-		return s.Put(Change{Key: list.key(), Old: old})
+		return s.Put(Change{Key: list.key(), Old: listRaw})
 	}
-	return s.save(old, &remaining)
+	return s.save(listRaw, &remaining)
 }
 
-// followSource gives a current link the state, the level and the dates of its source. A link that has
-// ended stays ended, even if an undo restores its source.
-func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspended bool) error {
+// syncLinkWithSource copies the state, the level and the dates of a source to its link. A link that
+// has ended stays ended, even if an undo restores its source.
+func (s *step) syncLinkWithSource(link *Listing, raw []byte, source *Listing, wasSuspended bool) error {
 	if !link.StateAt(s.now).Terminal() {
-		due := link.purgeAt()
+		oldPurgeAt := link.purgeAt()
 		switch {
 		case source.State.Terminal():
 			if err := s.voidComplaint(link); err != nil {
@@ -185,7 +185,7 @@ func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspe
 			link.State, link.EndedAt = source.State, s.now
 		case source.State == Suspended && link.State != Suspended:
 			link.State, link.Cause = Suspended, ItemID{}
-		case source.State != Suspended && wasSuspended && link.State == Suspended && link.Cause == (ItemID{}): // a link with a Cause was suspended in its own right
+		case source.State != Suspended && wasSuspended && link.State == Suspended && link.Cause == (ItemID{}): // a link with a Cause was suspended directly
 			link.State = Active
 		}
 		link.Item.Level, link.Item.SourceDate = source.Item.Level, source.Item.SourceDate
@@ -194,7 +194,7 @@ func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspe
 			if err := s.extendCauseRetention(link); err != nil {
 				return err
 			}
-			if err := s.saveListing(link, raw, due); err != nil {
+			if err := s.saveListing(link, raw, oldPurgeAt); err != nil {
 				return err
 			}
 			raw = link.appendTo(nil)
@@ -209,7 +209,8 @@ func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspe
 	return nil
 }
 
-// voidComplaint closes the open complaint about a link that ends with its source. The caller saves the link.
+// voidComplaint closes the open complaint about a link that ends with its source. The caller saves
+// the link.
 func (s *step) voidComplaint(link *Listing) error {
 	if !link.Disputed() {
 		return nil
@@ -222,10 +223,10 @@ func (s *step) voidComplaint(link *Listing) error {
 	return s.closeComplaint(c, previous, Void, s.now, ItemID{})
 }
 
-// eraseLink destroys the text and the token of a link after the text of its source was erased. An
-// ordinary listing would keep a [Mark], so that an import cannot repeat it. Imports never create
-// links, and a mark could reveal the merchant, so eraseLink stores part of the link's salted
-// commitment instead.
+// eraseLink destroys the body of a link after the body of its source was erased. An ordinary
+// listing would keep a hash of its identifier (a [Mark]), so that an import cannot add it again.
+// Imports never create links, and that hash could reveal the merchant, so eraseLink keeps part of
+// the body's salted hash instead.
 func (s *step) eraseLink(link *Listing, raw []byte) error {
 	if err := s.destroyEarlierVersions(link); err != nil {
 		return err

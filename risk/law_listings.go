@@ -176,7 +176,7 @@ func (s *step) readKey(item *Item, body Body) (ListingKey, error) {
 	if err := content.decode(body.Data); err != nil {
 		return ListingKey{}, err
 	}
-	if err := validatePart(item, &content, s.net.Protocol); err != nil {
+	if err := validateVictimRole(item, &content, s.net.Protocol); err != nil {
 		return ListingKey{}, err
 	}
 	if !s.isLive(content.Epoch) {
@@ -269,7 +269,7 @@ func (s *step) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, 
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
-	defer s.keepEarlierVersions()()
+	defer s.startSavingVersions()()
 	if err := s.replaceBody(l, id, body); err != nil {
 		return err
 	}
@@ -354,7 +354,7 @@ func (s *step) lift(item *Item, body Body) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if canUndo {
-		defer s.keepEarlierVersions()()
+		defer s.startSavingVersions()()
 	}
 	if onlyOne {
 		return Outcome{Status: Lifted, Target: l.ID}, s.leaveCase(l, raw)

@@ -1,15 +1,17 @@
 package risk
 
-// From this protocol version on, a listing that was lifted as an error can be reported again only
-// with new evidence. Otherwise the next import of the same faulty list would bring it back.
+// From this protocol version on, a listing (a blacklist entry) that was removed as a false report
+// can be reported again only with new evidence. Otherwise the next import of the same faulty list
+// would bring it back.
 
 const firstProtocolNeedingNewEvidence = 3
 
-// refuseRepeated refuses a report that repeats l, if l was lifted as an error or ended by a
-// complaint. The report is accepted if too little of l remains for a comparison; see cleared.go.
+// refuseRepeated refuses a report that repeats l, if l was removed as a false report or ended by a
+// complaint. The report is accepted if the body of l or of the report is missing, so that they
+// cannot be compared.
 //
-// A replay never refuses a report that the ledger accepted. The replay's index omits listings whose
-// body is missing, so l may not be the listing that the report was originally compared with.
+// A replay of the ledger never refuses a report that was originally accepted. During a replay, the
+// index lacks listings whose body was erased, so l may differ from the listing used originally.
 func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
 	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
 	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {
@@ -17,10 +19,10 @@ func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
 	}
 	if l.clearedPhase() != 0 {
 		content, err := DecodeListingBody(body.Data)
-		if err != nil || l.lacksEvidenceOf(content) {
+		if err != nil || l.isNewEvidence(content) {
 			return err
 		}
-		return repeatedError(l)
+		return repeatedReportError(l)
 	}
 	storedBody, err := s.effectiveBody(l)
 	if err != nil || storedBody.Erased() {
@@ -34,17 +36,17 @@ func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
 	if err != nil || content.hasNewEvidence(storedContent) {
 		return err
 	}
-	return repeatedError(l)
+	return repeatedReportError(l)
 }
 
-func repeatedError(l *Listing) error {
+func repeatedReportError(l *Listing) error {
 	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; give the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatedBeside applies refuseRepeated to the subject's additional listings that have ended;
-// see [ListingKey.Beside].
-func (s *step) refuseRepeatedBeside(key ListingKey, item *Item, body Body) error {
-	index, ok := s.State.(besideFinder)
+// refuseRepeatedParallel applies refuseRepeated to the ended parallel listings under key; see
+// [ListingKey.Beside].
+func (s *step) refuseRepeatedParallel(key ListingKey, item *Item, body Body) error {
+	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil
 	}
@@ -66,7 +68,8 @@ func splitRefusal(err error) (*Error, error) {
 	return nil, err
 }
 
-// hasNewEvidence reports whether b has a different reference or a later fraud date than earlier.
+// hasNewEvidence reports whether b, compared with the earlier body, has a different reference
+// number or a later fraud date.
 func (b *ListingBody) hasNewEvidence(earlier *ListingBody) bool {
 	return b.Reference != "" && b.Reference != earlier.Reference || max(b.OccurredFrom, b.OccurredTo) > max(earlier.OccurredFrom, earlier.OccurredTo)
 }

@@ -74,7 +74,7 @@ func (s *step) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outc
 	if !hasReplacedBody(recorded.Status) {
 		return true, nil // without a body, the listing stays out of the index
 	}
-	return true, s.restoreLink(l, key.Token)
+	return true, s.restoreIndexEntry(l, key.Token)
 }
 
 func (s *step) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
@@ -106,7 +106,7 @@ func (s *step) applyRecorded(id ItemID, item *Item, body Body, recorded Outcome)
 		return Outcome{}, err
 	case raw == nil:
 		return Outcome{}, refuse(NotFound, "target", "no listing %s", recorded.Target)
-	case !l.canContinue(item, s.cmd.Author) || !s.sameSource(l, item) && !s.takesOver(l, item):
+	case !l.canContinue(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canAdopt(l, item):
 		return Outcome{}, refuse(BadField, "target", "listing %s is about something else", recorded.Target)
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(Ended, "target", "listing %s has ended", recorded.Target)

@@ -75,7 +75,7 @@ func (o Outcome) appendTo(dst []byte) []byte {
 	if o.DelayFrom == 0 {
 		dst = append(dst, uint8(o.Status))
 	} else {
-		dst = putI64(append(dst, uint8(o.Status)+delayFollows), o.DelayFrom)
+		dst = putI64(append(dst, uint8(o.Status)+outcomeHasDelayFlag), o.DelayFrom)
 	}
 	switch {
 	case o.Status.leaves():
@@ -91,8 +91,8 @@ func (o Outcome) appendTo(dst []byte) []byte {
 
 func readOutcome(r *reader) Outcome {
 	o := Outcome{Status: Status(r.u8())}
-	if o.Status > delayFollows && (o.Status - delayFollows).canStartDelay() {
-		o.Status, o.DelayFrom = o.Status-delayFollows, readDelayTime(r)
+	if o.Status > outcomeHasDelayFlag && (o.Status - outcomeHasDelayFlag).canStartDelay() {
+		o.Status, o.DelayFrom = o.Status-outcomeHasDelayFlag, readDelayTime(r)
 	}
 	switch {
 	case o.Status.leaves():

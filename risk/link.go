@@ -1,11 +1,12 @@
 package risk
 
 // A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
-// (its company registration number). If the credit code is listed, a link extends that listing to
-// the new number. A link is itself a listing. Its origin has the kind [OriginLink] and names the
-// listing of the credit code, which is called the link's source. The reporter of a link is always
-// the hub. A merchant number includes its acquirer's code, so a link reported by the acquirer would
-// reveal who is behind the acquirer's pseudonymous reporting id.
+// (its company registration number). If the credit code is blacklisted, a link extends that
+// blacklist entry (listing) to the new number. The listing of the credit code is the link's source.
+// A link is itself a listing, and its [Origin] refers to the source.
+//
+// Only the network's operator, the hub, reports links. Acquirers report under pseudonyms, but a
+// merchant number includes the acquirer's code, so a link would reveal who is behind the pseudonym.
 //
 // A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends
 // with its source (see law_links.go). It does not affect any reporter's reputation.
@@ -26,16 +27,16 @@ func (l *Listing) IsLink() bool { return l.Item.Origin.Kind == OriginLink }
 // LinkSource returns the id of a link's source. o must be the origin of a link.
 func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }
 
-// SetSource attaches the source to a link. The link's advice is then capped at the source's advice
-// and at step_up. The link may be used only for the purposes of its source.
+// SetSource attaches the source to a link. The link's advice is then no stronger than the source's
+// advice or [StepUp]. The link may be used only for the purposes of its source.
 func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
 	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
 }
 
-// Report returns the listing that has the evidence: the source of a link, or else the listing itself. Callers that
-// count reporters use it, because a link is not an additional report.
+// Report returns the listing that has the evidence: the source of a link, or else the listing
+// itself. Use it when counting reporters, because a link is not an additional report.
 func (s *ListingDetail) Report() *ListingDetail {
 	if s.Source != nil {
 		return s.Source
@@ -44,9 +45,10 @@ func (s *ListingDetail) Report() *ListingDetail {
 }
 
 // linkList is the record that lists the links of one source. A link stays in the list until its
-// token is destroyed. The record's byte layout is:
+// hashed identifier is destroyed. The byte layout is:
 //
-//	key L u64 leaf u16 item of the source | u16 n { u64 leaf | u16 item }
+//	key:   'L' | u64 leaf | u16 item (of the source)
+//	value: u16 n { u64 leaf | u16 item }
 type linkList struct {
 	source ListingID
 	links  []ListingID

@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// linkNetwork is a network in which the acquirer has reported a merchant's number and credit code
-// as one case.
+// linkNetwork is a network in which the acquirer has reported a merchant's number and its credit
+// code (company registration number) together.
 type linkNetwork struct {
 	*testNetwork
-	number, source ListingID
+	number, source ListingID // the listings of the merchant number and the credit code
 	reports        []report
 }
 
@@ -30,10 +30,10 @@ func (network *linkNetwork) linkReport(number uint64) report {
 	return r
 }
 
-func (network *linkNetwork) enterLink(number uint64) ListingID {
+func (network *linkNetwork) addLink(number uint64) ListingID {
 	network.t.Helper()
 	if got := resultOf(network.publish(hub, 1, network.linkReport(number))); got != Created.String() {
-		network.t.Fatalf("the link is %s", got)
+		network.t.Fatalf("adding a link: got %s, want created", got)
 	}
 	return ListingID{Leaf: uint64(len(network.log) - 1)}
 }
@@ -47,14 +47,14 @@ func (network *linkNetwork) changeSuspension(op ItemOp, id ListingID) {
 // have not been destroyed.
 func (network *linkNetwork) verifyReplays() {
 	network.t.Helper()
-	if again := network.replay(network.t, false, func(int, ItemID) bool { return true }); !reflect.DeepEqual(again.bodies, network.state.bodies) {
-		network.t.Fatal("the replay has other bodies")
+	if replayed := network.replay(network.t, false, func(int, ItemID) bool { return true }); !reflect.DeepEqual(replayed.bodies, network.state.bodies) {
+		network.t.Fatal("the replay produced different bodies")
 	}
 	network.replay(network.t, true, func(int, ItemID) bool { return false })
 	network.replay(network.t, true, func(_ int, id ItemID) bool { _, isKept := network.state.bodies[id]; return isKept })
 	for key, value := range network.state.records {
 		if due, err := DueOf([]byte(key), value); err != nil || due != network.state.dues[key] {
-			network.t.Fatalf("record %x is due at %d, %v; it was put for %d", key, due, err, network.state.dues[key])
+			network.t.Fatalf("DueOf(%x) = %d, %v; want %d", key, due, err, network.state.dues[key])
 		}
 	}
 }
@@ -65,12 +65,12 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 		want     ListingState
 		isErased bool
 	}{
-		"withdrawn":            {func(n *linkNetwork) { n.lift(acquirer, n.number, LiftWithdrawn) }, Withdrawn, false},
-		"credit code alone":    {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftAlone) }, Withdrawn, false},
-		"lifted as an error":   {func(n *linkNetwork) { n.lift(hub, n.number, LiftError) }, LiftedError, true},
-		"undone":               {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
-		"expired":              {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
-		"complaint is ignored": {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "case", WrongFacts); n.now += 29 * day }, Expired, false},
+		"withdrawn":                {func(n *linkNetwork) { n.lift(acquirer, n.number, LiftWithdrawn) }, Withdrawn, false},
+		"credit code alone":        {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftAlone) }, Withdrawn, false},
+		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.number, LiftError) }, LiftedError, true},
+		"undone":                   {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
+		"expired":                  {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
+		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "case", WrongFacts); n.now += 29 * day }, Expired, false},
 		"complaint is conceded": {func(n *linkNetwork) {
 			n.fileComplaint(wallet, n.number, "case", WrongFacts)
 			n.answerComplaint(acquirer, "case", Concede)
@@ -82,24 +82,24 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newLinkNetwork(t, LinkProtocol)
-			id := network.enterLink(2)
+			id := network.addLink(2)
 			test.end(network)
 			link, body := network.listing(id), network.state.bodies[network.listing(id).Rev]
 			if got := link.StateAt(network.now); got != test.want || !link.MatchesBody(&body) {
 				t.Errorf("the link is %s, want %s; its body is %x", got, test.want, body.Data)
 			}
 			if hasToken := network.storedBody(id).Token == network.linkReport(2).body.Token; hasToken == test.isErased {
-				t.Errorf("the link has its token: %t", hasToken)
+				t.Errorf("got token stored = %t, want the opposite", hasToken)
 			}
-			if errors := network.countErrors(hub); errors != 0 {
-				t.Errorf("the hub has %d errors", errors)
+			if count := network.countFalseReports(hub); count != 0 {
+				t.Errorf("got %d false reports for the hub, want 0", count)
 			}
 			for range 3 { // the first sweep may only destroy tokens
 				network.now += 6 * 366 * day
 				network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
 			}
 			if n := network.state.count(TableLinks); n != 0 {
-				t.Errorf("%d records of links are left", n)
+				t.Errorf("got %d link records, want 0", n)
 			}
 			network.verifyReplays()
 		})
@@ -108,13 +108,13 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 
 func TestLinkFollowsRenewalAndSuspension(t *testing.T) {
 	network := newLinkNetwork(t, LinkProtocol)
-	id := network.enterLink(2)
+	id := network.addLink(2)
 	for i := range network.reports {
 		network.reports[i].item.Expiry, network.reports[i].item.SourceDate = network.now+90*day, network.now
 	}
 	network.publish(acquirer, 1, network.reports...)
 	if got := network.listing(id).Item.Expiry; got != network.reports[0].item.Expiry {
-		t.Errorf("the link ends %d days from now, and its case 90", (got-network.now)/day)
+		t.Errorf("the link expires in %d days, want 90", (got-network.now)/day)
 	}
 	for _, step := range []struct {
 		op     ItemOp
@@ -131,22 +131,22 @@ func TestLinkFollowsRenewalAndSuspension(t *testing.T) {
 	network.verifyReplays()
 }
 
-func TestWrongLinkCostsNobodyPrecision(t *testing.T) {
+func TestFalseLinkDoesNotAffectReputation(t *testing.T) {
 	network := newLinkNetwork(t, LinkProtocol)
-	conceded, lifted, disputed := network.enterLink(2), network.enterLink(3), network.enterLink(4)
+	conceded, lifted, disputed := network.addLink(2), network.addLink(3), network.addLink(4)
 	network.fileComplaint(hub, conceded, "conceded", NotMe)
 	network.answerComplaint(hub, "conceded", Concede)
 	network.lift(hub, lifted, LiftError)
 	if network.listing(conceded).State != LiftedError || network.listing(network.source).State != Active {
 		t.Error("a complaint about a link must end the link, and not its case")
 	}
-	if errors := network.countErrors(hub) + network.countErrors(acquirer); errors != 0 {
-		t.Errorf("wrong links count as %d errors", errors)
+	if count := network.countFalseReports(hub) + network.countFalseReports(acquirer); count != 0 {
+		t.Errorf("got %d false reports, want 0", count)
 	}
 	network.fileComplaint(hub, disputed, "open", NotMe)
 	for range 2 { // in the second round, the link's token has been destroyed
 		if got := resultOf(network.publish(hub, 1, network.linkReport(2))); got != Cleared.String() {
-			t.Errorf("the same link again is %s", got)
+			t.Errorf("repeating the link: got %s, want cleared", got)
 		}
 		for i := range network.reports {
 			network.reports[i].item.Expiry, network.reports[i].item.SourceDate = network.now+90*day, network.now
@@ -158,66 +158,66 @@ func TestWrongLinkCostsNobodyPrecision(t *testing.T) {
 		network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
 	}
 	if network.lift(acquirer, network.number, LiftWithdrawn); network.complaint("open").State != Void {
-		t.Errorf("the case has ended, and the complaint about its link is %s", network.complaint("open").State)
+		t.Errorf("after the case ended: got complaint state %s, want void", network.complaint("open").State)
 	}
 	network.verifyReplays()
 }
 
-func TestWrongLinksAreRefused(t *testing.T) {
+func TestInvalidLinksAreRefused(t *testing.T) {
 	if old := newLinkNetwork(t, LinkProtocol-1); resultOf(old.publish(hub, 1, old.linkReport(2))) != BadField.String() {
 		t.Error("protocol 7 must refuse a link as an unknown origin")
 	}
 	network := newLinkNetwork(t, LinkProtocol)
-	try := func(name string, author actor, change func(*Item), want Refusal) {
+	expectRefusal := func(name string, author actor, change func(*Item), want Refusal) {
 		r := network.linkReport(100)
 		change(&r.item)
 		if got := resultOf(network.publish(author, 1, r)); got != want.String() {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
-	try("by a member", wallet, func(*Item) {}, NotPermitted)
-	try("of a phone", hub, func(item *Item) { item.Kind = KindPhone }, BadField)
-	try("with another code", hub, func(item *Item) { item.Code++ }, BadField)
-	try("to a merchant", hub, func(item *Item) { item.Origin = LinkOrigin(network.number) }, BadField)
-	try("to nothing", hub, func(item *Item) { item.Origin = LinkOrigin(ListingID{Leaf: 999}) }, NotFound)
+	expectRefusal("by a member", wallet, func(*Item) {}, NotPermitted)
+	expectRefusal("of a phone", hub, func(item *Item) { item.Kind = KindPhone }, BadField)
+	expectRefusal("with another code", hub, func(item *Item) { item.Code++ }, BadField)
+	expectRefusal("to a merchant", hub, func(item *Item) { item.Origin = LinkOrigin(network.number) }, BadField)
+	expectRefusal("to an unknown listing", hub, func(item *Item) { item.Origin = LinkOrigin(ListingID{Leaf: 999}) }, NotFound)
 	for number := range uint64(MaxLinks) {
-		network.enterLink(2 + number)
+		network.addLink(2 + number)
 	}
-	try("one too many", hub, func(*Item) {}, TooMany)
+	expectRefusal("one too many", hub, func(*Item) {}, TooMany)
 	network.lift(acquirer, network.number, LiftWithdrawn)
-	try("to an ended case", hub, func(*Item) {}, Ended)
+	expectRefusal("to an ended case", hub, func(*Item) {}, Ended)
 	network.verifyReplays()
 }
 
 func TestLinkWeighsAsOneReport(t *testing.T) {
-	reported := func(reporter actor, origin Origin, tier Tier) *ListingDetail {
+	newListing := func(reporter actor, origin Origin, tier Tier) *ListingDetail {
 		r := reportOn(KindMerchant, 1, foundingTime)
 		r.item.Origin, r.body.Tier = origin, tier
 		return &ListingDetail{Listing: Listing{Reporter: reporter.id, Item: r.item, State: Active, ReportedAt: foundingTime, ChangedAt: foundingTime}, Body: r.body, ByHub: reporter.id == hub.id}
 	}
 	linkTo := func(source *ListingDetail) *ListingDetail {
-		link := reported(hub, LinkOrigin(ListingID{Leaf: 9}), 3)
+		link := newListing(hub, LinkOrigin(ListingID{Leaf: 9}), 3)
 		link.SetSource(source)
 		return link
 	}
-	own, court := Origin{Kind: OriginOwn}, OriginNamed(OriginAuthority, "court")
-	first, second := reported(acquirer, own, 3), reported(wallet, own, 3)
-	careless := reported(acquirer, own, 3)
+	ownOrigin, court := Origin{Kind: OriginOwn}, OriginNamed(OriginAuthority, "court")
+	first, second := newListing(acquirer, ownOrigin, 3), newListing(wallet, ownOrigin, 3)
+	careless := newListing(acquirer, ownOrigin, 3)
 	careless.Reputation.Errors = 100
 	for name, test := range map[string]struct {
 		all     []*ListingDetail
 		origins int
 		atMost  Advice
 	}{
-		"alone":                           {[]*ListingDetail{linkTo(first)}, 1, StepUp},
-		"to an authority's case":          {[]*ListingDetail{linkTo(reported(hub, court, 3))}, 1, StepUp},
-		"to two cases":                    {[]*ListingDetail{linkTo(first), linkTo(second)}, 1, StepUp},
-		"beside its reporter":             {[]*ListingDetail{linkTo(first), first}, 1, StepUp},
-		"beside its reporter's suspicion": {[]*ListingDetail{linkTo(first), reported(acquirer, own, 0)}, 1, StepUp},
-		"beside the same authority":       {[]*ListingDetail{linkTo(reported(acquirer, court, 3)), reported(wallet, court, 3)}, 1, StepUp},
-		"beside another reporter":         {[]*ListingDetail{linkTo(first), second}, 2, Deny},
-		"to a suspicion":                  {[]*ListingDetail{linkTo(reported(acquirer, own, 0))}, 1, Observe},
-		"to a careless reporter's case":   {[]*ListingDetail{linkTo(careless)}, 0, Observe},
+		"alone":                                {[]*ListingDetail{linkTo(first)}, 1, StepUp},
+		"to an authority's case":               {[]*ListingDetail{linkTo(newListing(hub, court, 3))}, 1, StepUp},
+		"to two cases":                         {[]*ListingDetail{linkTo(first), linkTo(second)}, 1, StepUp},
+		"with a listing by its reporter":       {[]*ListingDetail{linkTo(first), first}, 1, StepUp},
+		"with a suspicion by its reporter":     {[]*ListingDetail{linkTo(first), newListing(acquirer, ownOrigin, 0)}, 1, StepUp},
+		"with a listing by the same authority": {[]*ListingDetail{linkTo(newListing(acquirer, court, 3)), newListing(wallet, court, 3)}, 1, StepUp},
+		"with a listing by another reporter":   {[]*ListingDetail{linkTo(first), second}, 2, Deny},
+		"to a suspicion":                       {[]*ListingDetail{linkTo(newListing(acquirer, ownOrigin, 0))}, 1, Observe},
+		"to a careless reporter's case":        {[]*ListingDetail{linkTo(careless)}, 0, Observe},
 	} {
 		if w := DefaultPolicy().Weigh(foundingTime, test.all); w.Origins != test.origins || w.AtMost != test.atMost || w.Authority {
 			t.Errorf("%s: %s", name, w.String())
@@ -225,16 +225,16 @@ func TestLinkWeighsAsOneReport(t *testing.T) {
 	}
 }
 
-func TestLinkAndItsReporterShareOneDelay(t *testing.T) {
+func TestLinkSharesDelayWithSourceReporter(t *testing.T) {
 	first := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 1}, Reporter: acquirer.id}}
 	link := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 2}, Reporter: hub.id, DelayFrom: foundingTime}, Source: first}
-	again := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
+	secondReport := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
 	for range 2 {
-		for _, s := range []*ListingDetail{link, again} {
-			if end := DelayEnd(&s.Listing, []*ListingDetail{link, again}, foundingTime+day); end != foundingTime+FirstDelayMillis {
+		for _, s := range []*ListingDetail{link, secondReport} {
+			if end := DelayEnd(&s.Listing, []*ListingDetail{link, secondReport}, foundingTime+day); end != foundingTime+FirstDelayMillis {
 				t.Errorf("listing %s delays for %d hours", s.Listing.ID, (end-foundingTime)/hour)
 			}
 		}
-		link.Listing.DelayFrom, again.Listing.DelayFrom = again.Listing.DelayFrom, link.Listing.DelayFrom
+		link.Listing.DelayFrom, secondReport.Listing.DelayFrom = secondReport.Listing.DelayFrom, link.Listing.DelayFrom
 	}
 }

@@ -1,8 +1,9 @@
 package risk
 
-// Mark is a hash of a listing's token (its hashed identifier), reporter and source. The mark stays
-// in the ledger after the listing's text and token are destroyed; see cleared.go. Anybody who knows
-// a token can compute its mark, and so find out whether the listing was about that token.
+// Mark is a hash of three parts of a blacklist entry (a listing): its hashed identifier (the
+// token), its reporter and its source. The mark stays in the ledger after the listing's content is
+// destroyed; see cleared.go. Anybody who knows a token can compute its mark, and so find out
+// whether the listing was about that token.
 type Mark [16]byte
 
 // MarkOf returns the mark for a token, reporter and source.
@@ -10,9 +11,9 @@ func MarkOf(token Token, reporter ID, origin Origin) Mark {
 	return Mark(computeMark(token, reporter, origin))
 }
 
-// Marks returns the marks of the listings whose text this outcome's item destroyed. If there are
-// several marks, they belong to one case. Unless the item is an undo, they are in the order of
-// [Case.Members].
+// Marks returns the marks of the listings whose content was destroyed by the operation with this
+// outcome. Several marks always belong to one [Case]. Except after an [Undo], they are in the order
+// of [Case.Members].
 func (o *Outcome) Marks() []Mark {
 	marks := make([]Mark, len(o.Left)/remainsBytes)
 	for i := range marks {

@@ -9,9 +9,9 @@ const stopOlderProgramsCode = "programs older than protocol 3 stop"
 // StopOlderPrograms returns a command that creates an empty directory of institution codes, by
 // adding a code and removing it again. It is valid only in a network that has no directory yet.
 //
-// Programs of protocols 1 and 2 do not know the directory's record, so they refuse any state,
-// snapshot or backup that contains it. That stops them from answering checks based on listings that
-// they cannot read.
+// Programs that support only protocol versions 1 and 2 do not know the directory, so they refuse
+// any state, snapshot or backup that contains it. That keeps them from checking payments against
+// blacklist entries that they cannot read.
 func StopOlderPrograms() *SetInstitutionCodes {
 	names := []InstitutionName{{Name: stopOlderProgramsCode}}
 	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCode{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}

@@ -1,11 +1,12 @@
 package risk
 
-// PaymentWords caches the currency, countries, channel and scene of a valid payment. The next
-// payment often has the same values, which then need no validation. The strings are copied, so that
-// the payment can be garbage collected. The zero value matches no payment.
+// PaymentWords caches the currency, countries, channel and scene (domestic or cross-border) of a
+// valid payment. The next payment often has the same values, which then need no validation. The
+// strings are copied, so that the payment can be garbage collected. The zero value matches no
+// payment.
 type PaymentWords struct {
-	text     [64]byte
-	wordEnds [5]uint8
+	text     [64]byte // the five values, concatenated
+	wordEnds [5]uint8 // where each value ends in text
 	valid    bool
 }
 

@@ -6,7 +6,8 @@ import "slices"
 // it, so it must reveal neither merchants nor the pseudonym under which the acquirer reports. It
 // identifies the acquirer by its public code; see [InstitutionCodes]. The record's byte layout is:
 //
-//	key A text product | code | u8 state | i64 since | i64 until | u8 reason
+//	key:   'A' | text product | acquirer's code
+//	value: u8 state | i64 since | i64 until | u8 reason
 type Permit struct {
 	Product  string
 	Acquirer string
@@ -44,8 +45,9 @@ type PermitAct uint8
 
 // The actions.
 const (
-	// AskPermit never appears in the ledger, because a command that names the acquirer and is
-	// signed under its pseudonym would link the two. Nodes forward the request to the hub instead.
+	// AskPermit is an acquirer's request. It never appears in the ledger, because it would link the
+	// acquirer's public code to the pseudonym that signs it. Nodes forward the request to the
+	// network's operator (the hub) instead.
 	AskPermit      PermitAct = 1
 	GrantPermit    PermitAct = 2
 	RefusePermit   PermitAct = 3
@@ -64,9 +66,8 @@ func ParsePermitAct(name string) (PermitAct, error) {
 }
 
 // permitTransitions defines, for each action, the role that may take it and the next state for each
-// current state. Zero means that the action is not possible in that state. If the permission is
-// already granted, a refusal applies only to its extension, and the permission stays valid until
-// Permit.Until.
+// current state. Zero means that the action is not possible in that state. RefusePermit on a
+// granted permission only refuses to extend it, so it stays granted until Permit.Until.
 var permitTransitions = [permitActCount]struct {
 	role InstitutionRole
 	next [permitStateCount]PermitState
@@ -269,9 +270,10 @@ func (c *InstitutionCodes) validateAcquirer(code string, act PermitAct) error {
 	return nil
 }
 
-// validateRemoved refuses to remove a code from the directory while the code has a granted
-// permission. Otherwise the next institution to get that code would inherit the permission.
-func (s *step) validateRemoved(next, change *InstitutionCodes) error {
+// validateRemovedCodes refuses to remove a code from the directory while the code has a granted
+// permission. Otherwise the next institution to get that code would inherit the permission. next is
+// the directory with the change applied.
+func (s *step) validateRemovedCodes(next, change *InstitutionCodes) error {
 	if s.net.Protocol < KindPermits.Protocol() {
 		return nil
 	}

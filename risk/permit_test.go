@@ -41,11 +41,11 @@ func (network *testNetwork) permitState(code string) PermitState {
 	return p.StateAt(network.now)
 }
 
-// This test tries every action by every role in every state. The columns hub and members list the
+// This test tries every action by every role in every state. The fields hub and members list the
 // states after ask, grant, refuse and revoke, in that order. A "-" means that the action is not
-// allowed. Members may ask, but they send such requests directly to the hub, so the ledger refuses
-// even that action.
-func TestPermitActsInEachStateByEachRole(t *testing.T) {
+// allowed. A member's request is allowed but never goes through the ledger, so every command from a
+// member must be refused.
+func TestPermitTransitions(t *testing.T) {
 	table := []struct {
 		state        PermitState
 		prepare      func(network *testNetwork)
@@ -73,13 +73,13 @@ func TestPermitActsInEachStateByEachRole(t *testing.T) {
 					}
 					network := newNetworkWithCodes(t)
 					if row.prepare(network); network.permitState("0102") != row.state {
-						t.Fatalf("the permission is %s before the act", network.permitState("0102"))
+						t.Fatalf("setup left the permission in state %s", network.permitState("0102"))
 					}
 					author := map[InstitutionRole]actor{RoleHub: hub, RoleMember: acquirer, RoleAuditor: auditor}[role]
 					network.now += day
 					res, state := network.sendPermitAct(author, "0102", act), network.permitState("0102")
 					if accepted := role == RoleHub && want != "-"; accepted != (res.Refusal == nil) || accepted && state.String() != want || !accepted && state != row.state {
-						t.Errorf("after the act the permission is %s (%v), want %s", state, res.Refusal, want)
+						t.Errorf("got state %s (refusal: %v), want %s", state, res.Refusal, want)
 					}
 				})
 			}
@@ -89,7 +89,7 @@ func TestPermitActsInEachStateByEachRole(t *testing.T) {
 
 // If the hub refuses an extension, the permission stays valid until it ends. Its state is then
 // refused rather than expired.
-func TestRefusedExtensionKeepsThePermitUntilItsEnd(t *testing.T) {
+func TestRefusedExtensionKeepsPermitUntilExpiry(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	network.sendPermitAct(hub, "0102", GrantPermit)
 	network.now += 29 * day
@@ -147,7 +147,7 @@ func TestInvalidPermitChangesAreRefused(t *testing.T) {
 	}
 }
 
-func TestProductIDsAreNotSubstringsOfEachOther(t *testing.T) {
+func TestSetProductsValidation(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	setProduct := func(id, name, chinese string) Refusal {
 		return refusalKindOf(network.signAndApply(network.command(hub, 2, &SetProducts{Products: []Product{{id, name, chinese}}}), nil))
@@ -175,7 +175,7 @@ func TestProductIDsAreNotSubstringsOfEachOther(t *testing.T) {
 
 // A removed code can be reassigned to another institution, which must not inherit the permissions.
 // So a code cannot be removed until its permissions are revoked.
-func TestCodeWithAProductCannotBeRemoved(t *testing.T) {
+func TestCodeWithPermitCannotBeRemoved(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	network.sendPermitAct(hub, "0102", GrantPermit)
 	network.mustRefuse(network.directoryCommand(false, institutionCode(0, "0102")), nil, NotPermitted)
@@ -188,7 +188,7 @@ func TestCodeWithAProductCannotBeRemoved(t *testing.T) {
 // All institutions can read permissions, so a permission must not reveal the acquirer's merchants.
 // Nor may it reveal the acquirer's reporting id, a pseudonym that only the hub and the auditors may
 // link to the acquirer.
-func TestPermitHasNeitherAReportingIDNorAMerchant(t *testing.T) {
+func TestPermitRevealsNoPseudonymOrMerchant(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	size := len(network.log)
 	network.sendPermitAct(hub, "0102", GrantPermit)
@@ -203,15 +203,15 @@ func TestPermitHasNeitherAReportingIDNorAMerchant(t *testing.T) {
 		text.Write(h.leaf.Header)
 	}
 	if !strings.Contains(text.String(), "0102") {
-		t.Fatal("neither the records nor the leaves contain the acquirer's code")
+		t.Fatal("neither the records nor the ledger entries contain the acquirer's code")
 	}
 	for _, a := range []actor{acquirer, wallet, auditor} {
 		if strings.Contains(text.String(), string(a.id[:])) || strings.Contains(text.String(), hex.EncodeToString(a.id[:])) {
-			t.Errorf("the records have the reporting id %s", a.id)
+			t.Errorf("the records contain the reporting id %s", a.id)
 		}
 	}
 	if strings.Contains(text.String(), "0102/") {
-		t.Error("the records have a merchant")
+		t.Error("the records contain a merchant")
 	}
 }
 
@@ -221,15 +221,15 @@ func TestProtocol6RefusesPermits(t *testing.T) {
 	network.mustAccept(network.directoryCommand(false, institutionCode(KindsWithCodes, "0102")), nil)
 	before := network.state.digest()
 	if res := network.sendPermitAct(hub, "0102", GrantPermit); refusalKindOf(res) != Malformed || res.Leaf || network.state.digest() != before {
-		t.Errorf("the grant was not refused as malformed, or left a leaf: %v", res.Refusal)
+		t.Errorf("the grant was not refused as malformed, or was added to the ledger: %v", res.Refusal)
 	}
 	network.mustAccept(network.directoryCommand(false, institutionCode(0, "0102")), nil)
 }
 
-func TestEachPermitReasonHasANextStepInBothLanguages(t *testing.T) {
+func TestPermitNextStepsAreTranslated(t *testing.T) {
 	for _, r := range PermitReasons() {
 		if english, chinese := r.NextStep(); english == "" || chinese == "" || slices.Contains([]string{english, chinese}, r.String()) {
-			t.Errorf("%s has %q and %q", r, english, chinese)
+			t.Errorf("%s: NextStep() = %q, %q; want two explanations", r, english, chinese)
 		}
 	}
 }

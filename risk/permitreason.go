@@ -6,15 +6,15 @@ type PermitReason uint8
 
 // The reasons. [PermitReason.NextStep] returns the remedy for each.
 const (
-	NotConnected      PermitReason = 1
+	NotConnected      PermitReason = 1 // not connected to the network in production
 	AgreementMissing  PermitReason = 2
 	TestsMissing      PermitReason = 3
-	PapersMissing     PermitReason = 4
+	PapersMissing     PermitReason = 4 // documents are missing
 	FraudTooHigh      PermitReason = 5
-	FindingsOpen      PermitReason = 6
-	NotInStanding     PermitReason = 7
+	FindingsOpen      PermitReason = 6 // inspection findings or complaints are unresolved
+	NotInStanding     PermitReason = 7 // the institution is quarantined or suspended
 	NotOffered        PermitReason = 8
-	GivenBack         PermitReason = 9
+	GivenBack         PermitReason = 9 // the acquirer gave up the permission
 	permitReasonCount PermitReason = 10
 )
 

@@ -20,8 +20,8 @@ const ProtocolOfPersonTypes = 8
 // has no code 1016.
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
-// IsVictimType reports whether a risk code describes a victim. A listing with such a code must have
-// the role victim, so that the subject is warned but its payments are never refused.
+// IsVictimType reports whether a risk code describes a victim. A listing (a blacklist entry) with
+// such a code must mark its subject as a victim, whose payments are never refused because of it.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 
 // victimTypes affects whether a listing is accepted, so it must be identical on all nodes. Changing
@@ -44,9 +44,9 @@ func validateCode(code uint16, protocol uint32) error {
 	return refuse(BadField, "code", "must be 0 to %d, or %d to %d for a risk type of persons", MaxCode, PersonCodeOffset+1, MaxPersonCode)
 }
 
-// validatePart refuses a listing that has a victim's risk code but not the role victim. Older
-// protocols accept any combination.
-func validatePart(item *Item, body *ListingBody, protocol uint32) error {
+// validateVictimRole refuses a listing that has a victim's risk code but is not marked with
+// PartVictim. Older protocols accept any combination.
+func validateVictimRole(item *Item, body *ListingBody, protocol uint32) error {
 	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != PartVictim {
 		return refuse(BadField, "role", "must be victim, because code %d is the risk type of a victim", item.Code)
 	}

@@ -18,22 +18,22 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "bad_field" {
 		t.Errorf("protocol 7: got %s, want bad_field", got)
 	}
-	lives := &SetMaxLifetimes{Lives: []MaxLifetime{{Code: 1004, Days: 30}}}
-	network.mustRefuse(network.command(hub, 2, lives), nil, BadField)
+	setLifetimes := &SetMaxLifetimes{Lives: []MaxLifetime{{Code: 1004, Days: 30}}}
+	network.mustRefuse(network.command(hub, 2, setLifetimes), nil, BadField)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 8}), nil)
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "created" {
 		t.Errorf("protocol 8: got %s, want created", got)
 	}
-	network.mustAccept(network.command(hub, 2, lives), nil)
+	network.mustAccept(network.command(hub, 2, setLifetimes), nil)
 	network.now++
-	late := newVictimReport(network)
-	late.body.Token[1], late.item.Expiry = 1, network.now+31*day
-	if got := resultOf(network.publishAs(acquirer, late)); got != "bad_expiry" {
+	longLived := newVictimReport(network)
+	longLived.body.Token[1], longLived.item.Expiry = 1, network.now+31*day
+	if got := resultOf(network.publishAs(acquirer, longLived)); got != "bad_expiry" {
 		t.Errorf("expiry beyond the code's maximum lifetime: got %s, want bad_expiry", got)
 	}
 }
 
-func TestVictimTypeNeedsTheRoleVictim(t *testing.T) {
+func TestVictimTypeRequiresVictimRole(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
 	for _, part := range []Part{PartSuspect, PartLinked} {
@@ -52,7 +52,7 @@ func TestVictimTypeNeedsTheRoleVictim(t *testing.T) {
 func TestVictimTypesMatchTheirNames(t *testing.T) {
 	for _, riskType := range PersonRiskTypes() {
 		if got, known := RiskTypeOf(riskType.Code); !known || got != riskType {
-			t.Errorf("code %d is %v", riskType.Code, got)
+			t.Errorf("RiskTypeOf(%d) = %v, want the entry of PersonRiskTypes", riskType.Code, got)
 		}
 		if strings.Contains(riskType.Chinese, "受害人") != IsVictimType(riskType.Code) || strings.Contains(riskType.English, "(victim)") != IsVictimType(riskType.Code) {
 			t.Errorf("%d (%s, %s): IsVictimType = %t, which contradicts the names", riskType.Code, riskType.Chinese, riskType.English, IsVictimType(riskType.Code))
@@ -65,9 +65,9 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 		text      string
 		table     CodeTable
 		code      uint16
-		wantError string // substring of the error; "unsure" expects IsAmbiguous instead
+		wantError string // substring of the error; "ambiguous" expects IsAmbiguous instead
 	}{
-		{"04", 0, 4, "unsure"},
+		{"04", 0, 4, "ambiguous"},
 		{"04", MerchantTable, 4, ""},
 		{"４", PersonTable, 1004, ""},
 		{"4.0", PersonTable, 1004, ""},
@@ -93,7 +93,7 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 		{"套现", PersonTable, 1012, ""},
 		{"赌博", PersonTable, 46, ""},
 		{"买卖或租借银行（支付）账户", 0, 5, ""},
-		{"虚假申请", 0, 1, "unsure"},
+		{"虚假申请", 0, 1, "ambiguous"},
 		{"虚假申请", PersonTable, 0, "write 虚假申请（受害人信息） or 虚假申请（嫌疑人信息）"},
 		{"银行卡网络欺诈", 0, 0, "can be a victim or a suspect"},
 		{"伪造、变造票据", 0, 38, ""},
@@ -101,11 +101,11 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 	} {
 		got, err := ParseRiskType(c.text, c.table)
 		switch {
-		case c.wantError != "" && c.wantError != "unsure":
+		case c.wantError != "" && c.wantError != "ambiguous":
 			if err == nil || !strings.Contains(err.Error(), c.wantError) {
 				t.Errorf("ParseRiskType(%q, %d) = %v, %v; want the error %q", c.text, c.table, got, err, c.wantError)
 			}
-		case err != nil || got != ParsedRiskType{Code: c.code, IsAmbiguous: c.wantError == "unsure"}:
+		case err != nil || got != ParsedRiskType{Code: c.code, IsAmbiguous: c.wantError == "ambiguous"}:
 			t.Errorf("ParseRiskType(%q, %d) = %v, %v; want %d %s", c.text, c.table, got, err, c.code, c.wantError)
 		}
 	}

@@ -14,7 +14,8 @@ type Product struct {
 }
 
 // builtInProducts exist in every network. Their ids are part of the protocol, so changing this list
-// requires a new protocol. The hub can add other products at any time.
+// requires a new protocol version. The network's operator (the hub) can add other products at any
+// time.
 var builtInProducts = []Product{
 	{"app", "App payment", "App 支付"},
 	{"pay_score", "Pay score", "支付分"},
@@ -23,7 +24,8 @@ var builtInProducts = []Product{
 
 // Products holds the products that the hub added, sorted by id. The record's byte layout is:
 //
-//	key G | as in [SetProducts]
+//	key:   'G'
+//	value: as in [SetProducts]
 type Products struct{ Entered []Product }
 
 // SetProducts adds products, or renames products that were added earlier. Products cannot be
@@ -89,7 +91,7 @@ func (p *Products) ids() string {
 }
 
 // validate returns an error if the product cannot be added. No id may be a substring of another,
-// because rules test for a product by searching the concatenated ids of an acquirer's products.
+// because risk rules test for a product with a substring search in a list of ids.
 func (p *Products) validate(product *Product) error {
 	isInvalidRune := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	switch {

@@ -1,7 +1,8 @@
 package risk
 
-// validateProtocol refuses commands and items that the network's protocol does not support yet. It
-// refuses them as malformed, to match older programs, which cannot decode them.
+// validateProtocol refuses commands and items that the network's protocol version does not support
+// yet. It reports them as malformed, because older programs cannot decode them and all nodes must
+// reach the same result.
 func (s *step) validateProtocol() error {
 	if s.net == nil {
 		return nil

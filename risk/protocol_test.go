@@ -9,7 +9,7 @@ import (
 
 // The commands and items of a released protocol must not change, because nodes of this protocol are
 // in use.
-func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
+func TestCommandsAndItemsByProtocol(t *testing.T) {
 	want := map[uint32][]string{
 		1: {"found", "admit", "add_key", "retire_key", "put_node", "remove_node", "listings", "publish_rules", "activate_rules",
 			"rollback_rules", "open_epoch", "close_epoch", "raise_protocol", "reset_time", "item 1", "item 2", "item 3"},
@@ -35,8 +35,8 @@ func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
 	}
 }
 
-// addedByProtocol8 lists everything that protocol 8 added. Add new commands, fields and tables to
-// protocol 8, not to protocol 7, whose deployed nodes would refuse or misread them.
+// addedByProtocol8 lists what protocol 8 added. New commands, fields and tables belong in protocol
+// 8, because deployed nodes of protocol 7 would refuse or misread them.
 var addedByProtocol8 = struct {
 	commands, operations, refusals, outcomes, reasons []string
 	tables                                            string // sorted by byte value
@@ -78,7 +78,7 @@ func TestProtocol7RefusesRiskTypesOfPersons(t *testing.T) {
 		for code := range uint16(2000) {
 			isOld, isPersonType := code <= 999, code >= addedByProtocol8.codes[0] && code <= addedByProtocol8.codes[1]
 			if got, want := validateCode(code, protocol) == nil, isOld || isPersonType && protocol >= 8; got != want {
-				t.Fatalf("protocol %d accepts code %d: %t", protocol, code, got)
+				t.Fatalf("protocol %d, code %d: got accepted = %t, want the opposite", protocol, code, got)
 			}
 		}
 	}

@@ -1,13 +1,14 @@
 package risk
 
-// SetPurposes replaces the purposes for which an institution may use the shared data (数据应用规则). The
-// initial purposes are set at admission. The command's byte layout is:
+// SetPurposes replaces the purposes for which an institution may use the shared data. The initial
+// purposes are set when the institution joins the network. The command's byte layout is:
 //
 //	reporter 16 | u8 from | u8 to | text comment
 type SetPurposes struct {
-	Reporter ID
-	// From must equal the current purposes, or the command is refused. Otherwise a drafted command
-	// that gets its last signature late could restore a purpose that was revoked in the meantime.
+	Reporter ID // the institution
+	// From must equal the current purposes, or the command is refused. Collecting a command's
+	// signatures takes time, and without this check it could restore a purpose that was revoked in
+	// the meantime.
 	From    Purpose
 	To      Purpose
 	Comment string
@@ -29,8 +30,8 @@ func (s Stage) CanChangePurposes() bool {
 	return s == StageSigned || s == StageLive || s == StageQuarantined
 }
 
-// Validate returns the refusal that the network would give for inst, or nil. Clients call it before
-// they collect signatures.
+// Validate returns the error that applying the command to inst would produce, or nil. Clients call
+// it before they collect signatures.
 func (p *SetPurposes) Validate(inst *Institution) error {
 	switch {
 	case inst.Role == RoleHub:

@@ -5,11 +5,11 @@ import "testing"
 func (network *testNetwork) expectPurposes(reporter ID, want Purpose) {
 	network.t.Helper()
 	if inst, err := LoadInstitution(network.state, reporter); err != nil || inst.Purposes != want {
-		network.t.Errorf("the institution is %+v, %v; want the purposes %s", inst, err, want)
+		network.t.Errorf("got institution %+v, %v; want purposes %s", inst, err, want)
 	}
 }
 
-func TestPurposesChangeOnlyBetweenSigningAndSuspension(t *testing.T) {
+func TestSetPurposesByStage(t *testing.T) {
 	refusals := map[Stage]Refusal{StageApplied: BadField, StageVetted: BadField, StageSandbox: BadField, StageShadow: BadField, StageSuspended: Ended, StageExited: Ended}
 	for _, stage := range allStages {
 		t.Run(stage.String(), func(t *testing.T) {
@@ -26,7 +26,7 @@ func TestPurposesChangeOnlyBetweenSigningAndSuspension(t *testing.T) {
 	}
 }
 
-func TestWrongChangesOfPurposesAreRefused(t *testing.T) {
+func TestInvalidSetPurposesIsRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		change SetPurposes
 		want   Refusal
@@ -47,7 +47,7 @@ func TestWrongChangesOfPurposesAreRefused(t *testing.T) {
 	}
 }
 
-func TestChangedPurposesSurviveASuspension(t *testing.T) {
+func TestPurposesSurviveSuspension(t *testing.T) {
 	network := newNetworkAtProtocol8(t)
 	network.mustAccept(network.command(hub, 2, &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}), nil)
 	network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageSuspended}), nil)
@@ -55,7 +55,7 @@ func TestChangedPurposesSurviveASuspension(t *testing.T) {
 	network.expectPurposes(acquirer.id, PurposeAML)
 }
 
-func TestProtocol7RefusesAChangeOfPurposes(t *testing.T) {
+func TestProtocol7RefusesSetPurposes(t *testing.T) {
 	network := newNetworkAtProtocol(t, 7)
 	network.mustRefuse(network.command(hub, 2, &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}), nil, Malformed)
 }

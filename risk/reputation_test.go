@@ -16,7 +16,8 @@ func (network *testNetwork) reputation(reporter actor) Reputation {
 	return r
 }
 
-// reportWeight returns the weight of a report with evidence of tier 2 by this reporter.
+// reportWeight returns the weight that a report with medium-strength evidence (tier 2) would have
+// if this reporter made it.
 func (network *testNetwork) reportWeight(reporter actor) int {
 	p := PolicyOf(ProtocolVersion)
 	return int(p.Tiers[2]) * int(p.Precision(network.reputation(reporter))) / 1000
@@ -46,7 +47,7 @@ func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firstID
 	return firstIDs
 }
 
-// confirmAll has author confirm the listings.
+// confirmAll confirms the listings on behalf of author.
 func (network *testNetwork) confirmAll(author actor, ids ...ListingID) {
 	network.t.Helper()
 	p := &Findings{}
@@ -62,14 +63,14 @@ func newNetworkAtNewestProtocol(t *testing.T) *testNetwork {
 	return network
 }
 
-// lostComplaints are the ways in which a reporter loses a complaint.
-var lostComplaints = map[string]func(network *testNetwork, name string){
+// waysToLoseComplaint are the ways in which a reporter loses a complaint.
+var waysToLoseComplaint = map[string]func(network *testNetwork, name string){
 	"conceded": func(network *testNetwork, name string) { network.answerComplaint(acquirer, name, Concede) },
 	"conceded late": func(network *testNetwork, name string) {
 		network.now += 10 * day
 		network.answerComplaint(acquirer, name, Concede)
 	},
-	"lifted as an error": func(network *testNetwork, name string) {
+	"lifted as a false report": func(network *testNetwork, name string) {
 		liftAsError(network, acquirer, network.complaint(name).Listing, report{})
 	},
 	"withdrawn": func(network *testNetwork, name string) {
@@ -85,11 +86,11 @@ var lostComplaints = map[string]func(network *testNetwork, name string){
 	},
 }
 
-// After one lost complaint, a small institution's reports still weigh enough for step_up. After two
-// lost complaints within a year, they no longer do.
-func TestReportsStillWeighEnoughAfterOneLostComplaint(t *testing.T) {
+// After one lost complaint, a small institution's reports still weigh enough to trigger extra
+// authentication (step_up). After two lost complaints within a year, they no longer do.
+func TestWeightAfterLostComplaints(t *testing.T) {
 	stepUp := int(PolicyOf(ProtocolVersion).StepUp)
-	for scenario, lose := range lostComplaints {
+	for scenario, lose := range waysToLoseComplaint {
 		for goodCount := uint64(0); goodCount <= 20; goodCount++ {
 			t.Run(fmt.Sprintf("%s with %d good reports", scenario, goodCount), func(t *testing.T) {
 				network := newNetworkAtNewestProtocol(t)
@@ -97,7 +98,7 @@ func TestReportsStillWeighEnoughAfterOneLostComplaint(t *testing.T) {
 					network.confirmAll(wallet, network.reportMany(acquirer, n, min(goodCount, n+GoodReportsPerConfirmation))...)
 				}
 				if r := network.reputation(acquirer); r.GoodReports() != goodCount {
-					t.Fatalf("%d reports are good, want %d: %+v", r.GoodReports(), goodCount, r)
+					t.Fatalf("got %d good reports, want %d: %+v", r.GoodReports(), goodCount, r)
 				}
 				loseNextComplaint := func(n uint64) int {
 					id, name := network.reportMany(acquirer, 100+n, 101+n)[0], fmt.Sprint("complaint ", n)
@@ -157,8 +158,8 @@ func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 	}
 }
 
-// liftAll lifts, as errors, all listings that some commands created. firstIDs holds the first
-// listing of each command, and perCommand is the number of listings per command.
+// liftAll lifts (removes) as false reports all listings that some commands created. firstIDs holds
+// the first listing of each command, and perCommand is the number of listings per command.
 func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...ListingID) {
 	network.t.Helper()
 	for _, id := range firstIDs {
@@ -172,7 +173,7 @@ func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...Li
 	}
 }
 
-func TestLiftedImportCountsAsOneError(t *testing.T) {
+func TestLiftedImportCountsAsOneFalseReport(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.confirmAll(wallet, network.reportMany(acquirer, 0, 10)...)
 	wrongIDs := network.reportMany(acquirer, 100, 100+4*MaxItems)
@@ -182,7 +183,7 @@ func TestLiftedImportCountsAsOneError(t *testing.T) {
 	network.now += 30 * hour // a pause before the remaining lifts
 	network.liftAll(acquirer, MaxItems, wrongIDs[1], wrongIDs[3])
 	if r := network.reputation(acquirer); r.Reported != 10 || r.Errors != 1 || r.GoodReports() != 9 {
-		t.Errorf("got %+v with %d good reports, want 10 reports, 1 error and 9 good", r, r.GoodReports())
+		t.Errorf("got %+v with %d good reports, want 10 reports, 1 false report and 9 good", r, r.GoodReports())
 	}
 	network.now += 80 * day
 	network.liftAll(acquirer, 100, network.reportMany(acquirer, 10_000, 10_100)...)
@@ -204,12 +205,12 @@ func TestReportsOfDifferentMonthsAreSeparateImports(t *testing.T) {
 		}
 	}
 	if r.Errors != 12 {
-		t.Errorf("twelve monthly imports undone together: got %d errors, want 12", r.Errors)
+		t.Errorf("twelve monthly imports undone together: got %d false reports, want 12", r.Errors)
 	}
 	r.Errors += r.UndoneImport.countReport(foundingTime+370*day, foundingTime+402*day)
 	r.Errors += r.UndoneImport.countReport(foundingTime+370*day, foundingTime+402*day)
 	if r.Errors != 14 {
-		t.Errorf("two reports undone two days later: got %d errors, want 2", r.Errors-12)
+		t.Errorf("two reports undone two days later: got %d false reports, want 2", r.Errors-12)
 	}
 }
 
@@ -219,14 +220,14 @@ func TestWeeklyWithdrawalsCostWeight(t *testing.T) {
 	}
 }
 
-func TestWithdrawnImportCountsAsOneError(t *testing.T) {
+func TestWithdrawnImportCountsAsOneFalseReport(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	id := network.reportMany(acquirer, 0, 100)[0]
 	for n := range uint16(100) {
 		network.lift(acquirer, ListingID{Leaf: id.Leaf, Item: n}, LiftWithdrawn)
 	}
 	if r := network.reputation(acquirer); r.Reported != 0 || r.Errors != 1 {
-		t.Errorf("got %+v, want no reports and 1 error", r)
+		t.Errorf("got %+v, want no reports and 1 false report", r)
 	}
 }
 
@@ -259,7 +260,7 @@ func (network *testNetwork) undoAll(author actor, keyCount, perCommand int, abus
 	}
 }
 
-func TestUndoneImportWithComplaintsCountsAsOneError(t *testing.T) {
+func TestUndoneDisputedImportCountsAsOneFalseReport(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.confirmAll(wallet, network.reportMany(acquirer, 0, 20)...)
 	wrongIDs := network.reportMany(acquirer, 1000, 1000+2*MaxItems)
@@ -273,23 +274,23 @@ func TestUndoneImportWithComplaintsCountsAsOneError(t *testing.T) {
 		network.undoAll(acquirer, 1, MaxItems, false, wrongIDs...)
 	}
 	if r := network.reputation(acquirer); r.Reported != 20 || r.Errors != 1 || r.GoodReports() != 19 || r.Loss.Reason != LostByUndo {
-		t.Errorf("%d reports are good: %+v", r.GoodReports(), r)
+		t.Errorf("after the undo: got %d good reports, want 19: %+v", r.GoodReports(), r)
 	}
 	for range 2 {
 		network.undoAll(hub, 2, MaxItems, true, wrongIDs...)
 	}
 	before, _, lost := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
 	if r := network.reputation(acquirer); r.Errors != 2*MaxItems || r.Loss.Reason != LostByAbuse || !lost || before != 1000 {
-		t.Errorf("after the hub has called the import abuse, the weight before the loss is %d: %+v", before, r)
+		t.Errorf("after the hub flagged abuse: got earlier weight %d and reputation %+v", before, r)
 	}
 }
 
-func TestEachReportOfAnAbuseCountsAsAnError(t *testing.T) {
+func TestAbuseCountsEachReportAsFalse(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.undoAll(hub, 2, 100, true, network.reportMany(acquirer, 0, 100)...)
 	before, _, _ := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
 	if r := network.reputation(acquirer); r.Errors != 100 || r.Reported != 0 || r.Loss.Reason != LostByAbuse || before != 1000 {
-		t.Errorf("the weight before the loss is %d: %+v", before, r)
+		t.Errorf("got earlier weight %d and reputation %+v", before, r)
 	}
 }
 
@@ -305,7 +306,7 @@ func TestSecondConfirmationOfAReportHasNoEffect(t *testing.T) {
 	}
 	network.lift(hub, ids[0], LiftError)
 	if r := network.reputation(acquirer); r.GoodReports() != 0 || r.Errors != 1 {
-		t.Errorf("after the lift: got %d good reports, want 0 and 1 error: %+v", r.GoodReports(), r)
+		t.Errorf("after the lift: got %d good reports, want 0 and 1 false report: %+v", r.GoodReports(), r)
 	}
 	id := ListingID{Leaf: ids[0].Leaf, Item: 1}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
@@ -318,7 +319,7 @@ func TestSecondConfirmationOfAReportHasNoEffect(t *testing.T) {
 
 // A nightly import often drops a few recent records. Withdrawing their listings must not lower the
 // reporter's weight.
-func TestOccasionalWithdrawalsAreNotErrors(t *testing.T) {
+func TestOccasionalWithdrawalsAreNotPenalised(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	for n := range uint64(6) {
 		id := network.reportMany(acquirer, n, n+1)[0]
@@ -338,9 +339,9 @@ func TestOccasionalWithdrawalsAreNotErrors(t *testing.T) {
 	}
 }
 
-// Raising the network to protocol 8 preserves a reporter's good reports and errors, and therefore
-// its weight.
-func TestRaisingTheProtocolKeepsTheWeightOfReporters(t *testing.T) {
+// Upgrading the network to protocol 8 preserves a reporter's counts of good and false reports, and
+// therefore its weight.
+func TestRaiseProtocolKeepsWeights(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(firstProtocolWithConfirmations - 1)
 	ids := network.reportMany(acquirer, 0, 100)
@@ -355,7 +356,7 @@ func TestRaisingTheProtocolKeepsTheWeightOfReporters(t *testing.T) {
 	}
 }
 
-func TestReputationNamesTheReasonOfALoss(t *testing.T) {
+func TestReputationRecordsLossReason(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	p := PolicyOf(ProtocolVersion)
 	if _, _, lost := p.LostWeight(network.reputation(acquirer)); lost {
@@ -380,7 +381,7 @@ func TestReputationNamesTheReasonOfALoss(t *testing.T) {
 }
 
 // The numbers in the three examples of docs/sharing.md must match the code.
-func TestExamplesInTheDocsAreRight(t *testing.T) {
+func TestSharingDocExamples(t *testing.T) {
 	text, err := os.ReadFile("../docs/sharing.md")
 	if err != nil {
 		t.Fatal(err)

@@ -1,12 +1,12 @@
 package risk
 
-// When another institution or the hub confirms a report, the reporter's number of good reports
-// grows. A special [FindingRecord] ensures that each report is confirmed only once. Its Reporter is
-// zero, and its Result is the number of good reports that the reporter gained; see
-// [GoodReportsPerConfirmation].
+// When another institution confirms a report, the reporter's number of good reports grows; see
+// [GoodReportsPerConfirmation]. A confirmation record ensures that this happens only once per
+// report. It is a [FindingRecord] with a zero Reporter, and its Result holds the number of good
+// reports gained.
 
-// confirmationRecord returns that special record for l, with only its key set. All listings of a
-// case share one record.
+// confirmationRecord returns the confirmation record for l, with only its key set. All listings of
+// a [Case] share one record.
 func (l *Listing) confirmationRecord() *FindingRecord {
 	if l.Case != nil && len(l.Case.Members) > 0 {
 		return &FindingRecord{Target: l.Case.ID()}
@@ -15,7 +15,7 @@ func (l *Listing) confirmationRecord() *FindingRecord {
 }
 
 // countConfirmed counts a report as confirmed. It is called when another institution agrees with
-// the report, or when the hub upholds it against a complaint. Repeated confirmations have no
+// the report, or when a complaint against the report is dismissed. Repeated confirmations have no
 // effect.
 func (s *step) countConfirmed(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.Item.Origin.Kind != OriginOwn || l.clearedPhase() != 0 {

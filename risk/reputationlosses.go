@@ -1,13 +1,13 @@
 package risk
 
-// A reporter's reputation consists of its numbers of good reports and of errors. These constants
-// define how reports count from protocol 8 on. None of the rules reads a listing's body, so a
-// replay of the ledger without bodies computes the same numbers.
+// A reporter's reputation consists of its number of good reports and its number of errors. An error
+// is a penalty point for a false report, and errors lower the weight of all its reports. These
+// constants define how both are counted from protocol 8 on.
 
 const (
 	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another
-	// institution or the hub confirms one of them. It is greater than one because few reports are
-	// ever reviewed. The mere absence of complaints does not make a report good, or a reporter
+	// institution confirms one of them. It is greater than one because few reports are ever
+	// reviewed. The mere absence of complaints does not make a report good. Otherwise a reporter
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
@@ -15,23 +15,23 @@ const (
 	// in this period, each of its reports counts as an error.
 	SecondUndoDays = 90
 
-	// EarlyLiftDays is the grace period after a report. If a reporter lifts many reports within
-	// their grace period, they can together count as a single error.
+	// EarlyLiftDays is the grace period after a report. Reports that their reporter retracts within
+	// this period can together count as a single error.
 	EarlyLiftDays = 7
 
-	// A nightly import often drops a few recent records, which withdraws their reports. So a
-	// withdrawal starts a period of withdrawalPeriodMillis, and all withdrawals in the period
-	// together cost at most one error. If no other period began in the preceding SecondUndoDays,
-	// the error is charged only after minCountedWithdrawals withdrawals.
+	// A nightly import often drops a few recent records, which withdraws their reports. So
+	// withdrawals are grouped into periods of withdrawalPeriodMillis, and each period costs at most
+	// one error. The error is charged at the first withdrawal if the previous period began less
+	// than SecondUndoDays ago, and otherwise only after minCountedWithdrawals.
 	//
-	// The period is shorter than a week, so that an institution that lists a competitor every
-	// Friday and then withdraws the listing cannot do so at the total cost of one error.
+	// The period is shorter than a week, so that reporting a competitor every Friday and then
+	// withdrawing the report costs an error every week.
 	withdrawalPeriodMillis = 6 * dayMillis
 	minCountedWithdrawals  = 20
 
-	// The first lost complaint of a year costs at most maxFirstLossErrors, so a new institution's
-	// reports still weigh enough for step_up. The first two lost complaints together cost at least
-	// minTwoLossErrors, which drops the reports below that weight.
+	// The first lost complaint of a year costs at most maxFirstLossErrors, so that a new
+	// institution's reports still weigh enough to affect payments. The first two lost complaints
+	// together cost at least minTwoLossErrors, after which they no longer do.
 	maxFirstLossErrors, minTwoLossErrors = 2, 5
 
 	yearMillis         = 365 * dayMillis
@@ -53,10 +53,10 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
-// TakenBackImport describes the last import whose reports were retracted, by the reporter or by the
-// hub. [Reputation] tracks undone imports and reports lifted as errors in two separate
-// TakenBackImport values, because institutions lift single reports all year, and that must not
-// raise the number of errors charged for an undo.
+// TakenBackImport describes the last import whose reports were retracted. [Reputation] has one for
+// imports that were undone, and one for reports that were removed as false. They are separate
+// because institutions remove single reports all year, and that must not make an undo cost more
+// errors.
 type TakenBackImport struct {
 	ReportedAt          int64  // when the first retracted report was made
 	TakenBackAt         int64  // time of the first retraction; zero if none
@@ -67,22 +67,22 @@ type TakenBackImport struct {
 }
 
 const (
-	takenBackEach = 1 << iota
-	takenBackDisputed
-	takenBackSeveral
-	firstUnknownTakenBackFlag
+	flagCountsEachReport = 1 << iota
+	flagCountedComplaint
+	flagSeveralReports
+	firstUnknownImportFlag
 )
 
 func (t *TakenBackImport) appendTo(dst []byte) []byte {
 	flags := uint8(0)
 	if t.CountsEachReport {
-		flags |= takenBackEach
+		flags |= flagCountsEachReport
 	}
 	if t.HasCountedComplaint {
-		flags |= takenBackDisputed
+		flags |= flagCountedComplaint
 	}
 	if t.HasSeveralReports {
-		flags |= takenBackSeveral
+		flags |= flagSeveralReports
 	}
 	return append(putU64(putI64(putI64(dst, t.ReportedAt), t.TakenBackAt), t.UncountedReports), flags)
 }
@@ -90,10 +90,10 @@ func (t *TakenBackImport) appendTo(dst []byte) []byte {
 func (t *TakenBackImport) read(r *reader) {
 	t.ReportedAt, t.TakenBackAt, t.UncountedReports = r.i64(), r.i64(), r.u64()
 	flags := r.u8()
-	if flags >= firstUnknownTakenBackFlag {
+	if flags >= firstUnknownImportFlag {
 		r.fail("has flags %d of an import that was taken back, which this protocol does not know", flags)
 	}
-	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&takenBackEach != 0, flags&takenBackDisputed != 0, flags&takenBackSeveral != 0
+	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&flagCountsEachReport != 0, flags&flagCountedComplaint != 0, flags&flagSeveralReports != 0
 }
 
 // isSameImport reports whether a report made at reportedAt belongs to this import. That includes a
@@ -104,8 +104,8 @@ func (t *TakenBackImport) isSameImport(reportedAt int64) bool {
 
 // countReport records a retracted report and returns the number of errors to charge. A whole import
 // normally costs one error, so that a reporter has no incentive to leave a wrong list in force.
-// Reports more than a day apart are separate imports, so that a year of wrong reports costs more
-// than one error.
+// Reports more than a day apart are separate imports, so that retracting a year of false reports
+// costs more than one error.
 func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64) {
 	switch {
 	case t.isSameImport(reportedAt):
@@ -116,17 +116,17 @@ func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64)
 		}
 	case t.TakenBackAt != 0 && now-t.TakenBackAt < importWindowMillis: // a different import, undone at about the same time
 		t.ReportedAt = reportedAt
-	default: // probation (see SecondUndoDays) follows only an import of several reports
+	default: // a new import; see SecondUndoDays
 		isSecondImport := (t.HasSeveralReports || t.CountsEachReport) && now-t.TakenBackAt < SecondUndoDays*dayMillis
 		*t = TakenBackImport{ReportedAt: reportedAt, TakenBackAt: now, CountsEachReport: isSecondImport}
 	}
 	return 1
 }
 
-// Withdrawals counts withdrawn reports that were less than [EarlyLiftDays] old. One period's
-// withdrawals cost at most one error.
+// Withdrawals counts withdrawn reports that were less than [EarlyLiftDays] old; see
+// withdrawalPeriodMillis.
 type Withdrawals struct {
-	Since int64 // time of the first withdrawal
+	Since int64 // start of the current period
 	Left  uint8 // withdrawals left before the error is charged; zero afterwards
 }
 
@@ -154,10 +154,10 @@ type LossReason uint8
 // The reasons.
 const (
 	LostByComplaint  LossReason = 1 // the reporter lost a complaint
-	LostByError      LossReason = 2 // a listing was lifted as an error
+	LostByError      LossReason = 2 // a report was removed as false
 	LostByUndo       LossReason = 3 // reports were undone
 	LostBySecondUndo LossReason = 4 // a second import was undone within [SecondUndoDays]
-	LostByAbuse      LossReason = 5 // the hub flagged an import as abuse
+	LostByAbuse      LossReason = 5 // the network's operator flagged an import as abuse
 	LostByWithdrawal LossReason = 6 // too many early withdrawals; see [Withdrawals]
 	lossReasonCount  LossReason = 7
 )
@@ -177,10 +177,10 @@ type WeightLoss struct {
 	Errors      uint64     // number of errors before the loss
 }
 
-// isSameLoss reports whether a loss with the given reason can be merged into l. The three reasons
+// canMerge reports whether a loss with the given reason can be merged into l. The three reasons
 // that concern undone imports count as the same reason, because an undo in progress can turn out to
 // be a second undo or an abuse.
-func (l *WeightLoss) isSameLoss(reason LossReason) bool {
+func (l *WeightLoss) canMerge(reason LossReason) bool {
 	isUndo := func(r LossReason) bool { return r >= LostByUndo && r <= LostByAbuse }
 	return l.Reason == reason || isUndo(l.Reason) && isUndo(reason)
 }

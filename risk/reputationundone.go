@@ -1,10 +1,10 @@
 package risk
 
-// recordLoss saves a reporter's current counts in [Reputation.Loss] and returns the reputation.
-// Call it before charging errors to the reporter.
+// recordLoss is called just before a reporter is charged errors, which are penalty points for false
+// reports. It saves the current counts in [Reputation.Loss] and returns the reputation.
 func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 	r := s.loadReputation(reporter)
-	if r.Loss.isSameLoss(reason) && s.now-r.Loss.At < lossWindowMillis {
+	if r.Loss.canMerge(reason) && s.now-r.Loss.At < lossWindowMillis {
 		r.Loss.Reason = max(r.Loss.Reason, reason)
 	} else {
 		r.Loss = WeightLoss{Leaf: s.leaf, At: s.now, Reason: reason, GoodReports: r.GoodReports(), Errors: r.Errors}
@@ -13,7 +13,7 @@ func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 }
 
 // countLostComplaint charges the reporter of l for a lost complaint. errorCount comes from
-// [countComplaintErrors].
+// [complaintPenalty].
 func (s *step) countLostComplaint(l *Listing, errorCount uint64) {
 	if l.IsLink() {
 		return
@@ -33,7 +33,7 @@ func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount
 	case endState == Upheld:
 		s.countLostComplaint(l, errorCount) // errorCount is zero, but older protocols still write the record
 		return s.countConfirmed(l)
-	case endState == Milder && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // the listing stays, so the complaint is not lost
+	case endState == Milder && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // a partial loss, not counted in Complaints
 		s.recordLoss(l.Reporter, LostByComplaint).Errors += errorCount
 	default:
 		s.countLostComplaint(l, errorCount)
@@ -41,7 +41,7 @@ func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount
 	return nil
 }
 
-// countConcession counts a complaint that a reporter concedes by lifting its listing.
+// countConcession charges a reporter that concedes a complaint by lifting (removing) its listing.
 func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason) {
 	if reason == LiftError {
 		errorCount = max(errorCount, 1)
@@ -53,8 +53,8 @@ func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason)
 }
 
 // countLostComplaint charges a lost complaint. The first two lost complaints of a year together
-// cost at least minTwoLossErrors. If the reporter lost only one complaint in a year, the errors for
-// that complaint are forgiven when the next lost complaint starts a new year.
+// cost at least minTwoLossErrors. A complaint that was the only one lost in its year is forgiven
+// when the reporter next loses one.
 func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	complaints := &r.Complaints
 	if complaints.Count == 0 || now-complaints.Since >= yearMillis {
@@ -86,7 +86,7 @@ func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
 	case reason == LiftError && isEarly:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
-		r.countTakenBack(&r.LiftedImport, &r.UndoneImport, l, s.now)
+		r.countRetraction(&r.LiftedImport, &r.UndoneImport, l, s.now)
 	case reason == LiftError:
 		s.recordLoss(l.Reporter, LostByError).Errors++
 		s.cancelConfirmation(l)
@@ -120,15 +120,15 @@ func (s *step) countUndone(l *Listing) {
 // confirmation.
 func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 	if !l.IsLink() {
-		r.countTakenBack(&r.UndoneImport, &r.LiftedImport, l, now)
+		r.countRetraction(&r.UndoneImport, &r.LiftedImport, l, now)
 	}
 	return r
 }
 
-// countTakenBack charges a report that is undone or lifted as an error. Undos and lifts are tracked
+// countRetraction charges a report that is undone or lifted as an error. Undos and lifts are tracked
 // separately: sameKind is the tracker for this report, and otherKind is the other tracker. An
 // import that is partly undone and partly lifted still costs one error.
-func (r *Reputation) countTakenBack(sameKind, otherKind *TakenBackImport, l *Listing, now int64) {
+func (r *Reputation) countRetraction(sameKind, otherKind *TakenBackImport, l *Listing, now int64) {
 	errorCount := sameKind.countReport(l.ReportedAt, now)
 	if errorCount > 0 && !sameKind.CountsEachReport && otherKind.isSameImport(l.ReportedAt) && !otherKind.CountsEachReport {
 		sameKind.UncountedReports, errorCount = sameKind.UncountedReports+1, 0

@@ -5,28 +5,28 @@ import (
 	"testing"
 )
 
-// undoScenarios lists scenarios and the errors that each should cost. Every import has 30 wrong
-// reports.
+// undoScenarios lists scenarios and the number of false reports (Reputation.Errors) that each
+// should be counted as. Every import has 30 reports.
 var undoScenarios = []struct {
 	name       string
 	steps      []undoStep
 	wantErrors uint64
 }{
-	{"one import", []undoStep{{0, "list", 1}, {1, "undo", 1}}, 1},
-	{"two imports of a day, undone in their order", []undoStep{{0, "list", 1}, {20, "list", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
-	{"two imports of a day, undone in reverse order", []undoStep{{0, "list", 1}, {20, "list", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1},
-	{"a second import, made after the undo of the first", []undoStep{{0, "list", 1}, {1, "undo", 1}, {2, "list", 2}, {3, "undo", 2}}, 1},
-	{"a second import, made after the undo of the first and undone two days later", []undoStep{{0, "list", 1}, {1, "undo", 1}, {2, "list", 2}, {50, "undo", 2}}, 1},
-	{"three imports, each undone before the next", []undoStep{{0, "list", 1}, {1, "undo", 1}, {2, "list", 2}, {3, "undo", 2}, {4, "list", 3}, {5, "undo", 3}}, 1},
-	{"a wrong import on Friday, and a wrong correction on Monday", []undoStep{{0, "list", 1}, {60, "undo", 1}, {61, "list", 2}, {62, "undo", 2}}, 2},
-	{"imports of two weeks, undone together", []undoStep{{0, "list", 1}, {170, "list", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2},
-	{"a second undone import within 90 days", []undoStep{{0, "list", 1}, {1, "undo", 1}, {240, "list", 2}, {241, "undo", 2}}, 1 + 30},
-	{"two more undone imports within 90 days", []undoStep{{0, "list", 1}, {1, "undo", 1}, {240, "list", 2}, {241, "undo", 2}, {242, "list", 3}, {243, "undo", 3}}, 1 + 60},
-	{"a second undone import after 90 days", []undoStep{{0, "list", 1}, {1, "undo", 1}, {2200, "list", 2}, {2201, "undo", 2}}, 2},
-	{"one undone report before an undone import", []undoStep{{0, "list", 1}, {1, "undo one", 1}, {240, "list", 2}, {241, "undo", 2}}, 2},
-	{"one undone report between two undone imports", []undoStep{{0, "list", 1}, {1, "undo", 1}, {240, "list", 2}, {241, "undo one", 2}, {480, "list", 3}, {481, "undo", 3}}, 2 + 30},
-	{"reports lifted as errors before an undone import", []undoStep{{0, "list", 1}, {1, "lift two", 1}, {240, "list", 2}, {241, "undo", 2}}, 2},
-	{"an import of which some reports are lifted as errors, and then all undone", []undoStep{{0, "list", 1}, {1, "lift two", 1}, {2, "undo", 1}}, 1},
+	{"one import", []undoStep{{0, "import", 1}, {1, "undo", 1}}, 1},
+	{"two imports of a day, undone in their order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
+	{"two imports of a day, undone in reverse order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1},
+	{"a second import, made after the undo of the first", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}}, 1},
+	{"a second import, made after the undo of the first and undone two days later", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {50, "undo", 2}}, 1},
+	{"three imports, each undone before the next", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}, {4, "import", 3}, {5, "undo", 3}}, 1},
+	{"a wrong import on Friday, and a wrong correction on Monday", []undoStep{{0, "import", 1}, {60, "undo", 1}, {61, "import", 2}, {62, "undo", 2}}, 2},
+	{"imports of two weeks, undone together", []undoStep{{0, "import", 1}, {170, "import", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2},
+	{"a second undone import within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}}, 1 + 30},
+	{"two more undone imports within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}, {242, "import", 3}, {243, "undo", 3}}, 1 + 60},
+	{"a second undone import after 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2200, "import", 2}, {2201, "undo", 2}}, 2},
+	{"one undone report before an undone import", []undoStep{{0, "import", 1}, {1, "undo one", 1}, {240, "import", 2}, {241, "undo", 2}}, 2},
+	{"one undone report between two undone imports", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo one", 2}, {480, "import", 3}, {481, "undo", 3}}, 2 + 30},
+	{"reports lifted as false before an undone import", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {240, "import", 2}, {241, "undo", 2}}, 2},
+	{"an import of which some reports are lifted as false, and then all undone", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {2, "undo", 1}}, 1},
 }
 
 type undoStep struct {
@@ -35,8 +35,7 @@ type undoStep struct {
 	importNumber int
 }
 
-// Undoing all wrong imports of one day costs one error, in any order.
-func TestImportsOfOneDayCountAsOneError(t *testing.T) {
+func TestUndoPenalties(t *testing.T) {
 	const reportsPerImport = 30
 	for _, c := range undoScenarios {
 		t.Run(c.name, func(t *testing.T) {
@@ -46,28 +45,28 @@ func TestImportsOfOneDayCountAsOneError(t *testing.T) {
 			for _, s := range c.steps {
 				network.now = start + s.hour*hour
 				switch s.action {
-				case "list":
+				case "import":
 					firstListings[s.importNumber] = network.reportMany(acquirer, uint64(s.importNumber)*1000, uint64(s.importNumber)*1000+reportsPerImport)[0]
 				case "lift two":
 					network.liftAll(acquirer, 2, firstListings[s.importNumber])
 				case "undo one":
-					network.undoAndCompare(firstListings[s.importNumber], 1)
+					network.undoAndVerifyPrediction(firstListings[s.importNumber], 1)
 				case "undo":
-					network.undoAndCompare(firstListings[s.importNumber], reportsPerImport)
+					network.undoAndVerifyPrediction(firstListings[s.importNumber], reportsPerImport)
 				default:
 					t.Fatalf("step %q is unknown", s.action)
 				}
 			}
 			if r := network.reputation(acquirer); r.Errors != c.wantErrors {
-				t.Errorf("%d errors, want %d: %+v", r.Errors, c.wantErrors, r)
+				t.Errorf("got Errors = %d, want %d: %+v", r.Errors, c.wantErrors, r)
 			}
 		})
 	}
 }
 
-// undoAndCompare undoes the first count listings of a command, and verifies that AfterUndo
+// undoAndVerifyPrediction undoes the first count listings of a command, and verifies that AfterUndo
 // predicted the resulting precision.
-func (network *testNetwork) undoAndCompare(first ListingID, count int) {
+func (network *testNetwork) undoAndVerifyPrediction(first ListingID, count int) {
 	network.t.Helper()
 	p, predicted := PolicyOf(ProtocolVersion), network.reputation(acquirer)
 	for n := range uint16(count) {
@@ -92,7 +91,7 @@ func TestAfterUndoCountsComplaints(t *testing.T) {
 		if got := network.fileComplaint(wallet, id, name, WrongFacts); got != "noted" {
 			t.Fatalf("filing: got %s, want noted", got)
 		}
-		network.undoAndCompare(id, 5)
+		network.undoAndVerifyPrediction(id, 5)
 		network.now += 100 * day
 	}
 	if r := network.reputation(acquirer); r.Errors != minTwoLossErrors {

@@ -2,24 +2,25 @@ package risk
 
 import "math"
 
-// A shop where stolen cards were used is often safe again long before its listings expire, yet its
-// customers would still have to verify every payment. Other institutions can therefore report that
-// payments there are legitimate again; see [FoundClean]. Once enough institutions agree, the case
-// is "at rest", and its advice is capped at observe. Any later change to the listing, such as a
-// report of new fraud, resets the count.
+// A shop where stolen cards were used is often safe again long before its blacklist entries
+// (listings) expire. Until then, its customers would have to pass extra authentication for every
+// payment. Other institutions can therefore report that payments there are legitimate again; see
+// [FoundClean]. Once enough institutions agree, the listing is "at rest": payments are only
+// observed, not stopped. Any later change to the listing, such as a report of new fraud, resets the
+// count.
 
 const (
-	// firstProtocolWithRest is the first protocol in which cases can rest.
+	// firstProtocolWithRest is the first protocol in which listings can be at rest.
 	firstProtocolWithRest = 8
-	// codeOfRestingCases is the only risk code whose cases can rest. It means that counterfeit
-	// cards are used without the merchant's involvement. For other codes, good payments prove
-	// nothing: card skimming goes on while payments succeed, and a complicit merchant can make good
-	// payments to itself.
-	codeOfRestingCases uint16 = 44
-	// codeOfSkimming is the risk code of places where cards are copied.
-	codeOfSkimming uint16 = 28
-	// minRest is the smallest [Policy.Rest]. It is more than two, so that two institutions cannot
-	// put a case to rest with false findings.
+	// codeCounterfeitUse is the risk code of places where counterfeit cards are used without the
+	// merchant's involvement. Only listings with this code can be at rest. For other codes, good
+	// payments prove nothing: card skimming goes on while payments succeed, and a complicit
+	// merchant can make good payments to itself.
+	codeCounterfeitUse uint16 = 44
+	// codeSkimming is the risk code of places where cards are copied.
+	codeSkimming uint16 = 28
+	// minRest is the minimum for [Policy.Rest], the number of institutions that must agree. Two
+	// could collude too easily.
 	minRest = 3
 )
 
@@ -33,19 +34,19 @@ type CleanCount struct {
 	Institutions uint8
 }
 
-// cleanMark is the byte that starts a [CleanCount] in a listing's record. It is larger than any
+// cleanMarker is the byte that starts a [CleanCount] in a listing's record. It is larger than any
 // flags byte of a [Case], so the two cannot be confused.
-const cleanMark = 0x80
+const cleanMarker = 0x80
 
 func (c *CleanCount) appendTo(dst []byte) []byte {
 	if *c == (CleanCount{}) {
 		return dst
 	}
-	return append(putI64(append(dst, cleanMark), c.Since), c.Institutions)
+	return append(putI64(append(dst, cleanMarker), c.Since), c.Institutions)
 }
 
 func (c *CleanCount) read(r *reader) {
-	if len(r.rest) == 0 || r.rest[0] != cleanMark {
+	if len(r.rest) == 0 || r.rest[0] != cleanMarker {
 		return
 	}
 	r.u8()
@@ -56,36 +57,36 @@ func (c *CleanCount) read(r *reader) {
 
 // isAtRest reports whether enough institutions have found the listed place clean.
 func (p *Policy) isAtRest(l *Listing) bool {
-	return p.Rest != 0 && l.Item.Code == codeOfRestingCases && l.Item.Origin.Kind != OriginAuthority &&
+	return p.Rest != 0 && l.Item.Code == codeCounterfeitUse && l.Item.Origin.Kind != OriginAuthority &&
 		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.Rest
 }
 
-// limitPlaces returns the strictest advice that the reports can justify together. total is their
+// capAdviceForPlaces returns the strictest advice that the reports can justify together. total is their
 // combined weight. Reports about places where cards are skimmed or stolen cards are used justify at
 // most step_up, because most payments there are good. Stricter advice is returned only if the
 // remaining reports justify it on their own.
-func (p *Policy) limitPlaces(total *Weight, reports []reportWeight) Advice {
+func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
 	if p.Rest == 0 || total.AtMost <= StepUp || total.Authority {
 		return total.AtMost
 	}
-	others, othersWeight := make([]reportWeight, 0, len(reports)), Weight{}
+	otherReports, otherWeight := make([]reportWeight, 0, len(reports)), Weight{}
 	for _, r := range reports {
 		if !r.isPlace {
-			others = append(others, r)
+			otherReports = append(otherReports, r)
 		}
 	}
-	if len(others) == len(reports) {
+	if len(otherReports) == len(reports) {
 		return total.AtMost
 	}
-	p.combine(&othersWeight, others)
-	return max(StepUp, p.atMost(&othersWeight))
+	p.combine(&otherWeight, otherReports)
+	return max(StepUp, p.atMost(&otherWeight))
 }
 
 // validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It refuses with
 // BadField, as do older nodes that do not know FoundClean.
 func (s *step) validateCleanFinding(l *Listing) error {
-	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeOfRestingCases {
-		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeOfRestingCases, firstProtocolWithRest)
+	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeCounterfeitUse {
+		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeCounterfeitUse, firstProtocolWithRest)
 	}
 	return nil
 }
@@ -96,9 +97,9 @@ func (l *Listing) isCountedClean(earlier *FindingRecord) bool {
 	return earlier.Result == FoundClean && l.Clean.Since == l.ChangedAt && earlier.At >= l.ChangedAt
 }
 
-// countClean updates a listing's [CleanCount] when an institution changes its finding. wasClean and
+// updateCleanCount updates a listing's [CleanCount] when an institution changes its finding. wasClean and
 // isClean say whether the old and the new finding are [FoundClean].
-func (s *step) countClean(id ListingID, wasClean, isClean bool) error {
+func (s *step) updateCleanCount(id ListingID, wasClean, isClean bool) error {
 	if wasClean == isClean {
 		return nil
 	}

@@ -5,9 +5,8 @@ import (
 	"testing"
 )
 
-// restNetwork is a network of five members, the first of which has reported a terminal. Under its
-// policy, the listing "rests" once three institutions find the terminal clean. A resting listing
-// stops no payments.
+// restNetwork is a network with five extra members, the first of which has reported a terminal.
+// Once three institutions find the terminal clean, its listing is "at rest" and stops no payments.
 type restNetwork struct {
 	*testNetwork
 	members []actor
@@ -34,7 +33,7 @@ func newRestNetwork(t *testing.T) *restNetwork {
 		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publics()}), nil)
 	}
 	network.report = reportOn(KindTerminal, 7, network.now)
-	network.report.item.Code, network.report.body.Tier, network.report.body.OccurredFrom = codeOfRestingCases, 2, network.now-day
+	network.report.item.Code, network.report.body.Tier, network.report.body.OccurredFrom = codeCounterfeitUse, 2, network.now-day
 	network.publish(network.members[0], 1, network.report)
 	network.listing = ListingID{Leaf: network.lastLeaf()}
 	return network
@@ -57,7 +56,7 @@ func (network *restNetwork) strictestAdvice() Advice {
 	return policy.Weigh(network.now, []*ListingDetail{{Listing: *l, Body: network.report.body}}).AtMost
 }
 
-func TestCaseRestsAfterThreeCleanFindingsUntilNextFraud(t *testing.T) {
+func TestCleanFindingsPutListingAtRest(t *testing.T) {
 	network := newRestNetwork(t)
 	if out := network.sendFinding(network.members[0], FoundClean); out.Refusal != NotPermitted {
 		t.Errorf("finding on the reporter's own listing: got %+v, want not_permitted", out)
@@ -65,26 +64,26 @@ func TestCaseRestsAfterThreeCleanFindingsUntilNextFraud(t *testing.T) {
 	for n, member := range []int{1, 1, 2, 1, 2} {
 		network.sendFinding(network.members[member], FoundClean)
 		if got := network.strictestAdvice(); got != StepUp {
-			t.Fatalf("after %d findings of only two institutions, the advice is %s", n+1, got)
+			t.Fatalf("after %d findings of only two institutions: got advice %s", n+1, got)
 		}
 	}
 	network.sendFinding(network.members[3], FoundClean)
 	if got := network.strictestAdvice(); got != Observe {
-		t.Fatalf("after the findings of three institutions, the advice is %s", got)
+		t.Fatalf("after the findings of three institutions: got advice %s", got)
 	}
 	network.sendFinding(network.members[3], FoundRight) // the member changes its finding
 	if got := network.strictestAdvice(); got != StepUp {
-		t.Errorf("after one of the three has changed its finding, the advice is %s", got)
+		t.Errorf("after one of the three has changed its finding: got advice %s", got)
 	}
 	network.sendFinding(network.members[4], FoundClean)
 	if got := network.strictestAdvice(); got != Observe {
-		t.Fatalf("after the finding of a replacement institution, the advice is %s", got)
+		t.Fatalf("after the finding of a replacement institution: got advice %s", got)
 	}
 	network.now += day
 	network.report.body.OccurredTo, network.report.item.SourceDate = network.now, network.now
 	network.publish(network.members[0], 1, network.report)
 	if got := network.strictestAdvice(); got != StepUp {
-		t.Errorf("after the next fraud the advice is %s", got)
+		t.Errorf("after the next fraud: got advice %s", got)
 	}
 	network.now += day
 	for _, member := range network.members[1:4] {
@@ -93,11 +92,11 @@ func TestCaseRestsAfterThreeCleanFindingsUntilNextFraud(t *testing.T) {
 		}
 	}
 	if got := network.strictestAdvice(); got != Observe {
-		t.Errorf("after the next fraud and three new findings, the advice is %s", got)
+		t.Errorf("after the next fraud and three new findings: got advice %s", got)
 	}
 }
 
-func TestOnlyPlacesWhereStolenCardsAreUsedCanRest(t *testing.T) {
+func TestCleanFindingRejectsOtherCodes(t *testing.T) {
 	network := newRestNetwork(t)
 	network.report.item.Code = 28
 	network.publish(network.members[0], 1, network.report)
@@ -113,18 +112,18 @@ func TestRestNeedsProtocol8(t *testing.T) {
 	p := *PolicyOf(firstProtocolWithRest - 1)
 	p.Version, p.Rest = 1, 3
 	if res := network.signAndApply(network.command(hub, 2, &SetPolicy{Policy: p}), nil); refusalKindOf(res) != Malformed || res.Leaf {
-		t.Errorf("nodes of protocol 7 cannot read this policy, and add no leaf; this program returns %+v", res)
+		t.Errorf("got %+v, want Malformed and no ledger entry, as on nodes of protocol 7", res)
 	}
 	r := reportOn(KindTerminal, 7, network.now)
-	r.item.Code = codeOfRestingCases
+	r.item.Code = codeCounterfeitUse
 	network.publish(acquirer, 1, r)
 	res := network.mustAccept(network.command(wallet, 1, &Findings{List: []Finding{{ListingID{Leaf: network.lastLeaf()}, FoundClean}}}), nil)
 	if res.Outcomes[0].Refusal != BadField {
-		t.Errorf("nodes of protocol 7 refuse this finding as unknown; this program returns %+v", res.Outcomes[0])
+		t.Errorf("got %+v, want BadField, as on nodes of protocol 7", res.Outcomes[0])
 	}
 }
 
-func TestTwoInstitutionsAreNotEnoughForRest(t *testing.T) {
+func TestPolicyRejectsInvalidRest(t *testing.T) {
 	for _, rest := range []uint16{1, 2, 256} {
 		p := *PolicyOf(ProtocolVersion)
 		if p.Rest = rest; p.Check() == nil {
@@ -135,7 +134,7 @@ func TestTwoInstitutionsAreNotEnoughForRest(t *testing.T) {
 
 // If the policy enables Rest, reports about places where cards are skimmed (28) or stolen cards are
 // used (44) justify at most step_up. An authority's report is exempt.
-func TestPlacesOfFraudLeadToStepUpAtMost(t *testing.T) {
+func TestFraudLocationsAreCappedAtStepUp(t *testing.T) {
 	authority := func(s *ListingDetail) { s.ByHub, s.Listing.Item.Origin = true, OriginNamed(OriginAuthority, "a court") }
 	for name, c := range map[string]struct {
 		reports                       []testReport
@@ -145,19 +144,19 @@ func TestPlacesOfFraudLeadToStepUpAtMost(t *testing.T) {
 		"an authority":               {[]testReport{{by: "a", tier: 2, code: 44}, {by: "hub", tier: 2, code: 44, change: authority}}, Deny, Deny},
 		"two more with another code": {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}, {by: "c", tier: 2, code: 3}}, Deny, Deny},
 		"one more with another code": {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}}, Deny, StepUp},
-		"a merchant who takes part":  {[]testReport{{by: "a", tier: 2, code: 7}, {by: "b", tier: 2, code: 7}}, Deny, Deny},
+		"a complicit merchant":       {[]testReport{{by: "a", tier: 2, code: 7}, {by: "b", tier: 2, code: 7}}, Deny, Deny},
 		"one tier 1 report":          {[]testReport{{by: "a", tier: 1, code: 44}}, Observe, Observe},
 	} {
-		var standings []*ListingDetail
+		var listings []*ListingDetail
 		for _, r := range c.reports {
-			standings = append(standings, r.standing())
+			listings = append(listings, r.standing())
 		}
 		p := DefaultPolicy()
-		if got := p.Weigh(foundingTime+10*day, standings).AtMost; got != c.wantWithoutRest {
+		if got := p.Weigh(foundingTime+10*day, listings).AtMost; got != c.wantWithoutRest {
 			t.Errorf("%s without rest: %s, want %s", name, got, c.wantWithoutRest)
 		}
 		p.Rest = 3
-		if got := p.Weigh(foundingTime+10*day, standings).AtMost; got != c.wantWithRest {
+		if got := p.Weigh(foundingTime+10*day, listings).AtMost; got != c.wantWithRest {
 			t.Errorf("%s with rest: %s, want %s", name, got, c.wantWithRest)
 		}
 	}

@@ -33,8 +33,8 @@ func ParseCodeTable(name string) (CodeTable, error) {
 // ParsedRiskType is the result of [ParseRiskType].
 type ParsedRiskType struct {
 	Code uint16
-	// IsAmbiguous is set if no table was specified and the text also matches the person table. If
-	// the text is a name, the match must be with a risk type that describes a victim.
+	// IsAmbiguous is set if no table was specified and the text matches both tables. A name is
+	// ambiguous only if its match in the person table describes a victim.
 	IsAmbiguous bool
 }
 

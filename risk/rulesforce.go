@@ -5,14 +5,16 @@ import (
 	"strings"
 )
 
-// firstProtocolWithApproval is the first protocol in which activating a new rule set needs a quorum
-// of hub keys. It also introduced [RulesActivation].
+// firstProtocolWithApproval is the first protocol in which activating a new rule set needs a
+// quorum, that is, signatures from several keys of the hub (the network's operator). It also
+// introduced [RulesActivation].
 const firstProtocolWithApproval = 5
 
 // RulesActivation records when the active rule set was activated, and which rules are turned off.
 // The record's byte layout is:
 //
-//	key R | i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
+//	key:   'R'
+//	value: i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
 type RulesActivation struct {
 	Since    int64     // zero if the set became active before protocol 5
 	TookBack uint32    // the version that a rollback replaced; zero if none
@@ -26,13 +28,13 @@ type RulesActivation struct {
 type RuleOff struct {
 	Hash  Hash // of the rule set's text
 	Rule  string
-	First int64 // when the rule was first turned off; a quorum resets it; see [RuleOffAgainMillis]
+	First int64 // when the rule was first turned off; see [step.switchRule]
 	Until int64 // when the rule turns on again automatically
 }
 
-// SwitchRule turns a rule of the active set off for a while, or on again. Nodes skip a rule that is
-// off, even a shadow rule. The state machine does not parse rule sets, so an unknown rule id is
-// accepted and has no effect. The command's byte layout is:
+// SwitchRule turns a rule of the active set off for a while, or on again. Nodes do not evaluate a
+// rule that is off. The state machine does not parse rule sets, so an unknown rule id is accepted
+// and has no effect. The command's byte layout is:
 //
 //	u32 version | text rule | i64 millis
 type SwitchRule struct {
@@ -66,76 +68,76 @@ func (p *SwitchRule) read(r *reader) {
 
 func (*RulesActivation) key() []byte { return []byte{tableRulesForce} }
 
-func (f *RulesActivation) appendTo(dst []byte) []byte {
-	dst = append(putU32(putI64(dst, f.Since), f.TookBack), uint8(len(f.Off)))
-	for i := range f.Off {
-		dst = putText(append(dst, f.Off[i].Hash[:]...), f.Off[i].Rule)
-		dst = putI64(putI64(dst, f.Off[i].First), f.Off[i].Until)
+func (a *RulesActivation) appendTo(dst []byte) []byte {
+	dst = append(putU32(putI64(dst, a.Since), a.TookBack), uint8(len(a.Off)))
+	for i := range a.Off {
+		dst = putText(append(dst, a.Off[i].Hash[:]...), a.Off[i].Rule)
+		dst = putI64(putI64(dst, a.Off[i].First), a.Off[i].Until)
 	}
 	return dst
 }
 
-func (f *RulesActivation) read(r *reader) {
-	f.Since, f.TookBack = r.i64(), r.u32()
+func (a *RulesActivation) read(r *reader) {
+	a.Since, a.TookBack = r.i64(), r.u32()
 	n := int(r.u8())
 	if n > MaxRulesOff {
 		r.fail("has %d rules that are off; at most %d are allowed", n, MaxRulesOff)
 		return
 	}
-	f.Off = make([]RuleOff, n)
-	for i := range f.Off {
-		f.Off[i] = RuleOff{Hash: r.hash(), Rule: r.text(MaxRuleIDBytes), First: r.i64(), Until: r.i64()}
+	a.Off = make([]RuleOff, n)
+	for i := range a.Off {
+		a.Off[i] = RuleOff{Hash: r.hash(), Rule: r.text(MaxRuleIDBytes), First: r.i64(), Until: r.i64()}
 	}
 }
 
-// RulesOffAt returns the rules that are off at now, in Unix milliseconds, in the rule set with the given
-// text hash.
-func (f *RulesActivation) RulesOffAt(textHash Hash, now int64) []RuleOff {
-	return slices.DeleteFunc(slices.Clone(f.Off), func(o RuleOff) bool { return o.Hash != textHash || o.Until <= now })
+// RulesOffAt returns the rules that are off at time now, in Unix milliseconds, in the rule set with
+// the given text hash.
+func (a *RulesActivation) RulesOffAt(textHash Hash, now int64) []RuleOff {
+	return slices.DeleteFunc(slices.Clone(a.Off), func(o RuleOff) bool { return o.Hash != textHash || o.Until <= now })
 }
 
 // LoadRulesActivation reads the state's [RulesActivation]. It is empty before protocol 5.
 func LoadRulesActivation(st State) (RulesActivation, error) {
-	force := RulesActivation{}
-	_, err := (&step{State: st}).load(force.key(), force.read)
-	return force, err
+	activation := RulesActivation{}
+	_, err := (&step{State: st}).load(activation.key(), activation.read)
+	return activation, err
 }
 
-// loadRulesForce returns the [RulesActivation] and its stored bytes. It omits each [RuleOff] whose
+// loadActivation returns the [RulesActivation] and its stored bytes. It omits each [RuleOff] whose
 // First is at least [RuleOffAgainMillis] old, or is in the future.
-func (s *step) loadRulesForce(now int64) (*RulesActivation, []byte, error) {
-	force := &RulesActivation{}
-	raw, err := s.load(force.key(), force.read)
-	force.Off = slices.DeleteFunc(force.Off, func(ruleOff RuleOff) bool { return now >= ruleOff.First+RuleOffAgainMillis || now < ruleOff.First })
-	return force, raw, err
+func (s *step) loadActivation(now int64) (*RulesActivation, []byte, error) {
+	activation := &RulesActivation{}
+	raw, err := s.load(activation.key(), activation.read)
+	activation.Off = slices.DeleteFunc(activation.Off, func(ruleOff RuleOff) bool { return now >= ruleOff.First+RuleOffAgainMillis || now < ruleOff.First })
+	return activation, raw, err
 }
 
-// resetRulesForce removes future timestamps from the [RulesActivation] after the network's time is set
+// resetActivationTimes removes future timestamps from the [RulesActivation] after the network's time is set
 // back.
-func (s *step) resetRulesForce(now int64) error {
-	force, raw, err := s.loadRulesForce(now)
+func (s *step) resetActivationTimes(now int64) error {
+	activation, raw, err := s.loadActivation(now)
 	if err != nil || raw == nil {
 		return err
 	}
-	force.Since = min(force.Since, now)
-	return s.save(raw, force)
+	activation.Since = min(activation.Since, now)
+	return s.save(raw, activation)
 }
 
 // recordActivation updates the state after a rule set is activated. rolledBack is the version that
-// a rollback replaced, or zero. For stopLimit, see [StageRules].
+// a rollback replaced, or zero. stopLimit is explained at [DefaultStopLimit].
 func (s *step) recordActivation(rolledBack, stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithApproval {
 		return nil
 	}
-	if err := s.endStage(stopLimit); err != nil {
+	if err := s.endRollout(stopLimit); err != nil {
 		return err
 	}
-	force, raw, err := s.loadRulesForce(s.now)
+	activation, raw, err := s.loadActivation(s.now)
 	if err != nil {
 		return err
 	}
-	force.Since, force.TookBack = s.now, rolledBack
-	return s.save(raw, force)
+	activation.Since, activation.TookBack = s.now, rolledBack
+	return s.save(raw, activation)
 }
 
 // requireApproval refuses a rule set that was never active, unless a quorum of hub keys signed the
@@ -144,16 +146,16 @@ func (s *step) requireApproval(set *RuleSet, hint string) error {
 	if s.net.Protocol < firstProtocolWithApproval || s.hubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
-	isApproved, err := s.wasInForce(set)
+	isApproved, err := s.wasEverActive(set)
 	if err != nil || isApproved {
 		return err
 	}
 	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, and %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), hint)
 }
 
-// wasInForce reports whether a rule set with the same text was ever active, under any protocol.
+// wasEverActive reports whether a rule set with the same text was ever active, under any protocol.
 // Such a text needs no new approval.
-func (s *step) wasInForce(set *RuleSet) (bool, error) {
+func (s *step) wasEverActive(set *RuleSet) (bool, error) {
 	if set.State != RulesPublished {
 		return true, nil
 	}
@@ -183,7 +185,7 @@ func (p *RestoreRules) apply(s *step) error {
 	case set == nil:
 		return refuse(NotFound, "to", "no rule set %d; the newest is %d", p.To, head.Last)
 	}
-	isApproved, err := s.wasInForce(set)
+	isApproved, err := s.wasEverActive(set)
 	if err != nil {
 		return err
 	}
@@ -193,8 +195,8 @@ func (p *RestoreRules) apply(s *step) error {
 	return s.activateEarlier(&head, set)
 }
 
-// activateEarlier replaces the active rule set with an earlier set. It does not change which set is
-// recorded as the earlier set's predecessor, so another rollback goes further back.
+// activateEarlier replaces the active rule set with target, an earlier set. target keeps its
+// original predecessor, so another rollback goes further back.
 func (s *step) activateEarlier(head *RulesHead, target *RuleSet) error {
 	replaced := head.Active
 	if err := s.moveRules(replaced, RulesRolledBack, 0); err != nil {
@@ -229,24 +231,24 @@ func (p *SwitchRule) apply(s *step) error {
 	case p.Millis < 0 || p.Millis > MaxRuleOffMillis:
 		return refuse(BadField, "hours", "a rule can be off for 24 hours at most")
 	}
-	force, raw, err := s.loadRulesForce(s.now)
+	activation, raw, err := s.loadActivation(s.now)
 	if err != nil {
 		return err
 	}
-	index := slices.IndexFunc(force.Off, func(o RuleOff) bool { return o.Hash == set.Hash && o.Rule == p.Rule })
+	index := slices.IndexFunc(activation.Off, func(o RuleOff) bool { return o.Hash == set.Hash && o.Rule == p.Rule })
 	ruleOff := RuleOff{Hash: set.Hash, Rule: p.Rule, First: s.now}
 	switch {
 	case index >= 0:
-		ruleOff = force.Off[index]
-		force.Off = slices.Delete(force.Off, index, index+1)
-	case len(force.Off) >= MaxRulesOff:
-		return refuse(TooMany, "rule", "%d rules were turned off within a week; put a rule set without them in force", len(force.Off))
+		ruleOff = activation.Off[index]
+		activation.Off = slices.Delete(activation.Off, index, index+1)
+	case len(activation.Off) >= MaxRulesOff:
+		return refuse(TooMany, "rule", "%d rules were turned off within a week; put a rule set without them in force", len(activation.Off))
 	}
 	if err := s.switchRule(&ruleOff, p.Millis); err != nil {
 		return err
 	}
-	force.Off = append(force.Off, ruleOff)
-	return s.save(raw, force)
+	activation.Off = append(activation.Off, ruleOff)
+	return s.save(raw, activation)
 }
 
 func isInvalidRuleIDRune(r rune) bool {

@@ -29,7 +29,7 @@ func (network *testNetwork) activeRules() uint32 {
 	return head.Active
 }
 
-func (network *testNetwork) listRulesOff() (ids []string) {
+func (network *testNetwork) disabledRules() (ids []string) {
 	network.t.Helper()
 	f, err := LoadRulesActivation(network.state)
 	if err != nil {
@@ -49,14 +49,14 @@ func TestNewRuleSetNeedsTwoKeys(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	res := network.mustRefuse(network.command(hub, 1, &ActivateRules{Version: 2}), nil, NeedsCosigner)
 	if !strings.Contains(res.Refusal.Text, "risknet rules activate 2 --draft FILE") {
-		t.Errorf("the refusal does not name the next command: %v", res.Refusal)
+		t.Errorf("the error does not suggest the command to run: %v", res.Refusal)
 	}
 	network.mustAccept(network.command(hub, 2, &ActivateRules{Version: 2}), nil)
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 1}), nil)
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 2}), nil)
 }
 
-func TestRuleSetWithAnApprovedTextNeedsOneKey(t *testing.T) {
+func TestApprovedRuleTextNeedsOneKey(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	network.mustAccept(network.command(hub, 2, &ActivateRules{Version: 2}), nil)
 	publishRules(network, []byte("one"))
@@ -104,7 +104,7 @@ func TestRestoreRulesActivatesAnyEarlierSet(t *testing.T) {
 	network.mustRefuse(network.command(hub, 1, &RollbackRules{From: 1}), nil, NotFound) // no set was active before set 1
 }
 
-func TestOneKeyTurnsARuleOffForADayAtMost(t *testing.T) {
+func TestOneKeyDisablesRuleForAtMostOneDay(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	switchCommand := func(keyCount int, millis int64) *Command {
 		return network.command(hub, keyCount, &SwitchRule{Version: 1, Rule: "night-large", Millis: millis})
@@ -115,46 +115,46 @@ func TestOneKeyTurnsARuleOffForADayAtMost(t *testing.T) {
 	network.mustRefuse(network.command(hub, 1, &SwitchRule{Version: 2, Rule: "night-large", Millis: hour}), nil, NothingToDo)
 	network.mustRefuse(network.command(hub, 1, &SwitchRule{Version: 1, Rule: "Night large", Millis: hour}), nil, BadField)
 	network.mustAccept(switchCommand(1, 2*hour), nil)
-	if !slices.Equal(network.listRulesOff(), []string{"night-large"}) {
-		t.Errorf("got rules off %v, want night-large", network.listRulesOff())
+	if !slices.Equal(network.disabledRules(), []string{"night-large"}) {
+		t.Errorf("got rules off %v, want night-large", network.disabledRules())
 	}
 	network.now += 2 * hour
-	if network.listRulesOff() != nil {
-		t.Errorf("after the period: got rules off %v, want none", network.listRulesOff())
+	if network.disabledRules() != nil {
+		t.Errorf("after the period: got rules off %v, want none", network.disabledRules())
 	}
 	network.mustAccept(switchCommand(1, day), nil) // one key can turn it off for the rest of the day
 	network.now += 22*hour - 1
-	if network.listRulesOff() != nil {
+	if network.disabledRules() != nil {
 		t.Error("one key has turned the rule off for longer than a day")
 	}
 	res := network.mustRefuse(switchCommand(1, hour), nil, NeedsCosigner)
 	if !strings.Contains(res.Refusal.Text, "risknet rules off night-large --draft FILE") {
-		t.Errorf("the refusal does not name the next command: %v", res.Refusal)
+		t.Errorf("the error does not suggest the command to run: %v", res.Refusal)
 	}
 	network.mustAccept(switchCommand(2, hour), nil)
 	network.mustAccept(switchCommand(2, 0), nil)
-	if network.listRulesOff() != nil {
+	if network.disabledRules() != nil {
 		t.Error("the rule is off, although it was turned on")
 	}
 	network.now += 7 * day
 	network.mustAccept(switchCommand(1, hour), nil)
 }
 
-func TestRulesOfAnotherSetAreOn(t *testing.T) {
+func TestDisabledRuleIsTiedToRuleSetText(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	network.mustAccept(network.command(hub, 1, &SwitchRule{Version: 1, Rule: "a", Millis: 5 * hour}), nil)
 	network.mustAccept(network.command(hub, 2, &ActivateRules{Version: 2}), nil)
-	if network.listRulesOff() != nil {
-		t.Errorf("in another set: got rules off %v, want none", network.listRulesOff())
+	if network.disabledRules() != nil {
+		t.Errorf("in another set: got rules off %v, want none", network.disabledRules())
 	}
 	publishRules(network, []byte("one"))
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 3}), nil)
-	if !slices.Equal(network.listRulesOff(), []string{"a"}) {
-		t.Errorf("same text reactivated: got rules off %v, want a", network.listRulesOff())
+	if !slices.Equal(network.disabledRules(), []string{"a"}) {
+		t.Errorf("same text reactivated: got rules off %v, want a", network.disabledRules())
 	}
 }
 
-func TestNumberOfRulesOffIsLimited(t *testing.T) {
+func TestDisabledRulesAreLimited(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	switchCommand := func(i int) *Command {
 		return network.command(hub, 1, &SwitchRule{Version: 1, Rule: fmt.Sprintf("r%d", i), Millis: hour})
@@ -181,7 +181,7 @@ func TestResetTimeTurnsRulesOn(t *testing.T) {
 	if f, err := LoadRulesActivation(network.state); err != nil || len(f.Off) != 0 {
 		t.Errorf("after the reset: %+v, %v", f, err)
 	}
-	if network.now = wrongTime + 1; network.listRulesOff() != nil {
+	if network.now = wrongTime + 1; network.disabledRules() != nil {
 		t.Error("the rule is off again a year later")
 	}
 }

@@ -6,9 +6,10 @@ import "slices"
 // limits.
 const firstProtocolWithStages = 8
 
-// DefaultStopLimit applies if the activating command specifies no stop limit. A stop limit is the
-// share of all payments, in parts per million, that a new rule set may stop in addition to those
-// that the previous set stopped. The default is 1%. A higher limit needs a quorum of hub keys.
+// DefaultStopLimit applies if the activating command specifies no stop limit. A stop limit caps how
+// many more payments a new rule set may stop than the previous set did. It is a share of all
+// payments, in parts per million. The default is 1%. A higher limit needs signatures from several
+// keys of the network's operator (the hub).
 const DefaultStopLimit uint32 = 10_000
 
 // maxStopLimit is the highest possible stop limit: 100% of all payments.
@@ -20,7 +21,7 @@ type RulesStage uint8
 // The stages. Only the last one changes the active set of the network.
 const (
 	RulesNotStaged          RulesStage = iota // no node runs the set
-	RulesInShadow                             // nodes run the set, but it changes no answer
+	RulesInShadow                             // nodes evaluate the set, but do not act on the result
 	RulesAtSomeInstitutions                   // the set is in force at the nodes of some institutions
 	RulesEverywhere                           // the set is in force at all nodes
 	rulesStageCount
@@ -33,7 +34,7 @@ func (s RulesStage) String() string { return nameOf(rulesStageNames[:], uint8(s)
 // StageRules moves a rule set forwards or backwards to a stage. If the set is already active, only
 // its StopLimit changes. The command's byte layout is:
 //
-//	u32 version | u8 stage | u32 may_stop | u16 n { text institution }
+//	u32 version | u8 stage | u32 stop_limit | u16 n { text institution }
 type StageRules struct {
 	Version uint32
 	Stage   RulesStage
@@ -49,13 +50,15 @@ type StageRules struct {
 // StagedRules records the active rule set's stop limit and the rollout in progress. Only one
 // rollout can be in progress at a time. The record's byte layout is:
 //
-//	key T | u32 bound | u32 version | u8 stage | u32 may_stop | i64 since | u16 n { text institution }
+//	key:   'T'
+//	value: u32 active_stop_limit | u32 version | u8 stage | u32 stop_limit | i64 since |
+//	       u16 n { text institution }
 type StagedRules struct {
 	ActiveStopLimit uint32 // StopLimit of the active rule set
 	Version         uint32 // the staged set; if zero, so are the fields below
 	Stage           RulesStage
 	StopLimit       uint32
-	Since           int64 // when this stage began at these institutions
+	Since           int64 // when Stage, Version or Institutions last changed
 	Institutions    []string
 }
 
@@ -118,8 +121,8 @@ func (s *step) stagedRules() (*StagedRules, []byte, error) {
 	return r, raw, err
 }
 
-// endStage ends any rollout in progress, and saves the stop limit of the newly activated rule set.
-func (s *step) endStage(stopLimit uint32) error {
+// endRollout ends any rollout in progress, and saves the stop limit of the newly activated rule set.
+func (s *step) endRollout(stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithStages {
 		return nil
 	}

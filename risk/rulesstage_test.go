@@ -30,7 +30,7 @@ func TestRuleSetMovesThroughItsStages(t *testing.T) {
 	}
 	res := network.mustRefuse(network.stageCommand(1, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil, NeedsCosigner)
 	if !strings.Contains(res.Refusal.Text, "add --draft FILE") {
-		t.Errorf("the refusal does not name the next command: %v", res.Refusal)
+		t.Errorf("the error does not suggest the command to run: %v", res.Refusal)
 	}
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, 20_000, "Bank", "Wallet"), nil)
 	if r := network.stagedRules(); network.activeRules() != 1 || r.StopLimit != 20_000 || r.ActiveStopLimit != DefaultStopLimit || r.Since != network.now || !r.IsInForceAt("Bank") || r.IsInForceAt("Other") {
@@ -47,7 +47,7 @@ func TestRuleSetMovesThroughItsStages(t *testing.T) {
 	network.mustRefuse(network.stageCommand(2, 2, RulesInShadow, 0), nil, BadField)
 }
 
-func TestOneKeyCanEndAStage(t *testing.T) {
+func TestOneKeyCanCancelRollout(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil)
 	network.mustAccept(network.stageCommand(1, 2, RulesInShadow, 0), nil)
@@ -65,11 +65,11 @@ func TestOneKeyCanEndAStage(t *testing.T) {
 
 // A rollout compares the staged rule set with the active set. Activating another set makes the
 // comparison meaningless, so the rollout ends.
-func TestStageEndsWhenTheActiveSetChanges(t *testing.T) {
+func TestRolloutEndsWhenActiveSetChanges(t *testing.T) {
 	for name, command := range map[string]Params{
-		"activation of another set":  &ActivateRules{Version: 3},
-		"rollback of the active set": &RollbackRules{From: 4},
-		"return of an earlier set":   &RestoreRules{From: 4, To: 1},
+		"activation of another set":     &ActivateRules{Version: 3},
+		"rollback of the active set":    &RollbackRules{From: 4},
+		"restoration of an earlier set": &RestoreRules{From: 4, To: 1},
 	} {
 		network := newNetworkWithRules(t, 8)
 		publishRules(network, []byte("three"))
@@ -95,13 +95,13 @@ func TestStopLimitOfTheActiveSetCanChange(t *testing.T) {
 	network.mustAccept(network.stageCommand(2, 1, RulesEverywhere, 500_000), nil)
 	after, err := LoadRulesActivation(network.state)
 	if r := network.stagedRules(); err != nil || r.ActiveStopLimit != 500_000 || r.Version != 2 || after.Since != before.Since || network.activeRules() != 1 {
-		t.Errorf("the record is %+v, the set in force since %d, before since %d, %v", r, after.Since, before.Since, err)
+		t.Errorf("got record %+v and activation time %d, want the earlier time %d (error: %v)", r, after.Since, before.Since, err)
 	}
 	network.mustAccept(network.stageCommand(1, 1, RulesEverywhere, 1), nil)
 }
 
 // Changing only the stop limit keeps the stage's start time. Changing the institutions resets it.
-func TestStageRestartsWithOtherInstitutions(t *testing.T) {
+func TestStageRestartsWhenInstitutionsChange(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil)
 	since := network.stagedRules().Since
@@ -166,7 +166,7 @@ func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			keyCount := rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")
 			version := rapid.Uint32Range(0, 5).Draw(t, "version")
-			stopLimit := rapid.SampledFrom([]uint32{0, 1, DefaultStopLimit, DefaultStopLimit + 1, maxStopLimit}).Draw(t, "bound")
+			stopLimit := rapid.SampledFrom([]uint32{0, 1, DefaultStopLimit, DefaultStopLimit + 1, maxStopLimit}).Draw(t, "stop limit")
 			var params Params
 			switch rapid.IntRange(0, 3).Draw(t, "step") {
 			case 0:

@@ -4,9 +4,10 @@ package risk
 // network stores only the newest key. Each sealed text includes the id of the key that decrypts it.
 // The record's byte layout is:
 //
-//	key E reporter 16 | u8 algorithm | i64 since | u16 bytes { public }
+//	key:   'E' | reporter 16
+//	value: u8 algorithm | i64 since | u16 n | n bytes of the public key
 type SealingKey struct {
-	Reporter  ID
+	Reporter  ID // the institution that owns the key
 	Algorithm SealingAlgorithm
 	Since     int64
 	Public    []byte
@@ -30,7 +31,7 @@ func (k *SealingKey) ID() ID {
 // SetSealingKey replaces the sealing key of the institution that sends the command. The command's
 // byte layout is:
 //
-//	u8 algorithm | u16 bytes { public }
+//	u8 algorithm | u16 n | n bytes of the public key
 type SetSealingKey struct {
 	Algorithm SealingAlgorithm
 	Public    []byte

@@ -2,13 +2,13 @@ package risk
 
 import "time"
 
-// FirstProtocolWithSettlement is the first protocol in which one report can delay a settlement, and
-// in which the advice for the payer can take precedence over the advice for the payee's money; see
-// [Measures].
+// FirstProtocolWithSettlement is the first protocol version in which a single report can delay a
+// settlement. From this version on, advice about the payer can also take precedence over advice
+// about the payee's money; see [Measures.Advice].
 const FirstProtocolWithSettlement = 8
 
-// FirstDelayMillis is the longest time for which a settlement is delayed if all reports about the
-// payee have the same origin.
+// FirstDelayMillis is the longest time for which a settlement is delayed unless an independent
+// source confirms the report about the payee.
 const FirstDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
 // The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
@@ -24,31 +24,32 @@ func (a Advice) IsAboutMoney() bool { return a == DelaySettlement || a == HoldFu
 // payeeKinds is a bit set of the kinds of identifiers that can belong only to a payee.
 const payeeKinds = 1<<KindMerchant | 1<<KindCompany | 1<<KindStore | 1<<KindTerminal | 1<<KindMiniProgram | 1<<KindAgent
 
-// IsOnPayeesSide reports whether a subject of a payment belongs to the payee. A merchant belongs to the payee even if
-// the caller specified no role.
+// IsOnPayeesSide reports whether an identifier in a payment belongs to the payee. Some kinds, such
+// as a merchant, belong to the payee even if the caller specified no role.
 func IsOnPayeesSide(kind Kind, role Role) bool {
 	return role == RolePayee || role == RoleOther && payeeKinds>>kind&1 == 1
 }
 
-// Prepayments is the combined effect of those listings of a payee that warn of a risk to prepaid
-// money; see [EndangersPrepayments].
+// Prepayments is the combined effect of a payee's blacklist entries (listings) that warn of a risk
+// to prepaid money; see [EndangersPrepayments].
 type Prepayments struct {
 	WarnsPayer bool
 	Delays     bool  // the settlement is delayed
 	Until      int64 // end of the delay, in Unix milliseconds; zero if the reports are confirmed
 }
 
-// DelayEnd returns the time at which the settlement delay caused by l ends, unless a report from a
-// second origin confirms l. It returns zero if the delay has not started by now. others contains
-// the listings of all the payee's identifiers, in any state. If some of them may have the same
-// origin as l, the delay is counted from the earliest start among them, so that repeating a report
+// DelayEnd returns the time at which the settlement delay caused by l ends, unless an independent
+// source confirms l. It returns zero if the delay has not started by now.
+//
+// others contains the listings of all the payee's identifiers, including ended listings. If l may
+// merely repeat some of them, the delay counts from the earliest start, so that repeating a report
 // does not prolong it.
 func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	from := l.DelayFrom
 	if from == 0 || from > now {
 		return 0
 	}
-	report := l // for a link, this becomes the link's source listing
+	report := l // or the source of l, if l is a link; see link.go
 	for _, s := range others {
 		if s.Source != nil && s.Listing.ID == l.ID {
 			report = &s.Source.Listing
@@ -69,14 +70,15 @@ func (l *Listing) mayRepeat(other *Listing) bool {
 	return l.Reporter == other.Reporter || origin.Kind == OriginCopy || origin.Kind == OriginAuthority && origin == other.Item.Origin
 }
 
-// Measures combines the reasons in the answer to a payment check. It keeps the advice about the
-// payer separate from the advice about the payee's money. The zero value has no reasons.
+// Measures combines the advice of all reasons that a payment check finds. It keeps the advice about
+// the payer separate from the advice about the payee's money. The zero value is ready to use.
 type Measures struct {
 	strictest, payer, money Advice
 	prepayments             Prepayments
 }
 
-// AddReason adds the advice of a reason; see [Reason.OfPayer].
+// AddReason adds the advice of a reason. ofPayer is true if the reason concerns the payer; see
+// [Reason.OfPayer].
 func (m *Measures) AddReason(advice Advice, ofPayer bool) {
 	m.strictest = max(m.strictest, advice)
 	if ofPayer {
@@ -90,10 +92,10 @@ func (m *Measures) AddReason(advice Advice, ofPayer bool) {
 // AddPrepayments adds the result for one identifier of the payee. Of several delays, the one that
 // ends last applies.
 func (m *Measures) AddPrepayments(p Prepayments) {
-	all := &m.prepayments
-	all.WarnsPayer = all.WarnsPayer || p.WarnsPayer
-	if p.Delays && (!all.Delays || all.Until != 0 && (p.Until == 0 || p.Until > all.Until)) {
-		all.Delays, all.Until = true, p.Until
+	total := &m.prepayments
+	total.WarnsPayer = total.WarnsPayer || p.WarnsPayer
+	if p.Delays && (!total.Delays || total.Until != 0 && (p.Until == 0 || p.Until > total.Until)) {
+		total.Delays, total.Until = true, p.Until
 	}
 }
 

@@ -1,11 +1,11 @@
 package risk
 
-// A reporter can list the same subject from several sources, such as the lists of two authorities
-// and its own investigation. From protocol 3 on, each source gets a separate listing, and a report
-// continues only a listing from the same source. So the subject stays listed if one authority drops
-// it.
+// A reporter can blacklist the same subject from several sources, such as the lists of two
+// authorities and its own investigation. From protocol 3 on, each source gets a separate entry (a
+// listing), and a report updates, or "continues", only a listing from the same source. So the
+// subject stays blacklisted if one authority drops it.
 //
-// [State.Find] returns the subject's primary listing. Further listings are stored "beside" it; see
+// [State.Find] returns the subject's primary listing. The others are called parallel listings; see
 // [ListingKey.Beside].
 
 // firstProtocolWithSources is the first protocol that separates the listings of different sources.
@@ -17,10 +17,11 @@ func (s *step) sameSource(l *Listing, item *Item) bool {
 	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
 }
 
-// takesOver reports whether item may continue l although their sources differ. Older programs left
-// [Origin.Ref] empty if the source was one of the reporter's own lists. Such a listing is adopted
-// by the first report that names one of those lists, unless the listing is part of a [Case].
-func (s *step) takesOver(l *Listing, item *Item) bool {
+// canAdopt reports whether item may continue l although their sources differ. Older programs did
+// not record which of the reporter's own lists a listing came from, and left [Origin.Ref] empty.
+// The first report that specifies an own list adopts such a listing, unless the listing is part of
+// a [Case].
+func (s *step) canAdopt(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
 }
@@ -48,19 +49,19 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 				return nil, Outcome{}, err
 			}
 		}
-		if isCurrent && s.takesOver(l.Listing, item) {
+		if isCurrent && s.canAdopt(l.Listing, item) {
 			unnamedListing = &l
 		}
 		if isCurrent {
 			out.Status = CreatedParallel
 		}
 	} else if item.Origin.Kind != OriginAuthority {
-		// The primary listing may have been removed while a listing beside it is still current.
-		// That is likely only with authorities' lists. Other sources skip the search for such a
-		// listing, because it would take longer than all other work for a new listing.
-		return nil, out, s.refuseRepeatedMistake(key, item, body)
+		// A parallel listing can outlive the primary listing, but that is likely only with
+		// authorities' lists. For other sources we skip the search for one, because it would more
+		// than double the time to add a listing.
+		return nil, out, s.refuseRepeatedFalseReport(key, item, body)
 	}
-	otherListings, besideCount, err := s.loadBeside(key)
+	otherListings, parallelCount, err := s.loadParallel(key)
 	if err != nil {
 		return nil, Outcome{}, err
 	}
@@ -68,38 +69,39 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 		if s.sameSource(otherListings[i].Listing, item) {
 			return &otherListings[i], Outcome{}, nil
 		}
-		if unnamedListing == nil && s.takesOver(otherListings[i].Listing, item) {
+		if unnamedListing == nil && s.canAdopt(otherListings[i].Listing, item) {
 			unnamedListing = &otherListings[i]
 		}
 	}
 	if unnamedListing != nil {
 		return unnamedListing, Outcome{}, nil
 	}
-	if besideCount > len(otherListings) {
-		if err := s.refuseRepeatedBeside(key, item, body); err != nil {
+	if parallelCount > len(otherListings) {
+		if err := s.refuseRepeatedParallel(key, item, body); err != nil {
 			return nil, Outcome{}, err
 		}
 	}
-	if out.Status == CreatedParallel && besideCount >= MaxParallelListings {
+	if out.Status == CreatedParallel && parallelCount >= MaxParallelListings {
 		if item.Origin.Kind == OriginAuthority {
-			return nil, Outcome{}, tooManySourcesError(besideCount)
+			return nil, Outcome{}, tooManySourcesError(parallelCount)
 		}
 		out = Outcome{Status: Shared, Target: id}
 	}
 	return nil, out, nil
 }
 
-func tooManySourcesError(besideCount int) error {
-	return refuse(TooMany, "origin", "the subject has %d listings from other sources already; use another code", besideCount+1)
+func tooManySourcesError(parallelCount int) error {
+	return refuse(TooMany, "origin", "the subject has %d listings from other sources already; use another code", parallelCount+1)
 }
 
-// replayShared validates a recorded [Shared] outcome, as far as this is possible without a body.
+// replayShared validates a recorded [Shared] outcome when the ledger is replayed, as far as this is
+// possible without the report's body.
 func (s *step) replayShared(item *Item, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
 	}
 	l, isCurrent, err := s.loadCurrent(recorded.Target)
-	if err == nil && (!isCurrent || !l.canContinue(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.takesOver(l.Listing, item)) {
+	if err == nil && (!isCurrent || !l.canContinue(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canAdopt(l.Listing, item)) {
 		err = refuse(BadField, "target", "listing %s has ended, or is about something else", recorded.Target)
 	}
 	return recorded, err

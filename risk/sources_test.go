@@ -37,7 +37,7 @@ func TestEachSourceHasItsOwnListing(t *testing.T) {
 	}
 	for i, r := range []report{unReport, usReport, ownReport} {
 		if out := network.publish(acquirer, 1, r).Outcomes[0]; out != (Outcome{Status: Unchanged, Target: ids[i]}) {
-			t.Errorf("source %d again: %+v", i, out)
+			t.Errorf("source %d again: got %+v, want unchanged", i, out)
 		}
 	}
 	if out := network.lift(acquirer, ids[0], LiftWithdrawn); out.Status != Lifted {
@@ -73,7 +73,7 @@ func TestProtocol2ReplacesTheListingOfAnotherSource(t *testing.T) {
 	}
 }
 
-func TestNumberOfSourcesOfASubjectIsLimited(t *testing.T) {
+func TestSourcesPerSubjectAreLimited(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	source := func(n int) report { return network.reportFrom(OriginNamed(OriginCopy, string(rune('a'+n)))) }
 	for n := range MaxParallelListings + 1 {
@@ -98,7 +98,7 @@ func TestNumberOfSourcesOfASubjectIsLimited(t *testing.T) {
 }
 
 // A subject's second listing must still be found after the first listing is removed.
-func TestListingIsFoundAfterTheFirstOneIsRemoved(t *testing.T) {
+func TestParallelListingOutlivesPrimary(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	usReport := network.reportFrom(usList)
 	network.publish(acquirer, 1, network.reportFrom(unList))
@@ -119,7 +119,7 @@ func TestListingIsFoundAfterTheFirstOneIsRemoved(t *testing.T) {
 
 // Older programs left a reporter's own source unnamed. The first named source that reports the
 // subject again adopts that listing. Other sources get separate listings.
-func TestOwnCaseGetsTheNameOfItsFirstSource(t *testing.T) {
+func TestNamedSourceAdoptsUnnamedListing(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	unnamed, firstSource, secondSource := network.reportFrom(Origin{Kind: OriginOwn}), network.reportFrom(OriginNamed(OriginOwn, "one")), network.reportFrom(OriginNamed(OriginOwn, "other"))
 	network.publish(acquirer, 1, unnamed)
@@ -137,8 +137,9 @@ func TestOwnCaseGetsTheNameOfItsFirstSource(t *testing.T) {
 	}
 }
 
-// If a listing was lifted as an error, the next import of the same list must not bring it back.
-func TestErrorCanOnlyBeRepeatedWithNewEvidence(t *testing.T) {
+// If a listing was removed as a false report, the next import of the same list must not bring it
+// back.
+func TestFalseReportNeedsNewEvidence(t *testing.T) {
 	for _, protocol := range []uint32{2, 3} {
 		network := newNetworkAtProtocol(t, protocol)
 		first := network.reportFrom(Origin{Kind: OriginOwn})
@@ -152,7 +153,7 @@ func TestErrorCanOnlyBeRepeatedWithNewEvidence(t *testing.T) {
 		otherCase.body.Reference = "case 2"
 		laterFraud.body.OccurredTo = network.now - 5
 		if out := network.publish(acquirer, 1, sameEvidence).Outcomes[0]; protocol == 3 && out != refusedWith(Cleared) || protocol == 2 && out.Status != Created {
-			t.Errorf("protocol %d, the same again: %+v", protocol, out)
+			t.Errorf("protocol %d, repeated report: got %+v", protocol, out)
 		}
 		if protocol == 2 {
 			continue
@@ -171,7 +172,7 @@ func TestErrorCanOnlyBeRepeatedWithNewEvidence(t *testing.T) {
 
 // A wrong report from one of an institution's internal lists cannot be repeated from its other
 // internal lists either.
-func TestErrorCountsForAllOwnListsOfTheReporter(t *testing.T) {
+func TestFalseReportBlocksAllOwnLists(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	lists := []report{network.reportFrom(OriginNamed(OriginOwn, "a")), network.reportFrom(OriginNamed(OriginOwn, "b"))}
 	var ids []ListingID

@@ -7,5 +7,6 @@ import "slices"
 // that stage.
 func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
-// NeedsThreshold reports whether moving to this stage needs a quorum of hub keys.
+// NeedsThreshold reports whether moving to this stage needs signatures from several keys of the
+// network's operator.
 func (s Stage) NeedsThreshold() bool { return needsThreshold[s] }

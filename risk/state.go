@@ -62,15 +62,15 @@ type step struct {
 	lives  MaxLifetimes    // only set for listings
 	scopes map[Scope]int64 // changes in the number of listings for each scope
 
-	reputations   map[ID]*loadedReputation // reputations as the command changes them
-	reputationErr error                    // the first error in reading or changing a reputation
-	mergedReports uint64                   // the author's reports that were merged into others
-	changedOthers int                      // changed listings that the command does not name
+	reputations     map[ID]*loadedReputation // reputations as the command changes them
+	reputationErr   error                    // the first error in reading or changing a reputation
+	mergedReports   uint64                   // the author's reports that were merged into others
+	indirectChanges int                      // changed listings that the command does not name
 
-	remains         string // recorded remains of the item's listings, in a replay
-	recordedStatus  Status // recorded status of the item, in a replay; else zero
-	bareBodies      uint16 // number of calls of replaceBodyWithBare, for the ids of new bodies
-	authorHasErrors *bool  // the author has errors; nil if this is not known yet
+	remains               string // recorded remains of the item's listings, in a replay
+	recordedStatus        Status // recorded status of the item, in a replay; else zero
+	bareBodies            uint16 // number of calls of replaceBodyWithBare, for the ids of new bodies
+	authorHasFalseReports *bool  // the author has errors; nil if this is not known yet
 
 	savesEarlierVersions bool // a change of a listing saves an [EarlierVersion]
 	savedVersions        int  // number of [EarlierVersion] records that the command has saved
@@ -78,8 +78,8 @@ type step struct {
 
 	changedSources map[ListingID]*sourceChange // see [step.updateLinks]
 
-	cause       Cause // reason to lift or suspend listings; see [Cause]
-	statesCause bool  // the present item states a reason
+	cause        Cause // reason to lift or suspend listings; see [Cause]
+	itemHasCause bool  // the present item states a reason
 
 	quarantined    bool // the author may end listings, but not report any
 	keyringChanged bool // token epochs or institution codes have changed

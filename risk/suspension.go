@@ -3,14 +3,15 @@ package risk
 // firstProtocolWithSuspensionUndo is the first protocol in which a suspension can be undone.
 const firstProtocolWithSuspensionUndo = 4
 
-// UndoMillis is the time within which a suspension can be undone.
+// UndoMillis is the time within which a suspension can be undone: one day.
 const UndoMillis = MaxNotAfterMillis
 
 // Suspension records when an institution was suspended, and its admission stage before that. The
 // record is removed when the suspension is undone or the institution leaves the network. Its byte
 // layout is:
 //
-//	key S reporter 16 | u8 stage | i64 at
+//	key:   'S' | reporter 16
+//	value: u8 stage | i64 at
 type Suspension struct {
 	Reporter ID
 	From     Stage
@@ -49,9 +50,10 @@ func (s *step) saveSuspension(reporter ID, from, to Stage) error {
 	return s.Put(Change{Key: suspension.key(), Old: suspension.appendTo(nil)})
 }
 
-// validateReturn validates the undoing of a suspension. The institution must return to its former
-// stage within a day. Like the suspension itself, this needs a quorum of hub keys.
-func (s *step) validateReturn(p *Advance) error {
+// validateReinstatement validates a command that undoes a suspension. The institution must return
+// to its former stage within a day. Like the suspension itself, this needs signatures from several
+// keys of the network's operator.
+func (s *step) validateReinstatement(p *Advance) error {
 	suspension, err := LoadSuspension(s, p.Reporter)
 	switch {
 	case err != nil:

@@ -2,20 +2,20 @@ package risk
 
 import "slices"
 
-// Undo reverts a reporter's changes to listings, such as a bad import. It covers the commands in
-// the ledger range [From, To). A large undo is split into several commands with the same range. The
-// command's byte layout is:
+// Undo reverts a reporter's changes to listings (blacklist entries), such as a bad import. It
+// covers the commands in the ledger range [From, To). A large undo is split into several commands
+// with the same range. The command's byte layout is:
 //
 //	reporter 16 | u64 from | u64 to | u8 abuse | u16 n { u64 leaf | u16 item }
 //
-// A listing created in the range ends, and its text is destroyed. An older listing is restored to
-// its version before the range, unless only its expiry was extended. Undoing one listing undoes its
-// whole [Case].
+// A listing created in the range ends, and its content is destroyed. An older listing is restored
+// to its version before the range. A mere extension of its expiry is not reverted. Undoing one
+// listing undoes its whole [Case].
 type Undo struct {
-	Reporter ID     // must be the author, unless a hub quorum signs
+	Reporter ID     // whose changes to undo; only the hub may undo those of others
 	From, To uint64 // ledger indexes ("leaves"); To is exclusive
-	// IsAbuse flags the reports as abuse. Their listings end as lifted_error, so each report counts
-	// as an error and cannot be repeated. Only the hub may set it, and only for another
+	// IsAbuse flags the reports as abuse. Each then counts as a false report and cannot be
+	// repeated. Only the hub (the network's operator) may set it, and only for another
 	// institution's reports.
 	IsAbuse  bool
 	Listings []ListingID
@@ -96,7 +96,7 @@ func (p *Undo) apply(s *step) error {
 type listingUndo struct {
 	*step
 	*Undo
-	recorded     Outcome // the recorded outcome, in a replay
+	recorded     Outcome // the outcome in the ledger, if it is being replayed
 	caseListings []*undoneListing
 }
 
@@ -145,7 +145,7 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 		return Outcome{}, refuse(BadField, "listings", "listing %s belongs to another reporter", id)
 	case target.State == Undone && u.IsAbuse && target.isNew:
 		return u.markAsAbuse(target)
-	case target.isNew && target.hasEndedForGood(u.now), target.State == Undone:
+	case target.isNew && target.hasEndedPermanently(u.now), target.State == Undone:
 		return Outcome{Status: Unchanged, Target: id}, nil
 	}
 	if err := u.readCase(target); err != nil {
@@ -187,9 +187,9 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 	return out, err
 }
 
-// hasEndedForGood reports whether the listing was lifted as an error, ended by a complaint or
-// erased.
-func (u *undoneListing) hasEndedForGood(now int64) bool {
+// hasEndedPermanently reports whether the listing was removed as a false report, ended by a
+// complaint or erased.
+func (u *undoneListing) hasEndedPermanently(now int64) bool {
 	return u.StateAt(now).Terminal() && (u.State == LiftedError || u.endsByComplaint() || u.clearedPhase() != 0)
 }
 
@@ -241,7 +241,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 		switch {
 		case member.changedLater:
 			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo that first", member.ID)
-		case member.hasEndedForGood(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
+		case member.hasEndedPermanently(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
 			return ended(member.ID)
 		case member.isLost, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
@@ -304,7 +304,7 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 	if key.Beside == (ListingID{}) || len(member.previous.members()) > 1 {
 		return nil
 	}
-	hasOther, err := u.hasListingOfSource(key, member)
+	hasOther, err := u.hasNewerListingFromSameSource(key, member)
 	if err == nil && hasOther {
 		return errRelisted
 	}
@@ -316,11 +316,11 @@ func (u *listingUndo) willEnd(id ListingID) bool {
 	return slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool { return member.isNew && member.ID == id })
 }
 
-// hasListingOfSource reports whether the reporter has since listed the same subject from the same
+// hasNewerListingFromSameSource reports whether the reporter has since listed the same subject from the same
 // source. It searches all listings under the key, except those that are part of a case.
-func (u *listingUndo) hasListingOfSource(key ListingKey, member *undoneListing) (bool, error) {
+func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undoneListing) (bool, error) {
 	key.Beside = ListingID{}
-	list, _, err := u.loadBeside(key)
+	list, _, err := u.loadParallel(key)
 	if err != nil {
 		return false, err
 	}
@@ -337,7 +337,8 @@ func (u *listingUndo) hasListingOfSource(key ListingKey, member *undoneListing) 
 	}), err
 }
 
-// countReport charges an undone report to its reporter, and closes any complaint about it.
+// countReport lowers the reporter's reputation for an undone report, and closes any complaint about
+// it.
 func (u *listingUndo) countReport(target *undoneListing) error {
 	countedListing := *target.Listing // a copy, because closing the complaint changes the listing
 	if countedListing.Disputed() {
@@ -366,9 +367,9 @@ func (u *listingUndo) concedeComplaint(target *undoneListing) error {
 	return nil
 }
 
-// endNewListings ends the new listings and destroys their text. It returns the few values that
-// remain of each, which go into the outcome; see cleared.go. If leaveCase is true, the new listings
-// are first split off from the older listings of the case.
+// endNewListings ends the new listings and destroys their content. It returns their concatenated
+// remains, the hashes that outlive the content; see cleared.go. If leaveCase is true, the new
+// listings are first split off from the older listings of the case.
 func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err error) {
 	var members []CaseMember
 	for _, member := range u.caseListings {
@@ -404,8 +405,8 @@ func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err err
 	return allRemains, nil
 }
 
-// markAsAbuse changes already undone listings to lifted_error, and charges their report as an
-// error.
+// markAsAbuse changes the state of already undone listings to LiftedError, and counts their report
+// as false.
 func (u *listingUndo) markAsAbuse(target *undoneListing) (Outcome, error) {
 	if err := u.reserveChanges(target.Listing); err != nil {
 		return Outcome{}, err

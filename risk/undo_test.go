@@ -10,10 +10,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// readCheckData returns the data that payment checks would see, for each listing that is in force
+// visibleListings returns the data that payment checks would see, for each listing that is in force
 // or suspended. It omits the expiry and the source date, because an undo does not revert
 // extensions.
-func (network *testNetwork) readCheckData() map[ListingID]string {
+func (network *testNetwork) visibleListings() map[ListingID]string {
 	network.t.Helper()
 	data := map[ListingID]string{}
 	for _, l := range network.state.listings() {
@@ -30,7 +30,7 @@ func (network *testNetwork) readCheckData() map[ListingID]string {
 		}
 		id, isIndexed, err := network.state.Find(l.indexKey(content.Token))
 		if err != nil || !isIndexed || id != l.ID {
-			network.t.Fatalf("listing %s is in force, and its link leads to %s, %t, %v", l.ID, id, isIndexed, err)
+			network.t.Fatalf("listing %s is in force, but the index returns %s, %t, %v", l.ID, id, isIndexed, err)
 		}
 		item := l.Item
 		item.Expiry, item.SourceDate, item.Commitment = 0, 0, Hash{}
@@ -79,7 +79,7 @@ func TestUndoRestoresTheListingsBeforeAnImport(t *testing.T) {
 	leaf := uint64(len(network.log) - 1)
 	id := func(i uint16) ListingID { return ListingID{Leaf: leaf, Item: i} }
 	network.now += 20 * day // the listings are due for review
-	before, from := network.readCheckData(), len(network.log)
+	before, from := network.visibleListings(), len(network.log)
 
 	reports[0].body.Note = "revised"
 	reports[1].item.SourceDate, reports[1].item.Expiry, reports[1].body.Note = network.now, network.now+60*day, "renewed"
@@ -99,14 +99,14 @@ func TestUndoRestoresTheListingsBeforeAnImport(t *testing.T) {
 	if got := network.sendUndo(network.undoCommand(from, ids...)); !slices.Equal(got, want) {
 		t.Errorf("the outcomes of the undo are %q, want %q", got, want)
 	}
-	if after := network.readCheckData(); !maps.Equal(after, before) {
-		t.Errorf("after the undo, checks use\n%v\nand before the import\n%v", after, before)
+	if after := network.visibleListings(); !maps.Equal(after, before) {
+		t.Errorf("after the undo: got\n%v\nwant\n%v", after, before)
 	}
 	if l := network.listing(id(1)); l.Item.Expiry != reports[4].item.Expiry || l.State != Active {
 		t.Errorf("the renewed listing is %s until %d", l.State, l.Item.Expiry)
 	}
 	if l := network.listing(id(2)); l.Item.Expiry != reports[2].item.Expiry {
-		t.Errorf("the extension was taken back")
+		t.Errorf("the undo reverted the extension")
 	}
 	if l, body := network.listing(newID), network.storedBody(newID); l.State != Undone || body.Tier != 0 || body.Token != reports[5].body.Token {
 		t.Errorf("new listing: got state %s and body %+v, want undone with only the token", l.State, body)
@@ -133,7 +133,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 			item, body = drawReport(t, network)
 		}
 		items, bodies = append(items, item), append(bodies, body)
-		for i := range rapid.IntRange(-3, 3).Draw(t, "also") {
+		for i := range rapid.IntRange(-3, 3).Draw(t, "extra identifiers") {
 			item, body := drawAlsoItem(t, network, []Kind{KindPerson, KindMerchant, KindPhone}[i])
 			items, bodies = append(items, item), append(bodies, body)
 		}
@@ -142,7 +142,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 }
 
 // After any import is undone, payment checks must see the same data as before the import.
-func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
+func TestUndoRevertsRandomImports(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := newNetworkAtProtocol8(rt)
 		for range rapid.IntRange(1, 5).Draw(rt, "before") {
@@ -153,7 +153,7 @@ func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
 		if network.state.count(TableListings) == 0 {
 			return
 		}
-		before, from := network.readCheckData(), len(network.log)
+		before, from := network.visibleListings(), len(network.log)
 		for range rapid.IntRange(1, 4).Draw(rt, "commands") {
 			network.apply(drawImport(rt, network))
 		}
@@ -161,7 +161,7 @@ func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
 		for range 2 { // in the first pass, another listing may prevent the undo
 			results = network.sendUndo(network.undoCommand(from))
 		}
-		after := network.readCheckData()
+		after := network.visibleListings()
 		for id, wantData := range before {
 			if l := network.listing(id); after[id] != wantData && l.StateAt(network.now) != Expired {
 				rt.Fatalf("after the undo, the data of listing %s is\n%s, and before the import\n%s\n%v", id, after[id], wantData, results)
@@ -169,7 +169,7 @@ func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
 			delete(after, id)
 		}
 		if len(after) > 0 {
-			rt.Fatalf("the import has left %v\n%v", after, results)
+			rt.Fatalf("listings remain after the undo: %v\n%v", after, results)
 		}
 	})
 }
@@ -194,8 +194,8 @@ func TestUndoNeedsTheReporterOrTheHub(t *testing.T) {
 		"another member":                 {wallet, 1, noChange, NotPermitted},
 		"the hub with one key":           {hub, 1, noChange, NeedsCosigner},
 		"abuse by the reporter itself":   {acquirer, 1, func(p *Undo) { p.IsAbuse = true }, BadField},
-		"an empty range of leaves":       {acquirer, 1, func(p *Undo) { p.To = p.From }, BadField},
-		"leaves that do not exist yet":   {acquirer, 1, func(p *Undo) { p.To = size + 99 }, BadField},
+		"an empty ledger range":          {acquirer, 1, func(p *Undo) { p.To = p.From }, BadField},
+		"a range beyond the ledger":      {acquirer, 1, func(p *Undo) { p.To = size + 99 }, BadField},
 		"no listing":                     {acquirer, 1, func(p *Undo) { p.Listings = nil }, BadField},
 		"another member as the reporter": {wallet, 1, func(p *Undo) { p.Reporter = wallet.id }, Accepted},
 	} {
@@ -253,17 +253,17 @@ func newNetworkWithRevision(t *testing.T) (network *testNetwork, id ListingID, r
 	return network, id, r, from
 }
 
-func TestUndoRespectsOtherInstitutions(t *testing.T) {
+func TestUndoAfterOtherEvents(t *testing.T) {
 	for name, c := range map[string]struct {
 		act   func(network *testNetwork, id ListingID, r report)
 		want  string
 		state ListingState
 	}{
-		"no other act": {func(*testNetwork, ListingID, report) {}, "restored", Active},
+		"no other event": {func(*testNetwork, ListingID, report) {}, "restored", Active},
 		"a complaint is open": {func(network *testNetwork, id ListingID, _ report) {
 			network.fileComplaint(wallet, id, "one", WrongFacts)
 		}, "restored", Disputed},
-		"a complaint is upheld": {func(network *testNetwork, id ListingID, _ report) {
+		"a complaint is conceded": {func(network *testNetwork, id ListingID, _ report) {
 			network.fileComplaint(wallet, id, "one", WrongFacts)
 			network.answerComplaint(acquirer, "one", Concede)
 		}, "ended", LiftedError},
@@ -272,8 +272,8 @@ func TestUndoRespectsOtherInstitutions(t *testing.T) {
 			item, body := newSuspensionItem(ItemSuspend, id)
 			network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body})
 		}, "restored", Suspended},
-		"its reporter has lifted it as an error": {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftError) }, "ended", LiftedError},
-		"its reporter has withdrawn it":          {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftWithdrawn) }, "restored", Active},
+		"its reporter has lifted it as a false report": {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftError) }, "ended", LiftedError},
+		"its reporter has withdrawn it":                {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftWithdrawn) }, "restored", Active},
 		"it was listed again": {func(network *testNetwork, id ListingID, r report) {
 			network.lift(acquirer, id, LiftWithdrawn)
 			network.publish(acquirer, 1, r)
@@ -334,7 +334,7 @@ func TestUndoConcedesTheComplaint(t *testing.T) {
 
 // A subject on two lists has two listings. If one listing was withdrawn and then reported anew, an
 // undo must not restore it as a duplicate.
-func TestUndoDoesNotDuplicateAListingOfASource(t *testing.T) {
+func TestUndoDoesNotDuplicateListing(t *testing.T) {
 	network := newNetworkAtProtocol8(t)
 	firstReport, secondReport := reportOn(KindPhone, 1, network.now), reportOn(KindPhone, 1, network.now)
 	firstReport.item.Origin, secondReport.item.Origin = OriginNamed(OriginAuthority, "one"), OriginNamed(OriginAuthority, "two")
@@ -406,7 +406,7 @@ func TestEarlierVersionsAreRemovedAfterAWeek(t *testing.T) {
 		network.publish(wallet, 1, reportOn(KindPhone, 999, network.now))
 	}
 	if n := network.state.count(TableEarlierVersions); n != 0 {
-		t.Errorf("%d earlier versions stay", n)
+		t.Errorf("got %d earlier versions, want 0", n)
 	}
 	if len(network.state.bodies) != network.state.count(TableListings) {
 		t.Errorf("%d bodies for %d listings", len(network.state.bodies), network.state.count(TableListings))
@@ -422,7 +422,7 @@ func TestNumberOfEarlierVersionsIsLimited(t *testing.T) {
 		network.publish(acquirer, 1, r)
 	}
 	if n := network.state.count(TableEarlierVersions); n != MaxEarlierVersions {
-		t.Errorf("%d are kept, want %d", n, MaxEarlierVersions)
+		t.Errorf("got %d earlier versions, want %d", n, MaxEarlierVersions)
 	}
 	id := ListingID{Leaf: uint64(from)}
 	if got := network.sendUndo(network.undoCommand(from+1, id)); got[0] != "too_old" {

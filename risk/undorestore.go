@@ -11,7 +11,7 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 		}
 	}
 	if len(olderListings) > 0 && current == nil && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < EarlyLiftDays*dayMillis {
-		u.countReports(u.Reporter, 1, 0) // add back the report that countLift subtracted on withdrawal
+		u.countReports(u.Reporter, 1, 0) // add back the report that was subtracted when it was withdrawn
 	}
 	for _, member := range olderListings {
 		next := *member.previous
@@ -19,7 +19,7 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
 		next.setExpiry(member.previous.reporterExpiry())
-		u.suspendAgain(&next, current)
+		u.keepSuspension(&next, current)
 		if err := u.restoreListing(member, &next); err != nil {
 			return err
 		}
@@ -27,9 +27,10 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 	return nil
 }
 
-// suspendAgain carries the hub's later suspension or resumption over to the restored version. A
-// suspension is not carried over if the hub itself sends the undo.
-func (u *listingUndo) suspendAgain(next, current *Listing) {
+// keepSuspension carries a later suspension or resumption over from current to the restored version
+// next. Only the hub (the network's operator) can suspend listings, so a suspension is dropped if
+// the hub itself sends the undo.
+func (u *listingUndo) keepSuspension(next, current *Listing) {
 	switch {
 	case current == nil:
 	case current.State == Suspended && !u.isHub():
@@ -72,5 +73,5 @@ func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error
 	if err != nil {
 		return err
 	}
-	return u.restoreLink(next, content.Token)
+	return u.restoreIndexEntry(next, content.Token)
 }

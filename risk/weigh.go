@@ -71,7 +71,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		}
 		isLink := s.Listing.IsLink()
 		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weigh(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
-			isLink, s.Listing.Item.Code == codeOfSkimming || s.Listing.Item.Code == codeOfRestingCases}
+			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
 		}
@@ -79,7 +79,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 	}
 	p.combine(&w, voices)
 	w.AtMost = p.atMost(&w)
-	if w.AtMost = p.limitPlaces(&w, voices); silent >= int64(p.StepUp) {
+	if w.AtMost = p.capAdviceForPlaces(&w, voices); silent >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
 	return w

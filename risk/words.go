@@ -10,7 +10,7 @@ import (
 // it, so a new release can add words.
 type Vocabulary struct {
 	words     []string
-	hashTable [64]string  // fast path; after a hash collision, one word is only in words
+	hashTable [64]string  // fast path; Has falls back to words after a collision
 	codes     *codeSet    // non-nil if the words are codes of capital letters
 	synonyms  [][2]string // pairs of synonym and documented word
 }
@@ -21,19 +21,19 @@ var (
 	Channels = newWords("qr_static", "qr_dynamic", "app", "web", "mini_program", "pos", "ecny", "transfer", "netsunion").withSynonyms(
 		[][2]string{{"小程序", "mini_program"}, {"网页", "web"}, {"h5", "web"}, {"转账", "transfer"}, {"静态码", "qr_static"}, {"动态码", "qr_dynamic"}, {"数字人民币", "ecny"}})
 	// Scenes say whether the wallet and the merchant are domestic. Inbound is a foreign wallet at a
-	// domestic merchant (外包内用), and outbound is the reverse (内包外用).
+	// domestic merchant, and outbound is the reverse.
 	Scenes = newWords("domestic", "inbound", "outbound").withSynonyms([][2]string{{"境内", "domestic"}, {"外包内用", "inbound"}, {"内包外用", "outbound"}})
 	// Currencies are the codes of ISO 4217. Chinese systems also write RMB, and CNH for yuan that
 	// are held outside the mainland.
-	Currencies = newCodes(currencies+endedCurrencies, [][2]string{{"RMB", "CNY"}, {"CNH", "CNY"}})
+	Currencies = newCodes(currencies+formerCurrencies, [][2]string{{"RMB", "CNY"}, {"CNH", "CNY"}})
 	// Countries are the codes of ISO 3166-1.
 	Countries = newCodes(countries, [][2]string{{"UK", "GB"}})
 )
 
-// endedCurrencies lists currencies that were discontinued in 2017 or later. They remain valid,
+// formerCurrencies lists currencies that were discontinued in 2017 or later. They remain valid,
 // because a check can concern an old payment, and some terminals keep sending an old code for
 // years.
-const endedCurrencies = " ANG BGN BYR CUC HRK MRO SLL STD VEF ZWL"
+const formerCurrencies = " ANG BGN BYR CUC HRK MRO SLL STD VEF ZWL"
 
 // currencies begins with the most common currencies, so that they are preferred when a correction
 // for a misspelt code is suggested.

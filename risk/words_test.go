@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestNamedReadsEachSpelling(t *testing.T) {
+func TestVocabularyCanonical(t *testing.T) {
 	for _, test := range []struct {
 		vocabulary *Vocabulary
 		word, want string

@@ -28,10 +28,10 @@ func amountsInYuan(reason string) map[int64]bool {
 	return amounts
 }
 
-// reportYuan warns if payment.amount is compared with a number that the rule's reason text gives as
-// an amount in yuan. payment.amount is in fen (hundredths of a yuan), so the author probably forgot
-// to multiply by 100.
-func (c *valueReview) reportYuan(operands []ast.Expr) {
+// warnIfAmountInYuan warns if payment.amount is compared with a number that appears as a yuan
+// amount in the rule's reason text. payment.amount is in fen (hundredths of a yuan), so the author
+// probably forgot to multiply by 100.
+func (c *valueReview) warnIfAmountInYuan(operands []ast.Expr) {
 	for _, operand := range operands {
 		amount, ok := c.constant(operand)
 		if !ok || !c.yuan[amount] || amount <= 0 {

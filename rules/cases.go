@@ -33,13 +33,13 @@ type Result struct {
 // also counts for any. The rules and shadow rules that fire must be exactly the wanted ones. If the
 // file has faults, the error is [Problems]. A test that fails is not an error.
 func RunTests(p *Program, source []byte) ([]Result, error) {
-	s, root := openSheet(source)
+	s, root := newYAMLReader(source)
 	if root == nil {
 		return nil, s.problems.asError()
 	}
 	list := s.list(root, "a test file")
 	if root.Kind == yaml.SequenceNode && len(list) == 0 {
-		s.at(root, "the file has no tests")
+		s.errorAt(root, "the file has no tests")
 	}
 	var results []Result
 	for _, n := range list {
@@ -66,19 +66,19 @@ type test struct {
 	shadow []string
 }
 
-func (s *sheet) readTest(p *Program, n *yaml.Node) *test {
+func (s *yamlReader) readTest(p *Program, n *yaml.Node) *test {
 	t := &test{}
 	defer func() { s.test = "" }()
 	s.test = valueOf(n, "name")
 	fields := s.fields(n, "the test", "name", "phase", "payment", "present", "listed", "seen", "want")
-	t.name = s.text(s.need(fields, n, "name", "say what the test shows"), "name", risk.MaxTextBytes)
+	t.name = s.text(s.requiredField(fields, n, "name", "say what the test shows"), "name", risk.MaxTextBytes)
 	if v := fields["payment"]; v != nil {
 		s.readPayment(v, &t.facts.Payment)
 	}
-	if v := s.need(fields, n, "phase", "use pre, in or post"); v != nil {
+	if v := s.requiredField(fields, n, "phase", "use pre, in or post"); v != nil {
 		phase, err := risk.ParsePhase(v.Value)
 		if err != nil {
-			s.at(v, "phase: %q is not a phase; use pre, in or post", v.Value)
+			s.errorAt(v, "phase: %q is not a phase; use pre, in or post", v.Value)
 		}
 		t.facts.Payment.Phase = phase
 	}
@@ -95,13 +95,13 @@ func (s *sheet) readTest(p *Program, n *yaml.Node) *test {
 	if v := fields["seen"]; v != nil {
 		s.readSeen(v, &t.facts)
 	}
-	if v := s.need(fields, n, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); v != nil {
+	if v := s.requiredField(fields, n, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); v != nil {
 		s.readWant(p, v, t)
 	}
 	return t
 }
 
-func (s *sheet) readPayment(n *yaml.Node, p *risk.Payment) {
+func (s *yamlReader) readPayment(n *yaml.Node, p *risk.Payment) {
 	fields := s.fields(n, "payment", "amount", "currency", "mcc", "channel", "scene", "country", "payer_country", "purpose", "time", "products", "products_in_use")
 	p.Amount = s.number(fields["amount"], "payment.amount", 0, 1<<62)
 	for name, field := range map[string]*string{"currency": &p.Currency, "mcc": &p.MCC, "channel": &p.Channel,
@@ -112,28 +112,28 @@ func (s *sheet) readPayment(n *yaml.Node, p *risk.Payment) {
 	if v := fields["purpose"]; v != nil {
 		purpose, err := risk.ParsePurpose(v.Value)
 		if err != nil {
-			s.at(v, "payment.%v", err)
+			s.errorAt(v, "payment.%v", err)
 		}
 		p.Purpose = purpose
 	}
 	if v := fields["time"]; v != nil {
 		at, err := time.Parse(time.RFC3339, v.Value)
 		if err != nil {
-			s.at(v, "payment.time must be RFC 3339, as 2026-03-01T23:30:00+08:00")
+			s.errorAt(v, "payment.time must be RFC 3339, as 2026-03-01T23:30:00+08:00")
 		}
 		p.Time = at.UnixMilli()
 	}
 }
 
 // subject returns the facts about the subject with the name of a role or a kind.
-func (s *sheet) subject(f *Facts, n *yaml.Node) *SubjectFacts {
+func (s *yamlReader) subject(f *Facts, n *yaml.Node) *SubjectFacts {
 	if role, err := risk.ParseRole(n.Value); err == nil {
 		return &f.ByRole[role]
 	}
 	if kind, err := risk.ParseKind(n.Value); err == nil {
 		return &f.ByKind[kind]
 	}
-	s.at(n, "%q is neither a role nor a kind of subject%s", n.Value, Suggest(n.Value, subjectNames()))
+	s.errorAt(n, "%q is neither a role nor a kind of subject%s", n.Value, Suggest(n.Value, subjectNames()))
 	return nil
 }
 
@@ -148,9 +148,9 @@ func subjectNames() []string {
 	return names
 }
 
-func (s *sheet) readListed(n *yaml.Node, f *Facts) {
+func (s *yamlReader) readListed(n *yaml.Node, f *Facts) {
 	if n.Kind != yaml.MappingNode {
-		s.at(n, "listed must be a mapping from a role or a kind to what is listed about it")
+		s.errorAt(n, "listed must be a mapping from a role or a kind to what is listed about it")
 		return
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -159,14 +159,14 @@ func (s *sheet) readListed(n *yaml.Node, f *Facts) {
 			continue
 		}
 		if about.Listed {
-			s.at(n.Content[i], "%q is given twice in listed", n.Content[i].Value)
+			s.errorAt(n.Content[i], "%q is given twice in listed", n.Content[i].Value)
 		}
 		*about = s.readAbout(n.Content[i+1])
 		f.Any.merge(about)
 	}
 }
 
-func (s *sheet) readAbout(n *yaml.Node) SubjectFacts {
+func (s *yamlReader) readAbout(n *yaml.Node) SubjectFacts {
 	a := SubjectFacts{Present: true, Listed: true}
 	fields := s.fields(n, "the listing", "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
 		"own", "origins", "confidence", "authority", "at_most")
@@ -183,14 +183,14 @@ func (s *sheet) readAbout(n *yaml.Node) SubjectFacts {
 			a.Codes = append(a.Codes, uint16(s.number(code, "codes", 1, 1<<16-1)))
 		}
 		if len(a.Codes) > MaxCodes {
-			s.at(v, "codes has %d codes; at most %d are allowed", len(a.Codes), MaxCodes)
+			s.errorAt(v, "codes has %d codes; at most %d are allowed", len(a.Codes), MaxCodes)
 		}
 	}
 	for name, into := range map[string]*risk.Advice{"advice": &a.Advice, "at_most": &a.AtMost} {
 		if v := fields[name]; v != nil {
 			advice, err := risk.ParseAdvice(v.Value)
 			if err != nil {
-				s.at(v, "%v", err)
+				s.errorAt(v, "%v", err)
 			}
 			*into = advice
 		}
@@ -216,12 +216,12 @@ func (a *SubjectFacts) merge(b *SubjectFacts) {
 	}
 }
 
-func (s *sheet) readWant(p *Program, n *yaml.Node, t *test) {
+func (s *yamlReader) readWant(p *Program, n *yaml.Node, t *test) {
 	fields := s.fields(n, "want", "advice", "rules", "shadow")
-	if v := s.need(fields, n, "advice", "give the advice of the rules, allow when none fires"); v != nil {
+	if v := s.requiredField(fields, n, "advice", "give the advice of the rules, allow when none fires"); v != nil {
 		advice, err := risk.ParseAdvice(v.Value)
 		if err != nil {
-			s.at(v, "%v", err)
+			s.errorAt(v, "%v", err)
 		}
 		t.advice = advice
 	}
@@ -231,7 +231,7 @@ func (s *sheet) readWant(p *Program, n *yaml.Node, t *test) {
 		}
 		for _, item := range s.list(fields[name], "want."+name) {
 			if !slices.ContainsFunc(p.Rules(), func(r *Rule) bool { return r.ID == item.Value }) {
-				s.at(item, "the rule set has no rule %q", item.Value)
+				s.errorAt(item, "the rule set has no rule %q", item.Value)
 			}
 			ids = append(ids, item.Value)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // These functions compute an expression that cannot fail. If an expression can
-// fail, by an overflow, an index or a division by a fact, closer returns nil, and
+// fail, by an overflow, an index or a division by a fact, closureCompiler returns nil, and
 // cel-go evaluates it.
 type (
 	flagFunc  = func(*Facts) bool
@@ -22,17 +22,17 @@ type (
 	codesFunc = func(*Facts) []uint16
 )
 
-// closer converts the parts of a checked expression into functions.
-type closer struct {
+// closureCompiler converts the parts of a checked expression into functions.
+type closureCompiler struct {
 	ast   *ast.AST
 	table *table
 	loop  string // the current loop variable
 }
 
-func (c *closer) kind(e ast.Expr) types.Kind { return c.ast.GetType(e.ID()).Kind() }
+func (c *closureCompiler) kind(e ast.Expr) types.Kind { return c.ast.GetType(e.ID()).Kind() }
 
 // fact returns the fact that an identifier names.
-func (c *closer) fact(e ast.Expr) *fact {
+func (c *closureCompiler) fact(e ast.Expr) *fact {
 	if e.Kind() != ast.IdentKind {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (c *closer) fact(e ast.Expr) *fact {
 }
 
 // flag returns a function for an expression of type bool.
-func (c *closer) flag(e ast.Expr) flagFunc {
+func (c *closureCompiler) flag(e ast.Expr) flagFunc {
 	switch e.Kind() {
 	case ast.LiteralKind:
 		if v, ok := e.AsLiteral().(types.Bool); ok {
@@ -58,7 +58,7 @@ func (c *closer) flag(e ast.Expr) flagFunc {
 	return nil
 }
 
-func (c *closer) callFlag(call ast.CallExpr) flagFunc {
+func (c *closureCompiler) callFlag(call ast.CallExpr) flagFunc {
 	args := call.Args()
 	switch call.FunctionName() {
 	case operators.LogicalAnd, operators.LogicalOr:
@@ -94,7 +94,7 @@ func (c *closer) callFlag(call ast.CallExpr) flagFunc {
 	return nil
 }
 
-func (c *closer) textTest(call ast.CallExpr) flagFunc {
+func (c *closureCompiler) textTest(call ast.CallExpr) flagFunc {
 	if !call.IsMemberFunction() {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (c *closer) textTest(call ast.CallExpr) flagFunc {
 	}
 }
 
-func (c *closer) compare(operator string, left, right ast.Expr) flagFunc {
+func (c *closureCompiler) compare(operator string, left, right ast.Expr) flagFunc {
 	if c.kind(left) != c.kind(right) {
 		return nil
 	}
@@ -181,7 +181,7 @@ func compareConstant(operator string, a numFunc, b int64) flagFunc {
 }
 
 // in returns a function for membership in a list of constants or of codes.
-func (c *closer) in(element, list ast.Expr) flagFunc {
+func (c *closureCompiler) in(element, list ast.Expr) flagFunc {
 	switch c.kind(element) {
 	case types.IntKind:
 		a := c.num(element)
@@ -214,7 +214,7 @@ func hasCode(codes []uint16, code int64) bool {
 
 // loopFlag returns a function for codes.exists(c, …) and codes.all(c, …). It recognises them by the
 // expressions into which cel-go expands these macros.
-func (c *closer) loopFlag(loop ast.ComprehensionExpr) flagFunc {
+func (c *closureCompiler) loopFlag(loop ast.ComprehensionExpr) flagFunc {
 	codes := c.codes(loop.IterRange())
 	start, ok := literalFlag(loop.AccuInit())
 	if codes == nil || !ok || c.loop != "" || loop.HasIterVar2() || !isIdent(loop.Result(), loop.AccuVar()) {
@@ -253,7 +253,7 @@ func isIdent(e ast.Expr, name string) bool {
 }
 
 // num returns a function for an expression of type int.
-func (c *closer) num(e ast.Expr) numFunc {
+func (c *closureCompiler) num(e ast.Expr) numFunc {
 	if v, ok := c.constant(e); ok {
 		return func(*Facts) int64 { return v }
 	}
@@ -271,7 +271,7 @@ func (c *closer) num(e ast.Expr) numFunc {
 	return nil
 }
 
-func (c *closer) callNum(call ast.CallExpr) numFunc {
+func (c *closureCompiler) callNum(call ast.CallExpr) numFunc {
 	args := call.Args()
 	switch call.FunctionName() {
 	case operators.Divide, operators.Modulo:
@@ -311,7 +311,7 @@ func (c *closer) callNum(call ast.CallExpr) numFunc {
 }
 
 // text returns a function for an expression of type string.
-func (c *closer) text(e ast.Expr) textFunc {
+func (c *closureCompiler) text(e ast.Expr) textFunc {
 	if v, ok := literalText(e); ok {
 		return func(*Facts) string { return v }
 	}
@@ -321,7 +321,7 @@ func (c *closer) text(e ast.Expr) textFunc {
 	return nil
 }
 
-func (c *closer) codes(e ast.Expr) codesFunc {
+func (c *closureCompiler) codes(e ast.Expr) codesFunc {
 	if f := c.fact(e); f != nil {
 		return f.codes
 	}
@@ -361,7 +361,7 @@ func constants[T any](list ast.Expr, read func(ast.Expr) (T, bool)) ([]T, bool) 
 }
 
 // constant returns the value of an int expression that uses no facts and cannot overflow.
-func (c *closer) constant(e ast.Expr) (int64, bool) {
+func (c *closureCompiler) constant(e ast.Expr) (int64, bool) {
 	switch e.Kind() {
 	case ast.LiteralKind:
 		v, ok := e.AsLiteral().(types.Int)

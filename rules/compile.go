@@ -35,21 +35,21 @@ type Program struct {
 // guards are true and rest, if there is one, is true, too.
 type compiled struct {
 	*Rule
-	ast     *cel.Ast
-	guard   []guard
-	rest    cel.Program // the whole condition in cel-go; nil if the guards suffice
-	needs   subjects    // one of these must be listed; 0 if no listing is needed
-	asks    []subjects  // the same for each condition that needs a listing
-	key     key
-	moves   subjects // subjects whose velocity it reads
-	windows uint8    // the windows of this velocity, as bits
-	habits  bool     // it reads usual amounts
+	ast           *cel.Ast
+	guard         []guard
+	rest          cel.Program // the whole condition in cel-go; nil if the guards suffice
+	needs         subjects    // one of these must be listed; 0 if no listing is needed
+	listingGroups []subjects  // the same for each condition that needs a listing
+	key           key
+	velocity      subjects // subjects whose velocity it reads
+	windows       uint8    // the windows of this velocity, as bits
+	habits        bool     // it reads usual amounts
 
 	products bool // it reads the products of the payee's acquirer
 	signs    bool // it reads signs that the payer's card is stolen
 
 	reads wordSet // fields with words that it reads; see wordFields
-	words [len(wordFields)]*usage
+	words [len(wordFields)]*fieldUsage
 	whole []guard // all guards, including those that the index evaluates
 }
 
@@ -71,7 +71,7 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("declare the facts: %w", err)
 	}
-	c := &compiler{sheet: set.sheet, env: environment, table: p.table}
+	c := &compiler{reader: set.reader, env: environment, table: p.table}
 	for _, r := range set.Rules {
 		if r.When == "" {
 			continue // already a problem
@@ -80,10 +80,10 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 			p.rules = append(p.rules, ready)
 		}
 	}
-	if err := set.sheet.problems.asError(); err != nil {
+	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
-	set.sheet = nil // the text is not needed any more
+	set.reader = nil // the text is not needed any more
 	for _, r := range set.Rules {
 		r.when = nil
 	}
@@ -97,7 +97,7 @@ func (p *Program) arrange() {
 	p.collectWords()
 	p.chooseKeys()
 	for _, r := range p.rules {
-		p.wants.add(r.moves, r.windows)
+		p.wants.add(r.velocity, r.windows)
 		p.wants.Products, p.wants.Habits, p.wants.Signs = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.Signs || r.signs
 	}
 	gates := p.openGates()
@@ -129,22 +129,22 @@ func (p *Program) Closures() int {
 	return n
 }
 
-// compiler compiles the rules of one sheet.
+// compiler compiles the rules of one rule set.
 type compiler struct {
-	sheet *sheet
-	env   *cel.Env
-	table *table
+	reader *yamlReader
+	env    *cel.Env
+	table  *table
 }
 
 // compile compiles one rule, or reports its faults. If YAML has changed the condition, it reports
 // only that, because the other faults follow from it.
 func (c *compiler) compile(r *Rule) *compiled {
-	c.sheet.rule = r.ID
-	defer func() { c.sheet.rule = "" }()
-	before := len(c.sheet.problems)
+	c.reader.rule = r.ID
+	defer func() { c.reader.rule = "" }()
+	before := len(c.reader.problems)
 	ready := c.compileCondition(r)
-	if offset, why := c.sheet.findYAMLChange(r, ready != nil); why != "" {
-		c.sheet.problems = c.sheet.problems[:before]
+	if offset, why := c.reader.findYAMLChange(r, ready != nil); why != "" {
+		c.reader.problems = c.reader.problems[:before]
 		c.at(r, offset, "%s", why)
 		return nil
 	}
@@ -229,26 +229,26 @@ func (c *compiler) checkCost(r *Rule, checked *cel.Ast) bool {
 func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	rule := &compiled{Rule: r, ast: checked}
 	whole := true
-	closer := &closer{ast: checked.NativeRep(), table: c.table}
-	rule.moves, rule.windows = closer.moves()
-	rule.products = closer.reads(func(f *fact) bool { return f.products })
-	rule.habits = closer.reads(func(f *fact) bool { return f.moves && f.windows == 0 })
-	rule.signs = closer.reads(func(f *fact) bool { return f.signs })
-	rule.words = closer.fieldUsages()
+	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
+	rule.velocity, rule.windows = closures.velocity()
+	rule.products = closures.reads(func(f *fact) bool { return f.products })
+	rule.habits = closures.reads(func(f *fact) bool { return f.velocity && f.windows == 0 })
+	rule.signs = closures.reads(func(f *fact) bool { return f.signs })
+	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
-		test := closer.flag(e)
+		test := closures.flag(e)
 		if test == nil {
 			whole = false
 			continue
 		}
-		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closer.wordsIn(e)})
-		if needs := closer.needs(e, test); needs != 0 {
-			rule.asks = append(rule.asks, needs)
+		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordsIn(e)})
+		if needs := closures.needs(e, test); needs != 0 {
+			rule.listingGroups = append(rule.listingGroups, needs)
 			if rule.needs == 0 || fewer(needs, rule.needs) {
 				rule.needs = needs
 			}
 		}
-		if k := closer.equality(e); k.fact != nil {
+		if k := closures.equality(e); k.fact != nil {
 			rule.key.candidates = append(rule.key.candidates, k)
 		}
 	}
@@ -267,8 +267,8 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 
 // at reports a problem at a character of the expression.
 func (c *compiler) at(r *Rule, offset int, format string, args ...any) {
-	line, column := c.sheet.position(r.when, offset)
-	c.sheet.problem(line, column, format, args...)
+	line, column := c.reader.position(r.when, offset)
+	c.reader.problem(line, column, format, args...)
 }
 
 // issues reports the problems that cel-go has found, with their places in the file.

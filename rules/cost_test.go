@@ -5,7 +5,7 @@ import "testing"
 // cel-go estimates the cost of each rule, and expensive rules are refused. Every new version of the
 // program estimates the stored rule sets again, so the estimates must never change. If this test
 // fails, keep the old cost model or the old version of cel-go. Do not change the expected figures.
-func TestEstimatedCostOfARuleStaysTheSame(t *testing.T) {
+func TestRuleCostEstimatesAreStable(t *testing.T) {
 	facts := newTable(defaultOffset)
 	environment, err := newEnvironment(facts)
 	if err != nil {

@@ -24,14 +24,14 @@ type Decision struct {
 	leftIn  *index
 }
 
-// isPlainWord returns the result of [Program.hasPlainWords]. It remembers the last words for which
+// isPlain returns the result of [Program.hasStandardWords]. It remembers the last words for which
 // that was true, because the next payment often has the same words.
 func (d *Decision) isPlain(p *Program, pay *risk.Payment) bool {
 	if d.plainOf == p && d.plain.Matches(pay) {
 		return true
 	}
 	d.leftIn = nil
-	plain := p.hasPlainWords(pay)
+	plain := p.hasStandardWords(pay)
 	if plain {
 		d.plainOf = p
 		d.plain.Set(pay)
@@ -93,7 +93,7 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 // listings that it reads. The lowest limit of all its conditions counts. Zero means no limit.
 func (r *compiled) most(f *Facts, listed subjects) risk.Advice {
 	most := risk.Advice(0)
-	for _, asked := range r.asks {
+	for _, asked := range r.listingGroups {
 		if bears := f.bears(asked & listed); bears != 0 && (most == 0 || bears < most) {
 			most = bears
 		}

@@ -21,16 +21,16 @@ type FactGroup struct {
 
 // FactGroups returns the facts and constants of [FactDocs], with the facts grouped across subjects.
 func FactGroups() []FactGroup {
-	general := &table{byName: map[string]*fact{}}
-	general.addAbout("", "the subject", "", 0, nil)
-	general.addMoves("", "the subject", "", 0, nil)
-	general.addSigns("")
+	generic := &table{byName: map[string]*fact{}}
+	generic.addSubjectFacts("", "the subject", "", 0, nil)
+	generic.addVelocityFacts("", "the subject", "", 0, nil)
+	generic.addStolenCardFacts("")
 	subjects := map[string][]string{}
 	var groups, constants []FactGroup
 	for _, f := range FactDocs() {
-		subject, name, dotted := strings.Cut(f.Name, ".")
+		subject, name, hasSubject := strings.Cut(f.Name, ".")
 		switch {
-		case !dotted:
+		case !hasSubject:
 			constants = append(constants, FactGroup{Name: f.Name, Type: f.Type, Doc: f.Doc, Chinese: f.Chinese})
 		case subject == "payment":
 			groups = append(groups, FactGroup{Name: f.Name, Type: f.Type, Doc: f.Doc, Chinese: f.Chinese})
@@ -38,7 +38,7 @@ func FactGroups() []FactGroup {
 			subjects[name] = append(subjects[name], subject)
 		}
 	}
-	for _, f := range general.facts {
+	for _, f := range generic.facts {
 		name := strings.TrimPrefix(f.name, ".")
 		group := FactGroup{name, f.celType().String(), f.doc, f.zh, subjects[name]}
 		if stem, window, _ := strings.Cut(name, "_"); f.windows != 0 {

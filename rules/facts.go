@@ -89,11 +89,11 @@ func (f *Facts) ResetOnly(n FilledSubjects) {
 }
 
 // resetOnly writes only one of about 300 bytes for most subjects, because most are not listed.
-func (a *SubjectFacts) resetOnly(moves bool) {
+func (a *SubjectFacts) resetOnly(velocity bool) {
 	switch {
 	case a.Listed:
 		*a = SubjectFacts{Codes: a.Codes[:0]}
-	case moves:
+	case velocity:
 		a.Present, a.Moves = false, Velocity{}
 	default:
 		a.Present = false

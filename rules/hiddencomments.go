@@ -11,16 +11,17 @@ import (
 // CompileNew is a stricter [Compile] for new rule sets. It also refuses comments that accidentally
 // disable part of a condition.
 //
-// Conditions are written in CEL, where a comment runs to the end of the line. If YAML folds a
-// condition into one line, the comment swallows all following lines. Compile must accept this,
-// because the active set has to behave the same on nodes of all versions. CompileNew accepts such a
-// rule only if it already occurs in one of the known rule sets.
+// Conditions are written in the Common Expression Language (CEL), where a comment runs to the end
+// of the line. If YAML folds a condition into one line, the comment swallows all following lines.
+// Compile must accept this, because the active set has to behave the same on nodes of all versions.
+// CompileNew accepts such a rule only if it already occurs in known, the sources of existing rule
+// sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set := parse(source)
-	set.sheet.isNew = true
+	set.reader.isNew = true
 	for _, text := range known {
 		if knownSet, err := Parse(text); err == nil {
-			set.sheet.known = append(set.sheet.known, knownSet.Rules...)
+			set.reader.known = append(set.reader.known, knownSet.Rules...)
 		}
 	}
 	return compileSet(set, source)
@@ -29,9 +30,10 @@ func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 // useBlockScalarHint is appended to error messages about conditions that YAML has altered.
 const useBlockScalarHint = `; write "when: |" and put the condition on the next line, with more spaces before it`
 
-// findYAMLChange returns an error message if YAML has silently removed or hidden part of a
-// condition. If the condition still compiles, it is reported only for a new rule; see [CompileNew].
-func (s *sheet) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
+// findYAMLChange returns an error message if YAML has silently removed or hidden part of a rule's
+// condition. compiles says whether the condition still compiles. If it does, the problem is
+// reported only for a new rule; see [CompileNew].
+func (s *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
 	if compiles && (!s.isNew || slices.ContainsFunc(s.known, isKnown)) {
 		return 0, ""
@@ -49,7 +51,7 @@ func (s *sheet) findYAMLChange(r *Rule, compiles bool) (offset int, message stri
 var conditionPart = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
 
 // findHidingComment finds a comment that hides the following lines of the condition.
-func (s *sheet) findHidingComment(n *yaml.Node) (offset int, found bool) {
+func (s *yamlReader) findHidingComment(n *yaml.Node) (offset int, found bool) {
 	value := []rune(n.Value)
 	spans, _ := findComments(value)
 	if len(spans) == 0 {
@@ -75,9 +77,9 @@ func (s *sheet) findHidingComment(n *yaml.Node) (offset int, found bool) {
 // commentSpan is the range of a comment in a condition, in runes.
 type commentSpan struct{ from, to int }
 
-// findComments returns the comments in a condition. The result isOpen is true if a string literal
+// findComments returns the comments in a condition. The result hasOpenString is true if a string literal
 // is unterminated.
-func findComments(value []rune) (spans []commentSpan, isOpen bool) {
+func findComments(value []rune) (spans []commentSpan, hasOpenString bool) {
 	for i := 0; i < len(value); i++ {
 		switch {
 		case value[i] == '"' || value[i] == '\'':
@@ -87,7 +89,7 @@ func findComments(value []rune) (spans []commentSpan, isOpen bool) {
 					i++
 				}
 			}
-			isOpen = i >= len(value)
+			hasOpenString = i >= len(value)
 		case value[i] == '/' && i+1 < len(value) && value[i+1] == '/':
 			end := i
 			for end < len(value) && value[end] != '\n' {
@@ -97,12 +99,12 @@ func findComments(value []rune) (spans []commentSpan, isOpen bool) {
 			i = end
 		}
 	}
-	return spans, isOpen
+	return spans, hasOpenString
 }
 
 // lineNumbers returns the line in the file of each rune in the value of a YAML node.
-func (s *sheet) lineNumbers(n *yaml.Node, value []rune) []int {
-	c, lines := s.begin(n), make([]int, len(value))
+func (s *yamlReader) lineNumbers(n *yaml.Node, value []rune) []int {
+	c, lines := s.cursorAt(n), make([]int, len(value))
 	for i, want := range value {
 		found := c.find(want)
 		lines[i] = c.line

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newSetWithCondition returns a set with one rule. The argument replaces the whole field "when",
-// including its name.
+// newSetWithCondition returns a set with one rule. The argument is the complete field, such as
+// "when: payee.listed".
 func newSetWithCondition(when string) string {
 	return strings.Replace(plainSet, `when: payment.amount >= 1000000 && payment.currency == "CNY"`, when, 1)
 }
@@ -19,14 +19,14 @@ const hiddenCondition = "when: payment.amount >= 5000000 // 50,000 yuan\n      &
 
 func TestNewSetRefusesCommentsThatHideConditions(t *testing.T) {
 	for name, when := range map[string]string{
-		"a plain scalar":                    hiddenCondition,
-		"a folded block":                    "when: >-\n      payment.amount >= 5000000 // 50,000 yuan\n      && payment.hour < 6",
-		"a quoted scalar":                   "when: 'payment.amount >= 5000000 // 50,000 yuan\n      && payment.hour < 6'",
-		"an operator before the comment":    "when: payment.amount >= 5000000 && // 50,000 yuan\n      payment.hour < 6",
-		"a comment in the first line":       "when: >\n      // at night\n      payment.hour < 6",
-		"two lines of comments":             "when: payment.amount >= 5000000 // 50,000 yuan\n      // and at night\n      && payment.hour < 6",
-		"a comment within a multiplication": "when: payment.amount >= 50000 // yuan\n      * 100",
-		"a text with // before the comment": "when: payment.mcc != \"//\" // not set\n      && payment.hour < 6",
+		"a plain scalar":                      hiddenCondition,
+		"a folded block":                      "when: >-\n      payment.amount >= 5000000 // 50,000 yuan\n      && payment.hour < 6",
+		"a quoted scalar":                     "when: 'payment.amount >= 5000000 // 50,000 yuan\n      && payment.hour < 6'",
+		"an operator before the comment":      "when: payment.amount >= 5000000 && // 50,000 yuan\n      payment.hour < 6",
+		"a comment in the first line":         "when: >\n      // at night\n      payment.hour < 6",
+		"two lines of comments":               "when: payment.amount >= 5000000 // 50,000 yuan\n      // and at night\n      && payment.hour < 6",
+		"a comment within a multiplication":   "when: payment.amount >= 50000 // yuan\n      * 100",
+		"a string with // before the comment": "when: payment.mcc != \"//\" // not set\n      && payment.hour < 6",
 	} {
 		_, err := rules.CompileNew([]byte(newSetWithCondition(when)))
 		problems, _ := errors.AsType[rules.Problems](err)
@@ -44,7 +44,7 @@ func TestCommentsThatHideNothingAreAccepted(t *testing.T) {
 		"two comments at the end":           "when: >\n      payment.amount >= 5000000 // 50,000 yuan\n      // as agreed in May",
 		"a comment of two lines":            "when: payment.amount >= 5000000 // 50,000 yuan or more,\n      as agreed in May",
 		"an empty line after the comment":   "when: >\n      payment.amount >= 5000000 // 50,000 yuan\n\n      && payment.hour < 6",
-		"a text with //":                    "when: payment.mcc != \"https://x\" &&\n      payment.hour < 6",
+		"a string with //":                  "when: payment.mcc != \"https://x\" &&\n      payment.hour < 6",
 		"an escaped quote":                  "when: payment.mcc != \"\\\"//\" &&\n      payment.hour < 6",
 	} {
 		if _, err := rules.CompileNew([]byte(newSetWithCondition(when))); err != nil {
@@ -55,7 +55,7 @@ func TestCommentsThatHideNothingAreAccepted(t *testing.T) {
 
 // The active rule set must behave the same on nodes of all versions, so it is accepted even if a
 // comment hides part of a condition.
-func TestHidingCommentOfAKnownSetIsAccepted(t *testing.T) {
+func TestKnownRuleMayHaveHidingComment(t *testing.T) {
 	stored := []byte(newSetWithCondition(hiddenCondition))
 	if _, err := rules.Compile(stored); err != nil {
 		t.Error(err)
@@ -80,7 +80,7 @@ func TestHidingCommentOfAKnownSetIsAccepted(t *testing.T) {
 
 // The error must point out the character that is special in YAML and suggest a fix. The test
 // applies the fix and expects the condition to compile.
-func TestSignsWithAnotherMeaningInYAMLAreExplained(t *testing.T) {
+func TestYAMLSpecialCharactersAreExplained(t *testing.T) {
 	for condition, want := range map[string]string{
 		`!payee.victim && payee.black`:                                "begins with !",
 		`!payee.victim`:                                               "begins with !",
@@ -122,7 +122,7 @@ func TestSignsWithAnotherMeaningInYAMLAreExplained(t *testing.T) {
 	}
 }
 
-func TestErrorsOfAOneLineRuleNameTheTextToQuote(t *testing.T) {
+func TestInlineRuleErrorsSuggestQuotes(t *testing.T) {
 	const rule = `{id: a, phase: in, when: CONDITION, advice: deny, reason: {en: Black., zh: 黑。}}`
 	for condition, want := range map[string]string{
 		`payee.codes.exists(c, c > 40)`: "a comma ends a text within {…}; put the text in quotes",

@@ -308,7 +308,7 @@ func conjuncts(e ast.Expr, list []ast.Expr) []ast.Expr {
 // needs returns the subjects of which one must be listed so that a part of a condition can be true.
 // It returns zero if there is no proof: the part reads a fact of the payment or the presence of a
 // subject, or it can be true if nothing is listed.
-func (c *closer) needs(e ast.Expr, guard flagFunc) subjects {
+func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 	var about subjects
 	proof := true
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
@@ -329,7 +329,7 @@ func (c *closer) needs(e ast.Expr, guard flagFunc) subjects {
 
 // equality reads `fact == value`, `fact in [value, …]`, and several of them about the same fact
 // that are joined with `||`. The result has no fact if the expression has another form.
-func (c *closer) equality(e ast.Expr) (k keyed) {
+func (c *closureCompiler) equality(e ast.Expr) (k keyed) {
 	if e.Kind() != ast.CallKind {
 		return keyed{}
 	}

@@ -54,7 +54,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 	// Prefer addByLines, which leaves the other lines untouched. If the layout does not allow that,
 	// addByNodes re-encodes the whole set. A result is used only if it compiles to the expected
 	// rules.
-	reason := "it cannot be written"
+	failure := "it cannot be written"
 	for _, write := range []func([]byte, []string, map[string]*yaml.Node) ([]byte, error){addByLines, addByNodes} {
 		source, err := write(set, slices.Concat(m.Replaced, m.Added), newNodes)
 		if err != nil {
@@ -62,13 +62,13 @@ func Merge(set, addition []byte) (*Merged, error) {
 		}
 		merged, err := Compile(source)
 		if problems := (Problems)(nil); errors.As(err, &problems) {
-			reason = problems[0].Text
-		} else if err == nil && merged.set.hasRules(target.set, mergedRules) {
+			failure = problems[0].Text
+		} else if err == nil && merged.set.hasSettingsAndRules(target.set, mergedRules) {
 			m.Source = source
 			return m, nil
 		}
 	}
-	return nil, fmt.Errorf("the rules cannot be added to this text: %s; change the file by hand and publish all of it", reason)
+	return nil, fmt.Errorf("the rules cannot be added to this text: %s; change the file by hand and publish all of it", failure)
 }
 
 // isEqual reports whether two rules are equal, ignoring their positions in the file.
@@ -78,17 +78,17 @@ func (r *Rule) isEqual(other *Rule) bool {
 	return a == b
 }
 
-// hasRules reports whether s contains exactly these rules and has the same name, utc_offset and
-// on_error as other.
-func (s *Set) hasRules(other *Set, rules []*Rule) bool {
+// hasSettingsAndRules reports whether s has the same name, utc_offset and on_error as other, and
+// contains exactly the given rules.
+func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 	return s.Name == other.Name && s.UTCOffset == other.UTCOffset && s.OnError == other.OnError && slices.EqualFunc(s.Rules, rules, (*Rule).isEqual)
 }
 
 // readAddition parses the rules to add to target, and returns them with their YAML nodes.
 func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
-	s, root := openSheet(source)
+	s, root := newYAMLReader(source)
 	s.isNew, s.known = true, target.Rules
-	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, sheet: s}
+	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: s}
 	if root == nil {
 		return set, nil
 	}
@@ -98,20 +98,21 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 		list = &yaml.Node{Kind: yaml.SequenceNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}}
 	case root.Kind == yaml.MappingNode:
 		top := s.fields(root, "the file", "name", "utc_offset", "on_error", "rules")
-		if list = s.need(top, root, "rules", "give at least one rule"); list == nil {
+		if list = s.requiredField(top, root, "rules", "give at least one rule"); list == nil {
 			return set, nil
 		}
 		set.Rules = s.rules(list)
-		s.reportOffset(root, top["utc_offset"], set)
+		s.checkUTCOffset(root, top["utc_offset"], set)
 		return set, list.Content
 	}
 	set.Rules = s.rules(list)
 	return set, list.Content
 }
 
-// reportOffset records an error if the addition has a different utc_offset than the set and reads
-// the hour or weekday. Merging would shift the hours that its rules refer to.
-func (s *sheet) reportOffset(root, n *yaml.Node, set *Set) {
+// checkUTCOffset records an error if the added rules read the hour or weekday and assume a
+// different utc_offset than the set. Merging would shift the hours that they refer to. n is the
+// utc_offset node of the addition, or nil.
+func (s *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 	errorNode, offset := root, defaultOffset
 	if n != nil {
 		errorNode, offset = n, s.offset(n)
@@ -123,7 +124,7 @@ func (s *sheet) reportOffset(root, n *yaml.Node, set *Set) {
 		formatOffset := func(offset time.Duration) string {
 			return time.Unix(0, 0).In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 		}
-		s.at(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
+		s.errorAt(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
 	}
 }
 

@@ -40,7 +40,7 @@ func merge(t testing.TB, set []byte, addition string) *rules.Merged {
 	return m
 }
 
-func TestMergeAddsARuleAndKeepsTheText(t *testing.T) {
+func TestMergeKeepsExistingText(t *testing.T) {
 	m := merge(t, industry.Source, nightRule)
 	addedText, found := strings.CutPrefix(string(m.Source), string(industry.Source))
 	if !found || !slices.Equal(m.Added, []string{"large-at-night"}) || m.Replaced != nil {
@@ -55,7 +55,7 @@ func TestMergeAddsARuleAndKeepsTheText(t *testing.T) {
 	}
 }
 
-func TestMergeReplacesARuleWithTheSameID(t *testing.T) {
+func TestMergeReplacesRuleWithSameID(t *testing.T) {
 	const observeRule = `{id: payee-hint, phase: pre, when: payee.hint, advice: observe, reason: {en: A hint., zh: 提示。}}`
 	m := merge(t, industry.Source, observeRule)
 	if !slices.Equal(m.Replaced, []string{"payee-hint"}) || m.Added != nil {

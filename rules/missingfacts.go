@@ -8,10 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. A node counts
-// payments and looks up an acquirer's products only if an active rule needs the result. So the data
-// recorded for a past payment (its facts) can lack values that a newer rule reads. See
-// [Program.RulesWithUncollectedFacts].
+// RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. Rules read
+// values called facts. A node collects some facts, such as payment counters, only if an active rule
+// needs them. So the facts recorded for a past payment can lack values that a newer rule reads.
 type RulesWithMissingFacts struct{ rules []ruleWithMissingFacts }
 
 // ruleWithMissingFacts pairs a rule with the parts of its condition that can still be evaluated.
@@ -20,18 +19,18 @@ type ruleWithMissingFacts struct {
 	knownConditions []flagFunc
 }
 
-// FindRulesWithMissingFacts returns the rules of p that read facts which the node did not collect
-// while an earlier rule set was active. The argument earlier describes the facts that it did
-// collect. Rules that never stop a payment are omitted.
+// FindRulesWithMissingFacts returns the rules of p that read facts missing from earlier, which
+// describes the facts that the node collected in the past. Rules that never stop a payment are
+// omitted.
 func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {
-		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncounted(earlier) {
+		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncollectedFacts(earlier) {
 			continue
 		}
-		c, rule := &closer{ast: r.ast.NativeRep(), table: p.table}, ruleWithMissingFacts{Rule: r.Rule}
+		c, rule := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}, ruleWithMissingFacts{Rule: r.Rule}
 		for _, e := range conjuncts(c.ast.Expr(), nil) {
-			if test := c.flag(e); test != nil && c.wordsIn(e) == 0 && !c.readsCounted(e) {
+			if test := c.flag(e); test != nil && c.wordsIn(e) == 0 && !c.readsOnDemandFacts(e) {
 				rule.knownConditions = append(rule.knownConditions, test)
 			}
 		}
@@ -40,10 +39,10 @@ func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMiss
 	return result
 }
 
-// readsCounted reports whether an expression reads facts that the node collects only on demand.
-func (c *closer) readsCounted(e ast.Expr) (reads bool) {
+// readsOnDemandFacts reports whether an expression reads facts that the node collects only on demand.
+func (c *closureCompiler) readsOnDemandFacts(e ast.Expr) (reads bool) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
-		if f := c.fact(e); f != nil && (f.moves || f.products) {
+		if f := c.fact(e); f != nil && (f.velocity || f.products) {
 			reads = true
 		}
 	}))
@@ -52,9 +51,9 @@ func (c *closer) readsCounted(e ast.Expr) (reads bool) {
 
 // MayHaveStopped reports whether any of the rules might have stopped the payment with the facts f.
 // A rule is ruled out if one of its conditions on known facts is false.
-func (result *RulesWithMissingFacts) MayHaveStopped(f *Facts) bool {
+func (m *RulesWithMissingFacts) MayHaveStopped(f *Facts) bool {
 	phase := phaseOf(f.Payment.Phase)
-	return slices.ContainsFunc(result.rules, func(r ruleWithMissingFacts) bool {
+	return slices.ContainsFunc(m.rules, func(r ruleWithMissingFacts) bool {
 		return r.In(phase) && !slices.ContainsFunc(r.knownConditions, func(isTrue flagFunc) bool { return !isTrue(f) })
 	})
 }

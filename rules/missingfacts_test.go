@@ -9,7 +9,7 @@ import (
 
 // A newer rule reads a payment counter that did not exist when a past payment was checked. The rule
 // might have stopped that payment, unless one of its other conditions is false.
-func TestRuleWithMissingFactsMayHaveStoppedAPayment(t *testing.T) {
+func TestMayHaveStopped(t *testing.T) {
 	earlierProgram, err := rules.Compile(newRuleSet("payee.count_1h > 5"))
 	if err != nil {
 		t.Fatal(err)
@@ -21,7 +21,7 @@ func TestRuleWithMissingFactsMayHaveStoppedAPayment(t *testing.T) {
 		"payer.count_1h > 5 && payment.amount > 100":                         false,
 		"payer.count_1h > 5 || payment.amount > 100":                         true,
 		"payer.count_1h > 5 && payer.listed":                                 false,
-		"payer.count_1h > 5 && payment.channel == 'web'":                     true, // web has other spellings
+		"payer.count_1h > 5 && payment.channel == 'web'":                     true, // a channel can be respelled, so this condition is ignored
 		"payment.amount * payer.count_1h > 5 && payment.amount % 7 == 1":     false,
 		"payment.products_in_use && !payment.products.contains('qr_static')": true,
 		"payee.count_1h > 5":                                                 false,

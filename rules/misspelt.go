@@ -14,7 +14,7 @@ import (
 const curlyQuotes = "“”"
 
 // misspellings pairs patterns of damaged lines with error messages.
-var misspellings = []struct {
+var damagePatterns = []struct {
 	line    *regexp.Regexp
 	message string
 }{
@@ -25,11 +25,11 @@ var misspellings = []struct {
 	{regexp.MustCompile(`^\s*(?:- )?[a-z_]+:?\x{a0}`), "the field is followed by a non-breaking space, as in web pages; type an ordinary space"},
 }
 
-// findMisspelling returns the first line that matches one of misspellings, and its message. The
-// line is 0 if none matches.
-func findMisspelling(lines [][]rune) (line int, message string) {
+// findDamagedLine returns the number of the first line that matches one of damagePatterns, and the
+// error message. The number is 0 if no line matches.
+func findDamagedLine(lines [][]rune) (line int, message string) {
 	for i, text := range lines {
-		for _, m := range misspellings {
+		for _, m := range damagePatterns {
 			if m.line.MatchString(string(text)) {
 				return i + 1, m.message
 			}
@@ -41,8 +41,8 @@ func findMisspelling(lines [][]rune) (line int, message string) {
 // unknownCharacter matches cel-go's error for an unrecognised character.
 var unknownCharacter = regexp.MustCompile(`^Syntax error: token recognition error at: '(.*)'$`)
 
-// wrongSymbols lists common mistakes for CEL's operators and quotes. A symbol must come before any
-// symbol that is its prefix.
+// wrongSymbols lists symbols that people write by mistake for CEL's operators and quotes. Order
+// matters: "=>" must come before "=".
 var wrongSymbols = []struct{ wrong, right string }{
 	{"=>", ">="}, {"=<", "<="}, {"=", "=="}, {"≥", ">="}, {"≤", "<="}, {"≠", "!="}, {"“", `"`}, {"”", `"`}, {"‘", `"`}, {"’", `"`},
 	{"（", "("}, {"）", ")"}, {"，", ","}, {"＞", ">"}, {"＜", "<"}, {"＝", "=="}, {"！", "!"}, {"&", "&&"}, {"|", "||"}, {"#", "//"}, {"且", "&&"}, {"或", "||"},

@@ -27,22 +27,22 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 	}
 	replace := func(old, new string) string { return strings.Replace(plainSet, old, new, 1) }
 	for name, test := range map[string]struct{ text, want string }{
-		"a spreadsheet saved it":                     {savedBySpreadsheet(t, plainSet), "2:1: not YAML: a spreadsheet has put quotes around the line; save the set with a text editor"},
-		"a quote around every line":                  {`"` + strings.ReplaceAll(strings.TrimSpace(replace(`"10,000 yuan or more."`, "Much.")), "\n", "\"\n\"") + `"`, "1:1: not YAML: a spreadsheet has put quotes"},
-		"a tab":                                      {replace("    phase", "\tphase"), "5:1: not YAML: the line begins with a tab; indent it with spaces"},
-		"a code block of a chat":                     {"```yaml\n" + plainSet + "```\n", "1:1: not YAML: the line marks a code block"},
-		"a Chinese colon":                            {replace("name: ", "name："), "1:1: not YAML: the colon is a full-width character"},
-		"a space of a web page":                      {replace("name: ", "name:\u00a0"), "1:1: not YAML: the field is followed by a non-breaking space"},
-		"quotes of an office program":                {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason has quotes that YAML does not know: write " in place of “ and ”`},
-		"quotes of an office program in a condition": {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ has no meaning here; write "`},
-		"an assignment":                              {replace("==", "="), `rule "large": = has no meaning here; write ==`},
-		"a reversed >=":                              {replace(">=", "=>"), `rule "large": => has no meaning here; write >=`},
-		"a mathematical ≥":                           {replace(">=", "≥"), `rule "large": ≥ has no meaning here; write >=`},
-		"a single &":                                 {replace("&&", "&"), `rule "large": & has no meaning here; write &&`},
-		"a word for an operator":                     {replace("&&", "AND"), `rule "large": AND has no meaning here; write &&`},
-		"a Chinese word for an operator":             {replace("&&", "且"), `rule "large": 且 has no meaning here; write &&`},
-		"an amount in yuan":                          {replace("1000000", "10000.00"), "payment.amount is a whole number, in minor units of the currency: 1 yuan is 100"},
-		"a sign without a replacement":               {replace("&&", "§"), `"§" has no meaning here`},
+		"a spreadsheet saved it":         {savedBySpreadsheet(t, plainSet), "2:1: not YAML: a spreadsheet has put quotes around the line; save the set with a text editor"},
+		"a quote around every line":      {`"` + strings.ReplaceAll(strings.TrimSpace(replace(`"10,000 yuan or more."`, "Much.")), "\n", "\"\n\"") + `"`, "1:1: not YAML: a spreadsheet has put quotes"},
+		"a tab":                          {replace("    phase", "\tphase"), "5:1: not YAML: the line begins with a tab; indent it with spaces"},
+		"a Markdown code fence":          {"```yaml\n" + plainSet + "```\n", "1:1: not YAML: the line marks a code block"},
+		"a Chinese colon":                {replace("name: ", "name："), "1:1: not YAML: the colon is a full-width character"},
+		"a non-breaking space":           {replace("name: ", "name:\u00a0"), "1:1: not YAML: the field is followed by a non-breaking space"},
+		"curly quotes":                   {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason has quotes that YAML does not know: write " in place of “ and ”`},
+		"curly quotes in a condition":    {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ has no meaning here; write "`},
+		"an assignment":                  {replace("==", "="), `rule "large": = has no meaning here; write ==`},
+		"a reversed >=":                  {replace(">=", "=>"), `rule "large": => has no meaning here; write >=`},
+		"a mathematical ≥":               {replace(">=", "≥"), `rule "large": ≥ has no meaning here; write >=`},
+		"a single &":                     {replace("&&", "&"), `rule "large": & has no meaning here; write &&`},
+		"a word for an operator":         {replace("&&", "AND"), `rule "large": AND has no meaning here; write &&`},
+		"a Chinese word for an operator": {replace("&&", "且"), `rule "large": 且 has no meaning here; write &&`},
+		"an amount in yuan":              {replace("1000000", "10000.00"), "payment.amount is a whole number, in minor units of the currency: 1 yuan is 100"},
+		"a symbol without a replacement": {replace("&&", "§"), `"§" has no meaning here`},
 	} {
 		_, err := rules.Compile([]byte(test.text))
 		problems, _ := errors.AsType[rules.Problems](err)
@@ -55,12 +55,12 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 // savedBySpreadsheet returns the text as a spreadsheet would save it, with one line per row.
 func savedBySpreadsheet(t *testing.T, text string) string {
 	var out strings.Builder
-	sheet := csv.NewWriter(&out)
+	writer := csv.NewWriter(&out)
 	for line := range strings.Lines(text) {
-		if err := sheet.Write([]string{strings.TrimSuffix(line, "\n")}); err != nil {
+		if err := writer.Write([]string{strings.TrimSuffix(line, "\n")}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	sheet.Flush()
+	writer.Flush()
 	return out.String()
 }

@@ -31,11 +31,11 @@ type Velocity struct {
 	Signs int64 // days of the last 7 with a sign that somebody else has the payer's card
 }
 
-// addMoves adds the velocity facts of one subject.
-func (t *table) addMoves(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+// addVelocityFacts adds the velocity facts of one subject.
+func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	windows := uint8(0) // window of the facts that are added next
 	num := func(name, doc, zhDoc string, get func(*Velocity) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit, presence: true, moves: true, windows: windows,
+		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit, presence: true, velocity: true, windows: windows,
 			num: func(f *Facts) int64 { return get(&at(f).Moves) }})
 	}
 	for w, window := range WindowNames {
@@ -58,9 +58,9 @@ func (t *table) addMoves(prefix, who, zh string, bit subjects, at func(*Facts) *
 // protocols do not know this fact, and could not run the set.
 const firstWithSigns = 8
 
-// addSigns adds the fact about signs that the payer's card is stolen.
-func (t *table) addSigns(prefix string) {
-	t.add(&fact{name: prefix + ".signs_7d", about: roleBit(risk.RolePayer), presence: true, moves: true, signs: true, protocol: firstWithSigns,
+// addStolenCardFacts adds the fact about signs that the payer's card is stolen.
+func (t *table) addStolenCardFacts(prefix string) {
+	t.add(&fact{name: prefix + ".signs_7d", about: roleBit(risk.RolePayer), presence: true, velocity: true, signs: true, protocol: firstWithSigns,
 		doc: "payments of the last 7 days that were stopped for their amount and not cleared, or proved to be fraud where no listing had stopped them; two of each day count at most",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
 }
@@ -106,10 +106,10 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 // NeededFacts returns the facts that the node has to count or look up for this program.
 func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
 
-// moves returns the subjects whose velocity an expression reads, and the windows of it.
-func (c *closer) moves() (set subjects, windows uint8) {
+// velocity returns the subjects whose velocity an expression reads, and the windows of it.
+func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		if f := c.fact(e); f != nil && f.moves {
+		if f := c.fact(e); f != nil && f.velocity {
 			set |= f.about
 			windows |= f.windows
 		}
@@ -118,7 +118,7 @@ func (c *closer) moves() (set subjects, windows uint8) {
 }
 
 // reads reports whether an expression reads a fact that passes a test.
-func (c *closer) reads(test func(*fact) bool) (reads bool) {
+func (c *closureCompiler) reads(test func(*fact) bool) (reads bool) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && test(f) {
 			reads = true
@@ -131,7 +131,7 @@ func (c *closer) reads(test func(*fact) bool) (reads bool) {
 // returns a fact that needs this protocol, because nodes of earlier releases do not know the fact.
 func (p *Program) NeededProtocol() (protocol uint32, fact string) {
 	for _, r := range p.rules {
-		c := &closer{ast: r.ast.NativeRep(), table: p.table}
+		c := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}
 		ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 			if f := c.fact(e); f != nil && f.protocol > protocol {
 				protocol, fact = f.protocol, f.name
@@ -170,9 +170,9 @@ func (m *Velocity) field(name string) *int64 {
 }
 
 // readSeen reads the velocity that a test of a rule set states.
-func (s *sheet) readSeen(n *yaml.Node, f *Facts) {
+func (s *yamlReader) readSeen(n *yaml.Node, f *Facts) {
 	if n.Kind != yaml.MappingNode {
-		s.at(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
+		s.errorAt(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
 		return
 	}
 	s.once(n, "seen")
@@ -183,14 +183,14 @@ func (s *sheet) readSeen(n *yaml.Node, f *Facts) {
 		}
 		about.Present, f.Any.Present = true, true
 		if facts.Kind != yaml.MappingNode {
-			s.at(facts, "what was seen of %s must be a mapping, as {count_1h: 3}", n.Content[i].Value)
+			s.errorAt(facts, "what was seen of %s must be a mapping, as {count_1h: 3}", n.Content[i].Value)
 			continue
 		}
 		s.once(facts, "what was seen of "+n.Content[i].Value)
 		for j := 0; j+1 < len(facts.Content); j += 2 {
 			into := about.Moves.field(facts.Content[j].Value)
 			if into == nil {
-				s.at(facts.Content[j], "%q is nothing that a node sees of a subject; there are count, amount and parties with a window, as count_1h, and habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
+				s.errorAt(facts.Content[j], "%q is nothing that a node sees of a subject; there are count, amount and parties with a window, as count_1h, and habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
 				continue
 			}
 			*into = s.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)
@@ -199,12 +199,12 @@ func (s *sheet) readSeen(n *yaml.Node, f *Facts) {
 }
 
 // once reports keys that occur twice in a mapping.
-func (s *sheet) once(n *yaml.Node, what string) {
+func (s *yamlReader) once(n *yaml.Node, what string) {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if first := lines[key.Value]; first > 0 {
-			s.at(key, "%q is given twice in %s, first in line %d", key.Value, what, first)
+			s.errorAt(key, "%q is given twice in %s, first in line %d", key.Value, what, first)
 		}
 		lines[key.Value] = key.Line
 	}

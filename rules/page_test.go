@@ -49,8 +49,8 @@ const exampleTests = `- name: 60,000 yuan at two in the morning
 
 // documentedCalls documents every operator, function and macro that a condition may use.
 var documentedCalls = []struct {
-	written, purpose string
-	names            []string
+	syntax, purpose string
+	names           []string
 }{
 	{"`&&` `||` `!` `a ? b : c`", "logic", []string{operators.LogicalAnd, operators.LogicalOr, operators.LogicalNot, operators.NotStrictlyFalse, operators.Conditional}},
 	{"`==` `!=` `<` `<=` `>` `>=`", "comparison", []string{operators.Equals, operators.NotEquals, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals}},
@@ -61,7 +61,7 @@ var documentedCalls = []struct {
 }
 
 // meanings explains the values of string facts. Obvious values have no entry.
-var meanings = map[string]string{
+var wordMeanings = map[string]string{
 	"qr_static": "静态码, a printed code of the payee", "qr_dynamic": "动态码, a code made for one payment", "app": "in an app (App 支付)",
 	"web": "on a web page (网页支付)", "mini_program": "in a mini-program (小程序)", "pos": "a card at a terminal (刷卡)", "ecny": "digital yuan (数字人民币)",
 	"transfer": "transfer between accounts (转账)", "netsunion": "through NetsUnion (网联)",
@@ -147,7 +147,7 @@ From mildest to strictest: ` + adviceOrder() + `.
 |---|---|
 `)
 	for _, c := range documentedCalls {
-		fmt.Fprintf(page, "| %s | %s |\n", strings.ReplaceAll(c.written, "|", `\|`), c.purpose)
+		fmt.Fprintf(page, "| %s | %s |\n", strings.ReplaceAll(c.syntax, "|", `\|`), c.purpose)
 	}
 	page.WriteString("\nThere are no regular expressions, dates and conversions. Facts are whole numbers, texts, truth values and lists of numbers. A comparison needs equal types: `payment.mcc == \"5411\"`.\n\n")
 	writeLimits(page)
@@ -230,12 +230,12 @@ func writeWords(page *strings.Builder) {
 		}
 		fmt.Fprintf(page, "\n**`%s`**\n\n| word | meaning |\n|---|---|\n", f.Name)
 		for _, word := range v.words {
-			fmt.Fprintf(page, "| `%s` | %s |\n", word, meanings[word])
+			fmt.Fprintf(page, "| `%s` | %s |\n", word, wordMeanings[word])
 		}
 	}
 }
 
-func TestExamplesOfTheRulesPageCompile(t *testing.T) {
+func TestRulesPageExamplesCompile(t *testing.T) {
 	p, err := Compile([]byte(exampleSet))
 	if err != nil {
 		t.Fatal(err)
@@ -258,7 +258,7 @@ func TestExamplesOfTheRulesPageCompile(t *testing.T) {
 	}
 }
 
-func TestConditionsOfTheRulesPageCompile(t *testing.T) {
+func TestRulesPageConditionsCompile(t *testing.T) {
 	for _, when := range []string{
 		`46 in payee.codes`, `payee.codes[0] == 46`, `payee.codes.size() > 1`, `payment.mcc.startsWith("54")`, `payment.mcc.endsWith("11") || payment.mcc.contains("41")`,
 		`payee.codes.exists(c, c > 40)`, `payee.codes.all(c, c > 40)`, `payee.codes.exists_one(c, c > 40)`, `payee.codes.filter(c, c > 40).size() > 1`,
@@ -298,7 +298,7 @@ func TestEachFactIsInOneGroup(t *testing.T) {
 	}
 }
 
-func TestRulesKnowTheCodeOfEachRiskType(t *testing.T) {
+func TestLintAcceptsAllRiskTypes(t *testing.T) {
 	types := risk.RiskTypes()
 	for _, riskType := range types {
 		if !isRiskCode(int64(riskType.Code)) {

@@ -2,8 +2,8 @@ package rules
 
 import "github.com/risknet/risknet/risk"
 
-// Party is a set of subjects of a payment, such as all identifiers of the payee. The zero value is
-// empty.
+// Party is a set of a payment's subjects (identifiers), such as all identifiers of the payee. The
+// zero value is empty.
 type Party struct{ set subjects }
 
 // Add adds a subject.
@@ -11,17 +11,17 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 	p.set |= subjectAny | roleBit(role) | kindBit(kind)
 }
 
-// Grounds records the subjects whose facts made a rule fire. A subject's velocity is its payment
-// counters.
+// Grounds records which subjects made a rule fire, through their blacklist entries (listings) or
+// their payment counters (velocity).
 type Grounds struct {
-	listed subjects // listed subjects whose listings the rule tests
-	moves  subjects // subjects whose velocity the rule reads
+	listed   subjects // listed subjects whose listings the rule tests
+	velocity subjects // subjects whose velocity the rule reads
 }
 
 func (r *compiled) grounds(listed subjects) Grounds {
-	g := Grounds{moves: r.moves}
-	for _, asked := range r.asks {
-		g.listed |= asked & listed
+	g := Grounds{velocity: r.velocity}
+	for _, group := range r.listingGroups {
+		g.listed |= group & listed
 	}
 	return g
 }
@@ -30,10 +30,9 @@ func (r *compiled) grounds(listed subjects) Grounds {
 // without reading a listing or a velocity.
 func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule fired because of party. That is the case if the rule read one
-// of the party's listings. It is also the case if the rule read velocity but no listings, and all
-// of that velocity is the party's. The argument listed contains the subjects of the party that have
-// listings.
+// AreAbout reports whether the rule fired because of party. listed holds the subjects of party that
+// have listings. If the rule fired on listings, one of them must be the party's. If it fired on
+// velocity alone, all of the velocity must be the party's.
 func (g Grounds) AreAbout(party, listed Party) bool {
-	return g.listed&listed.set != 0 || g.listed == 0 && g.moves != 0 && g.moves&^party.set == 0
+	return g.listed&listed.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
 }

@@ -13,7 +13,7 @@ import (
 
 // condition is the parsed condition of one rule.
 type condition struct {
-	closer
+	closureCompiler
 	root    ast.Expr
 	checked *cel.Ast
 	texts   map[int64]string // cache of partText, by expression id
@@ -21,7 +21,7 @@ type condition struct {
 
 func newCondition(checked *cel.Ast, t *table) *condition {
 	native := checked.NativeRep()
-	return &condition{closer: closer{ast: native, table: t}, root: native.Expr(), checked: checked, texts: map[int64]string{}}
+	return &condition{closureCompiler: closureCompiler{ast: native, table: t}, root: native.Expr(), checked: checked, texts: map[int64]string{}}
 }
 
 // partText returns the source text of a subexpression, or "" if it cannot be printed. Equal
@@ -42,13 +42,13 @@ type goal struct {
 	want bool
 }
 
-// maxSteps limits the work for one proof. Beyond it, the prover gives up.
-const maxSteps = 5_000
+// maxProofSteps limits the work for one proof. Beyond it, the prover gives up.
+const maxProofSteps = 5_000
 
 // isPossible reports whether some payment might meet all goals. It returns false only if it has
 // proved that none can.
 func isPossible(goals ...goal) bool {
-	p := prover{steps: maxSteps}
+	p := prover{steps: maxProofSteps}
 	return p.isPossible(goals, newPossibleValues())
 }
 
@@ -192,8 +192,9 @@ func (g goal) canonicalName() (name string, want bool) {
 	return g.partText(g.e), g.want
 }
 
-// isConsistent reports whether the values respect the dependencies among [Facts]. For example,
-// payee.black implies payee.listed, payee.present, any.black, any.listed and any.present.
+// isConsistent reports whether the values are consistent with each other. For example, a payee that
+// is on the black list is also listed and present, so payee.black implies payee.listed,
+// payee.present, any.black, any.listed and any.present.
 func (v *possibleValues) isConsistent() bool {
 	isFalse := func(name string) bool { isTrue, seen := v.flags[name]; return seen && !isTrue }
 	canBeListed := func(subject string) bool {
@@ -201,8 +202,8 @@ func (v *possibleValues) isConsistent() bool {
 	}
 	for name, isTrue := range v.flags {
 		subject, attribute, _ := strings.Cut(name, ".")
-		if code, in, found := strings.Cut(name, " in "); found && strings.HasSuffix(in, ".codes") && !strings.Contains(in, " ") {
-			subject, attribute = strings.TrimSuffix(in, ".codes"), "codes"
+		if code, listName, found := strings.Cut(name, " in "); found && strings.HasSuffix(listName, ".codes") && !strings.Contains(listName, " ") {
+			subject, attribute = strings.TrimSuffix(listName, ".codes"), "codes"
 			if isTrue && isFalse(code+" in any.codes") {
 				return false
 			}

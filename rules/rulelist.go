@@ -2,8 +2,8 @@ package rules
 
 import "go.yaml.in/yaml/v3"
 
-// IsRulesOnly reports whether source is a single rule or a list of rules rather than a complete rule set.
-// [Merge] can add such rules to a set.
+// IsRulesOnly reports whether source is a single rule or a list of rules rather than a complete
+// rule set. [Merge] can add such rules to a set.
 func IsRulesOnly(source []byte) bool {
 	var file yaml.Node
 	if err := yaml.Unmarshal(source, &file); err != nil || len(file.Content) == 0 {

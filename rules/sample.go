@@ -10,18 +10,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// largeShare is the percentage of ordinary payments that a rule must stop to cause a warning.
-const largeShare = 20
+// warnPercent is the share of ordinary payments at which a rule that stops them gets a warning.
+const warnPercent = 20
 
 const (
 	// samplePayments is the number of payments on which each rule of a small set is tried.
 	samplePayments = 2_000
-	// sampleRuns limits the total number of rule evaluations for a large set. Each rule is still
-	// tried on at least minPayments.
-	sampleRuns  = 1_000_000
-	minPayments = 400
-	// Two kinds of trial are slow: those of rules that need the cel-go interpreter, and those with
-	// a blank payment field. They use only one in slowCaseRatio of the sample payments.
+	// maxSampleRuns limits the total number of rule evaluations for a large set. Each rule is still
+	// tried on at least minSamplePayments.
+	maxSampleRuns     = 1_000_000
+	minSamplePayments = 400
+	// Two kinds of trial are slow: running a rule in the cel-go interpreter, and repeating a
+	// payment with each optional field blank. They use only one in slowCaseRatio of the sample
+	// payments.
 	slowCaseRatio = 8
 )
 
@@ -33,8 +34,8 @@ func (t *tally) percent(n int) int { return 100 * n / max(1, t.tried) }
 // blankFieldCount is the number of payment fields that callers may leave out.
 const blankFieldCount = 8
 
-// blankFields describes each optional payment field: the facts derived from it, a function that
-// clears it, and a condition that is true only if it is set.
+// blankFields describes each optional payment field: the names under which rules read it, a
+// function that clears it, and a condition that is true only if it is set.
 var blankFields = [blankFieldCount]struct {
 	facts     []string
 	clear     func(*risk.Payment)
@@ -50,10 +51,11 @@ var blankFields = [blankFieldCount]struct {
 	{[]string{"payment.hour", "payment.weekday"}, func(p *risk.Payment) { p.Time = 0 }, "payment.hour >= 0"},
 }
 
-// trySample evaluates all rules on a fixed sample of ordinary payments with no listed subjects.
+// trySample evaluates all rules on a fixed sample of ordinary payments, in which nobody is
+// blacklisted.
 func (v *review) trySample() {
 	generator := newPaymentGenerator(v.program.set.UTCOffset)
-	n := min(samplePayments, max(minPayments, sampleRuns/max(1, len(v.rules))))
+	n := min(samplePayments, max(minSamplePayments, maxSampleRuns/max(1, len(v.rules))))
 	for i := range n {
 		f := generator.next()
 		for _, r := range v.rules {
@@ -103,24 +105,24 @@ func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
 }
 
 // effects contains the verb that warnings use for each advice.
-var effects = [...]string{
+var adviceVerbs = [...]string{
 	risk.Observe: "observe", risk.StepUp: "ask for step_up in", risk.Limit: "limit", risk.DelaySettlement: "delay the settlement of",
 	risk.HoldFunds: "hold the funds of", risk.Deny: "deny",
 }
 
-// reportShare warns if a rule stops, or fails on, a large share of ordinary payments. It also warns
+// reportStopRate warns if a rule stops, or fails on, a large share of ordinary payments. It also warns
 // if the rule stops far more payments when an optional field is blank.
-func (v *review) reportShare(r *reviewedRule) {
-	limit := largeShare
+func (v *review) reportStopRate(r *reviewedRule) {
+	limit := warnPercent
 	if r.Advice == risk.Observe {
 		limit = 99 // a rule may observe many payments, but should not observe all
 	}
 	if share := r.ordinary.percent(r.ordinary.fired); share >= limit {
 		r.stopsMany = true
-		v.warn(r, "would %s %d%% of ordinary payments with nobody listed; %s", effects[r.Advice], share, r.suggest())
+		v.warn(r, "would %s %d%% of ordinary payments with nobody listed; %s", adviceVerbs[r.Advice], share, r.suggest())
 		return
 	}
-	if share := r.ordinary.percent(r.ordinary.failed); share >= largeShare {
+	if share := r.ordinary.percent(r.ordinary.failed); share >= warnPercent {
 		phase, _ := risk.ParsePhase(r.PhaseNames()[0])
 		v.warn(r, "cannot be computed for %d%% of ordinary payments with nobody listed, and on_error then advises %s; %s", share, v.program.OnError(phase), r.suggest())
 		return
@@ -132,15 +134,15 @@ func (v *review) reportShare(r *reviewedRule) {
 			if !r.readsAny([]string{name}) {
 				name = blankFields[fieldIndex].facts[1]
 			}
-			v.warn(r, "would %s %d%% of the payments whose caller leaves %s out; add the condition %s", effects[r.Advice], share, name,
+			v.warn(r, "would %s %d%% of the payments whose caller leaves %s out; add the condition %s", adviceVerbs[r.Advice], share, name,
 				strings.Replace(blankFields[fieldIndex].condition, blankFields[fieldIndex].facts[0], name, 1))
 			return
 		}
 	}
 }
 
-// suggest returns advice on correcting the rule. If the rule reads a fact about listings, the
-// advice mentions the value of that fact for unlisted subjects.
+// suggest returns a hint on correcting the rule. If the rule reads a value about blacklisting, such
+// as payee.level, the hint says what that value is for a subject that is not listed.
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {
 		subject, attribute, _ := strings.Cut(f.name, ".")
@@ -172,23 +174,23 @@ func newPaymentGenerator(offset time.Duration) *paymentGenerator {
 }
 
 // weighted is a word and its frequency in percent.
-type weighted struct {
+type weightedWord struct {
 	word   string
 	weight int
 }
 
 var (
-	usualCurrencies = []weighted{{"CNY", 88}, {"USD", 4}, {"HKD", 3}, {"EUR", 2}, {"JPY", 1}, {"THB", 1}, {"GBP", 1}}
-	usualChannels   = []weighted{{"qr_dynamic", 19}, {"app", 19}, {"mini_program", 16}, {"qr_static", 14}, {"web", 10}, {"pos", 10}, {"transfer", 8}, {"ecny", 4}}
-	usualScenes     = []weighted{{"domestic", 94}, {"inbound", 3}, {"outbound", 3}}
-	usualCountries  = []weighted{{"CN", 94}, {"HK", 2}, {"TH", 1}, {"JP", 1}, {"SG", 1}, {"GB", 1}}
+	usualCurrencies = []weightedWord{{"CNY", 88}, {"USD", 4}, {"HKD", 3}, {"EUR", 2}, {"JPY", 1}, {"THB", 1}, {"GBP", 1}}
+	usualChannels   = []weightedWord{{"qr_dynamic", 19}, {"app", 19}, {"mini_program", 16}, {"qr_static", 14}, {"web", 10}, {"pos", 10}, {"transfer", 8}, {"ecny", 4}}
+	usualScenes     = []weightedWord{{"domestic", 94}, {"inbound", 3}, {"outbound", 3}}
+	usualCountries  = []weightedWord{{"CN", 94}, {"HK", 2}, {"TH", 1}, {"JP", 1}, {"SG", 1}, {"GB", 1}}
 	usualCategories = []string{"5411", "5812", "5814", "5499", "5311", "5651", "5732", "5912", "5541", "4111", "4121", "4814", "4900", "5942",
 		"5945", "5977", "7011", "7230", "7832", "8011", "8062", "8220", "9399", "5200", "5712"}
 	// usualHours is the percentage of payments in each hour of the day.
 	usualHours = [24]int{1, 1, 0, 0, 0, 1, 2, 4, 6, 6, 6, 8, 8, 6, 5, 5, 5, 6, 8, 7, 6, 5, 3, 1}
 )
 
-func (p *paymentGenerator) pick(choices []weighted) string {
+func (p *paymentGenerator) pick(choices []weightedWord) string {
 	roll := p.random.IntN(100)
 	for _, w := range choices {
 		if roll -= w.weight; roll < 0 {
@@ -208,15 +210,14 @@ func (p *paymentGenerator) hour() int {
 	return 12
 }
 
-// medianFen is the median amount in fen (hundredths of a yuan), or 60 yuan. A few amounts are 0, as
-// in account verifications, and a few are very large.
+// medianFen is the median amount, 60 yuan, in fen (hundredths of a yuan).
 const medianFen = 6_000
 
 func (p *paymentGenerator) amount() int64 {
 	switch p.random.IntN(200) {
-	case 0:
+	case 0: // an account verification
 		return 0
-	case 1:
+	case 1: // a very large payment
 		return p.random.Int64N(10_000_000_000)
 	}
 	return 1 + int64(medianFen*math.Exp(1.6*p.random.NormFloat64()))
@@ -246,19 +247,19 @@ func (p *paymentGenerator) next() *Facts {
 
 // addSubject marks a subject as present with the given probability, and usually gives it a payment
 // history.
-func (p *paymentGenerator) addSubject(a *SubjectFacts, percent int) {
+func (p *paymentGenerator) addSubject(subject *SubjectFacts, percent int) {
 	if p.random.IntN(100) >= percent {
 		return
 	}
-	p.facts.Any.Present, a.Present = true, true
+	p.facts.Any.Present, subject.Present = true, true
 	if p.random.IntN(4) == 0 {
 		return // no history
 	}
-	m, monthlyCount := &a.Moves, 1+p.random.Int64N(40)
+	velocity, monthlyCount := &subject.Moves, 1+p.random.Int64N(40)
 	for w, windowsPerMonth := range [Windows]int64{43_200, 4_320, 720, 30, 4, 1} {
-		m.Count[w] = (monthlyCount + p.random.Int64N(windowsPerMonth)) / windowsPerMonth
-		m.Amount[w], m.Parties[w] = m.Count[w]*medianFen, (m.Count[w]+1)/2
+		velocity.Count[w] = (monthlyCount + p.random.Int64N(windowsPerMonth)) / windowsPerMonth
+		velocity.Amount[w], velocity.Parties[w] = velocity.Count[w]*medianFen, (velocity.Count[w]+1)/2
 	}
-	m.Payments, m.Mean, m.Spread = monthlyCount, medianFen, medianFen
-	m.Excess = max(0, int64(100*p.random.NormFloat64()))
+	velocity.Payments, velocity.Mean, velocity.Spread = monthlyCount, medianFen, medianFen
+	velocity.Excess = max(0, int64(100*p.random.NormFloat64()))
 }

@@ -51,7 +51,7 @@ type Set struct {
 	OnError   [risk.Phases]risk.Advice // advice of a failing rule, by phase
 	Rules     []*Rule
 
-	sheet *sheet
+	reader *yamlReader
 }
 
 // defaultOffset is the time zone of Beijing.
@@ -64,50 +64,50 @@ const maxRuleID = 64
 // Parse reads a rule set without compiling the conditions. The error is [Problems].
 func Parse(source []byte) (*Set, error) {
 	set := parse(source)
-	if err := set.sheet.problems.asError(); err != nil {
+	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
 	return set, nil
 }
 
-// parse returns everything that can be read. The sheet of the set has the problems.
+// parse returns everything that can be read. The set's reader holds the problems.
 func parse(source []byte) *Set {
-	s, root := openSheet(source)
-	set := &Set{UTCOffset: defaultOffset, sheet: s}
+	s, root := newYAMLReader(source)
+	set := &Set{UTCOffset: defaultOffset, reader: s}
 	if root == nil {
 		return set
 	}
 	top := s.fields(root, "the rule set", "name", "utc_offset", "on_error", "rules")
-	set.Name = s.text(s.need(top, root, "name", "name the set"), "name", risk.MaxNameBytes)
+	set.Name = s.text(s.requiredField(top, root, "name", "name the set"), "name", risk.MaxNameBytes)
 	if n := top["utc_offset"]; n != nil {
 		set.UTCOffset = s.offset(n)
 	}
-	if n := s.need(top, root, "on_error", "say what a failing rule advises, as {pre: step_up, in: step_up, post: observe}"); n != nil {
+	if n := s.requiredField(top, root, "on_error", "say what a failing rule advises, as {pre: step_up, in: step_up, post: observe}"); n != nil {
 		set.OnError = s.onError(n)
 	}
-	if n := s.need(top, root, "rules", "give at least one rule"); n != nil {
+	if n := s.requiredField(top, root, "rules", "give at least one rule"); n != nil {
 		set.Rules = s.rules(n)
 	}
 	return set
 }
 
-func (s *sheet) offset(n *yaml.Node) time.Duration {
+func (s *yamlReader) offset(n *yaml.Node) time.Duration {
 	at, err := time.Parse("-07:00", n.Value)
 	if n.Kind != yaml.ScalarNode || err != nil {
-		s.at(n, `utc_offset must be an offset from UTC, as "+08:00"`)
+		s.errorAt(n, `utc_offset must be an offset from UTC, as "+08:00"`)
 		return 0
 	}
 	_, seconds := at.Zone()
 	if seconds < -12*3600 || seconds > 14*3600 {
-		s.at(n, "utc_offset must lie between -12:00 and +14:00")
+		s.errorAt(n, "utc_offset must lie between -12:00 and +14:00")
 	}
 	return time.Duration(seconds) * time.Second
 }
 
-func (s *sheet) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
+func (s *yamlReader) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
 	fields := s.fields(n, "on_error", "pre", "in", "post")
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
-		value := s.need(fields, n, phase.String(), "each phase needs the advice of a failing rule")
+		value := s.requiredField(fields, n, phase.String(), "each phase needs the advice of a failing rule")
 		if value != nil {
 			advice[phase] = s.advice(value, "on_error."+phase.String())
 		}
@@ -116,7 +116,7 @@ func (s *sheet) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
 }
 
 // advice reads an advice that is stricter than allow.
-func (s *sheet) advice(n *yaml.Node, what string) risk.Advice {
+func (s *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
@@ -124,11 +124,11 @@ func (s *sheet) advice(n *yaml.Node, what string) risk.Advice {
 		if cure == "" {
 			cure = "; use one of " + strings.Join(adviceNames(), ", ")
 		}
-		s.at(n, "%s: %q is not advice%s", what, n.Value, cure)
+		s.errorAt(n, "%s: %q is not advice%s", what, n.Value, cure)
 	case advice == risk.Allow && strings.HasPrefix(what, "on_error"):
-		s.at(n, "%s must not be allow: a failing rule never lets a payment through in silence", what)
+		s.errorAt(n, "%s must not be allow: a failing rule never lets a payment through in silence", what)
 	case advice == risk.Allow:
-		s.at(n, "%s must be harder than allow: a rule can only raise the advice", what)
+		s.errorAt(n, "%s must be harder than allow: a rule can only raise the advice", what)
 	}
 	return advice
 }
@@ -142,13 +142,13 @@ func adviceNames() []string {
 	return names
 }
 
-func (s *sheet) rules(n *yaml.Node) []*Rule {
+func (s *yamlReader) rules(n *yaml.Node) []*Rule {
 	list := s.list(n, "rules")
 	switch {
 	case n.Kind == yaml.SequenceNode && len(list) == 0:
-		s.at(n, "rules is empty: an empty set would let everything through; give at least one rule")
+		s.errorAt(n, "rules is empty: an empty set would let everything through; give at least one rule")
 	case len(list) > risk.MaxRules:
-		s.at(n, "rules has %d rules; at most %d are allowed", len(list), risk.MaxRules)
+		s.errorAt(n, "rules has %d rules; at most %d are allowed", len(list), risk.MaxRules)
 		return nil
 	}
 	rules, lines := make([]*Rule, 0, len(list)), map[string]int{}
@@ -156,7 +156,7 @@ func (s *sheet) rules(n *yaml.Node) []*Rule {
 		r := s.readRule(item)
 		s.rule = r.ID
 		if first := lines[r.ID]; r.ID != "" && first > 0 {
-			s.at(item, "id is given twice; it is first used in line %d", first)
+			s.errorAt(item, "id is given twice; it is first used in line %d", first)
 		} else {
 			lines[r.ID] = item.Line
 		}
@@ -166,35 +166,35 @@ func (s *sheet) rules(n *yaml.Node) []*Rule {
 	return rules
 }
 
-func (s *sheet) readRule(n *yaml.Node) *Rule {
+func (s *yamlReader) readRule(n *yaml.Node) *Rule {
 	r := &Rule{Mode: On, Line: n.Line}
 	defer func() { s.rule = "" }()
 	s.rule = valueOf(n, "id")
 	if n.Kind != yaml.MappingNode {
-		s.at(n, "a rule must be a mapping of id, phase, when, advice, reason")
+		s.errorAt(n, "a rule must be a mapping of id, phase, when, advice, reason")
 		return r
 	}
 	fields := s.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
-	if v := s.need(fields, n, "id", "name the rule"); v != nil {
+	if v := s.requiredField(fields, n, "id", "name the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleID.MatchString(r.ID) {
-			s.at(v, "id must be lower-case words joined by hyphens, as night-large, at most %d characters", maxRuleID)
+			s.errorAt(v, "id must be lower-case words joined by hyphens, as night-large, at most %d characters", maxRuleID)
 		}
 	}
-	if v := s.need(fields, n, "phase", "use pre, in, post or a list of them"); v != nil {
+	if v := s.requiredField(fields, n, "phase", "use pre, in, post or a list of them"); v != nil {
 		r.Phases = s.phases(v)
 	}
-	if v := s.need(fields, n, "when", "give the condition as a CEL expression"); v != nil {
+	if v := s.requiredField(fields, n, "when", "give the condition as a CEL expression"); v != nil {
 		r.when, r.When = v, s.condition(v)
 	}
-	if v := s.need(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
+	if v := s.requiredField(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
 		r.Advice = s.advice(v, "advice")
 	}
 	r.Code = uint16(s.number(fields["code"], "code", 1, 1<<16-1))
-	if v := s.need(fields, n, "reason", "say why in both languages, as {en: …, zh: …}"); v != nil {
+	if v := s.requiredField(fields, n, "reason", "say why in both languages, as {en: …, zh: …}"); v != nil {
 		reason := s.fields(v, "reason", "en", "zh")
-		r.ReasonEN = s.text(s.need(reason, v, "en", "give the reason in English"), "reason.en", risk.MaxTextBytes)
-		r.ReasonZH = s.text(s.need(reason, v, "zh", "give the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
+		r.ReasonEN = s.text(s.requiredField(reason, v, "en", "give the reason in English"), "reason.en", risk.MaxTextBytes)
+		r.ReasonZH = s.text(s.requiredField(reason, v, "zh", "give the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
 	}
 	if v := fields["mode"]; v != nil {
 		r.Mode = s.mode(v)
@@ -203,10 +203,10 @@ func (s *sheet) readRule(n *yaml.Node) *Rule {
 }
 
 // condition reads the text of a condition, or reports how YAML has changed it.
-func (s *sheet) condition(n *yaml.Node) string {
+func (s *yamlReader) condition(n *yaml.Node) string {
 	if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" {
 		if why := s.explainAlteredCondition(n); why != "" {
-			s.at(n, "%s", why)
+			s.errorAt(n, "%s", why)
 			return ""
 		}
 	}
@@ -224,21 +224,21 @@ func valueOf(n *yaml.Node, key string) string {
 	return ""
 }
 
-func (s *sheet) phases(n *yaml.Node) (set uint8) {
+func (s *yamlReader) phases(n *yaml.Node) (set uint8) {
 	list := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
 		list = n.Content
 	}
 	if len(list) == 0 {
-		s.at(n, "phase is empty; use pre, in, post or a list of them")
+		s.errorAt(n, "phase is empty; use pre, in, post or a list of them")
 	}
 	for _, item := range list {
 		phase, err := risk.ParsePhase(item.Value)
 		switch {
 		case item.Kind != yaml.ScalarNode || err != nil:
-			s.at(item, "phase: %q is not a phase; use pre, in or post", item.Value)
+			s.errorAt(item, "phase: %q is not a phase; use pre, in or post", item.Value)
 		case set&(1<<phase) != 0:
-			s.at(item, "phase: %s is given twice", phase)
+			s.errorAt(item, "phase: %s is given twice", phase)
 		default:
 			set |= 1 << phase
 		}
@@ -246,13 +246,13 @@ func (s *sheet) phases(n *yaml.Node) (set uint8) {
 	return set
 }
 
-func (s *sheet) mode(n *yaml.Node) Mode {
+func (s *yamlReader) mode(n *yaml.Node) Mode {
 	switch {
 	case n.Kind == yaml.ScalarNode && n.Value == "on":
 		return On
 	case n.Kind == yaml.ScalarNode && n.Value == "shadow":
 		return Shadow
 	}
-	s.at(n, "mode: %q is not a mode; use on or shadow", n.Value)
+	s.errorAt(n, "mode: %q is not a mode; use on or shadow", n.Value)
 	return On
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sheet reads one YAML document strictly and collects every problem in it.
-type sheet struct {
+// yamlReader reads one YAML document strictly and collects every problem in it.
+type yamlReader struct {
 	lines    [][]rune
 	rule     string // id of the current rule, for problems
 	test     string
@@ -24,9 +24,9 @@ type sheet struct {
 	known    []*Rule // rules of the network, which a new text may repeat
 }
 
-// openSheet parses the text. If the returned node is nil, the problems say why.
-func openSheet(source []byte) (*sheet, *yaml.Node) {
-	s := &sheet{}
+// newYAMLReader parses the text. If the returned node is nil, the problems say why.
+func newYAMLReader(source []byte) (*yamlReader, *yaml.Node) {
+	s := &yamlReader{}
 	switch {
 	case len(source) > risk.MaxRuleSetBytes:
 		s.problem(1, 1, "the file has %d bytes; at most %d are allowed: split the set or shorten it", len(source), risk.MaxRuleSetBytes)
@@ -60,8 +60,8 @@ func openSheet(source []byte) (*sheet, *yaml.Node) {
 
 // syntax reports an error of the YAML parser. If a typical mistake is the cause, it reports that
 // mistake.
-func (s *sheet) syntax(err error) {
-	if line, why := findMisspelling(s.lines); why != "" {
+func (s *yamlReader) syntax(err error) {
+	if line, why := findDamagedLine(s.lines); why != "" {
 		s.problem(line, 1, "not YAML: %s", why)
 		return
 	}
@@ -79,33 +79,33 @@ func (s *sheet) syntax(err error) {
 	s.problem(line, 1, "not YAML: %s", text)
 }
 
-func (s *sheet) problem(line, column int, format string, args ...any) {
+func (s *yamlReader) problem(line, column int, format string, args ...any) {
 	s.problems = append(s.problems, &Problem{Line: line, Column: column, Rule: s.rule, Test: s.test, Text: fmt.Sprintf(format, args...)})
 }
 
-func (s *sheet) at(n *yaml.Node, format string, args ...any) {
+func (s *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
 	s.problem(n.Line, n.Column, format, args...)
 }
 
 // fields returns the values of a mapping by key, and reports unknown and repeated keys. The
 // argument what names the mapping in messages.
-func (s *sheet) fields(n *yaml.Node, what string, known ...string) map[string]*yaml.Node {
+func (s *yamlReader) fields(n *yaml.Node, what string, known ...string) map[string]*yaml.Node {
 	values := map[string]*yaml.Node{}
 	if n.Kind != yaml.MappingNode {
-		s.at(n, "%s must be a mapping of %s", what, strings.Join(known, ", "))
+		s.errorAt(n, "%s must be a mapping of %s", what, strings.Join(known, ", "))
 		return values
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
 		case strings.ContainsAny(key.Value, curlyQuotes):
-			s.at(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", what)
+			s.errorAt(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", what)
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !contains(known, key.Value):
-			s.at(key, "a comma ends a text within {…}; put the text in quotes")
+			s.errorAt(key, "a comma ends a text within {…}; put the text in quotes")
 		case key.Kind != yaml.ScalarNode || !contains(known, key.Value):
-			s.at(key, "unknown field %q in %s%s", key.Value, what, Suggest(key.Value, known))
+			s.errorAt(key, "unknown field %q in %s%s", key.Value, what, Suggest(key.Value, known))
 		case values[key.Value] != nil:
-			s.at(key, "field %q is given twice in %s", key.Value, what)
+			s.errorAt(key, "field %q is given twice in %s", key.Value, what)
 		default:
 			values[key.Value] = value
 		}
@@ -123,30 +123,30 @@ func contains(list []string, name string) bool {
 }
 
 // list returns the elements of a sequence.
-func (s *sheet) list(n *yaml.Node, what string) []*yaml.Node {
+func (s *yamlReader) list(n *yaml.Node, what string) []*yaml.Node {
 	if n.Kind != yaml.SequenceNode {
-		s.at(n, "%s must be a list", what)
+		s.errorAt(n, "%s must be a list", what)
 		return nil
 	}
 	return n.Content
 }
 
-// need returns a required field. If the field is missing, need reports that at the parent.
-func (s *sheet) need(values map[string]*yaml.Node, parent *yaml.Node, name, cure string) *yaml.Node {
+// requiredField returns a field. If the field is missing, it reports an error at the parent.
+func (s *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, cure string) *yaml.Node {
 	if values[name] == nil {
-		s.at(parent, "%s is missing: %s", name, cure)
+		s.errorAt(parent, "%s is missing: %s", name, cure)
 	}
 	return values[name]
 }
 
 // text reads a scalar that is not empty and not longer than limit bytes.
-func (s *sheet) text(n *yaml.Node, what string, limit int) string {
+func (s *yamlReader) text(n *yaml.Node, what string, limit int) string {
 	switch {
 	case n == nil:
 	case n.Kind != yaml.ScalarNode || n.ShortTag() == "!!null" || strings.TrimSpace(n.Value) == "":
-		s.at(n, "%s must be text", what)
+		s.errorAt(n, "%s must be text", what)
 	case len(n.Value) > limit:
-		s.at(n, "%s has %d bytes; at most %d are allowed", what, len(n.Value), limit)
+		s.errorAt(n, "%s has %d bytes; at most %d are allowed", what, len(n.Value), limit)
 	default:
 		return strings.TrimSpace(n.Value)
 	}
@@ -154,25 +154,25 @@ func (s *sheet) text(n *yaml.Node, what string, limit int) string {
 }
 
 // number reads a decimal number between low and high. Leading zeros are allowed, as in the code 02.
-func (s *sheet) number(n *yaml.Node, what string, low, high int64) int64 {
+func (s *yamlReader) number(n *yaml.Node, what string, low, high int64) int64 {
 	if n == nil {
 		return 0
 	}
 	v, err := strconv.ParseInt(n.Value, 10, 64)
 	if n.Kind != yaml.ScalarNode || err != nil || v < low || v > high {
-		s.at(n, "%s must be a whole number from %d to %d", what, low, high)
+		s.errorAt(n, "%s must be a whole number from %d to %d", what, low, high)
 		return 0
 	}
 	return v
 }
 
 // flag reads true or false.
-func (s *sheet) flag(n *yaml.Node, what string) bool {
+func (s *yamlReader) flag(n *yaml.Node, what string) bool {
 	if n == nil {
 		return false
 	}
 	if n.Kind != yaml.ScalarNode || n.Value != "true" && n.Value != "false" {
-		s.at(n, "%s must be true or false", what)
+		s.errorAt(n, "%s must be true or false", what)
 	}
 	return n.Value == "true"
 }
@@ -181,8 +181,8 @@ func (s *sheet) flag(n *yaml.Node, what string) bool {
 // the value with its source, and skips the characters that only the source has: indentation, folded
 // line ends, quotes and escapes. It is exact, except after a hexadecimal escape: there it returns
 // the place of the escape.
-func (s *sheet) position(n *yaml.Node, offset int) (line, column int) {
-	c := s.begin(n)
+func (s *yamlReader) position(n *yaml.Node, offset int) (line, column int) {
+	c := s.cursorAt(n)
 	value := []rune(n.Value)
 	for i, want := range value[:min(offset, len(value))] {
 		if !c.find(want) {
@@ -200,8 +200,8 @@ func (s *sheet) position(n *yaml.Node, offset int) (line, column int) {
 	return c.line + 1, c.column + 1
 }
 
-// begin returns the place where the value of a scalar begins.
-func (s *sheet) begin(n *yaml.Node) *cursor {
+// cursorAt returns the place where the value of a scalar begins.
+func (s *yamlReader) cursorAt(n *yaml.Node) *cursor {
 	c := &cursor{lines: s.lines, line: n.Line - 1, column: n.Column - 1}
 	switch {
 	case n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:

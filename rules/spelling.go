@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UnknownWord is a word in a payment that is not documented and occurs in no rule. A word is the value
-// of an enumerated field, such as the payment's channel or currency.
+// UnknownWord is a payment's word that is neither documented nor mentioned in any rule. A word is
+// the value of an enumerated field, such as the payment's channel or currency.
 type UnknownWord struct {
 	Field string // as in check.proto, for example payment.channel
 	Word  string
@@ -20,22 +20,22 @@ type spelling struct {
 	standardWords [len(wordFields)]string // documented spelling, or else the given word
 }
 
-// MentionsWord reports whether any rule of p mentions the word u. The word was reported as unknown
-// by another rule set.
+// MentionsWord reports whether any rule of p mentions u, a word that was unknown to another rule
+// set.
 func (p *Program) MentionsWord(u UnknownWord) bool {
 	index := slices.IndexFunc(wordFields[:], func(w wordField) bool { return w.name == u.Field })
 	return index >= 0 && (p.words[index].knows(u.Word) || p.words[index].foldedWords[risk.FoldWord(u.Word)])
 }
 
-// hasPlainWords reports whether the payment's words need no respelling: they are all documented,
+// hasStandardWords reports whether the payment's words need no respelling: they are all documented,
 // and no rule spells them differently.
-func (p *Program) hasPlainWords(pay *risk.Payment) bool {
-	return p.words[0].isPlainWord(risk.Channels, pay.Channel) && p.words[1].isPlainWord(risk.Scenes, pay.Scene) &&
-		p.words[2].isPlainWord(risk.Currencies, pay.Currency) &&
-		p.words[3].isPlainWord(risk.Countries, pay.Country) && p.words[4].isPlainWord(risk.Countries, pay.PayerCountry)
+func (p *Program) hasStandardWords(pay *risk.Payment) bool {
+	return p.words[0].isStandardWord(risk.Channels, pay.Channel) && p.words[1].isStandardWord(risk.Scenes, pay.Scene) &&
+		p.words[2].isStandardWord(risk.Currencies, pay.Currency) &&
+		p.words[3].isStandardWord(risk.Countries, pay.Country) && p.words[4].isStandardWord(risk.Countries, pay.PayerCountry)
 }
 
-func (l *lexicon) isPlainWord(vocabulary *risk.Vocabulary, word string) bool {
+func (l *lexicon) isStandardWord(vocabulary *risk.Vocabulary, word string) bool {
 	return word == "" || vocabulary.Has(word) && (len(l.respelledWords) == 0 || !l.respelledWords[word])
 }
 
@@ -46,7 +46,7 @@ func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*spel
 	for i := range wordFields {
 		field, ruleWords := &wordFields[i], &p.words[i]
 		word := *field.value(pay)
-		if ruleWords.isPlainWord(field.vocabulary, word) {
+		if ruleWords.isStandardWord(field.vocabulary, word) {
 			continue
 		}
 		standardWord, documented := field.vocabulary.Canonical(word)
@@ -67,19 +67,19 @@ func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*spel
 }
 
 // wordsFor returns the values to try for field i when evaluating the rule. These are the rule's own
-// spellings of the payment's word, or else the documented spelling. The original word is included
-// if the rule depends on its exact text, such as its length.
+// spellings of the payment's word, or else the documented spelling. The word as given is included
+// if the rule depends on its exact text, for example by testing its length.
 func (s *spelling) wordsFor(rule *compiled, i int) []string {
-	fieldUsage, givenWord, standardWord := rule.words[i], s.givenWords[i], s.standardWords[i]
+	use, givenWord, standardWord := rule.words[i], s.givenWords[i], s.standardWords[i]
 	key := risk.FoldWord(givenWord)
-	words := slices.Clone(fieldUsage.spellings[key])
+	words := slices.Clone(use.spellings[key])
 	if standardKey := risk.FoldWord(standardWord); standardKey != key {
-		words = append(words, fieldUsage.spellings[standardKey]...)
+		words = append(words, use.spellings[standardKey]...)
 	}
-	if fieldUsage.hasOtherUse() || slices.ContainsFunc(fieldUsage.parts, func(p part) bool { return p.matches(givenWord) }) {
+	if use.hasOtherUse() || slices.ContainsFunc(use.parts, func(p substringTest) bool { return p.matches(givenWord) }) {
 		words = append(words, givenWord)
 	}
-	if len(words) == 0 || fieldUsage.hasOtherUse() {
+	if len(words) == 0 || use.hasOtherUse() {
 		words = append(words, standardWord)
 	}
 	return words
@@ -137,9 +137,9 @@ func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool
 	return fires, err
 }
 
-// maxTries limits the word combinations that RuleMissedBySpelling tries per rule. Beyond it, RuleMissedBySpelling assumes that
-// the rule would fire.
-const maxTries = 4096
+// maxSpellingTries limits the word combinations that RuleMissedBySpelling tries per rule. Beyond
+// that limit, the rule is assumed to fire.
+const maxSpellingTries = 4096
 
 // RuleMissedBySpelling returns a rule that did not fire, but would fire or fail if the words in
 // d.Unknown were replaced by other words. Such a rule may have been meant for this payment, and
@@ -171,7 +171,7 @@ func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
 		if v.forEach(&f.Payment, func() bool {
 			tries++
 			fires, err := rule.run(rule.whole, p.table, f)
-			return fires || err != nil || tries > maxTries
+			return fires || err != nil || tries > maxSpellingTries
 		}) {
 			return rule.Rule
 		}

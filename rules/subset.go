@@ -6,9 +6,8 @@ import (
 	"cel.dev/cel-go/cel"
 )
 
-// Without returns a program that behaves as if the rules with these ids were not in the set. A
-// field value that only those rules mention therefore becomes an [UnknownWord]. Ids that are not in
-// the set are ignored. The version and hash stay the same.
+// Without returns a program that behaves as if the rules with these ids were not in the set. Ids
+// that are not in the set are ignored. The version and hash stay the same.
 func (p *Program) Without(ids ...string) *Program {
 	return p.removeRules(func(r *Rule) bool { return slices.Contains(ids, r.ID) })
 }

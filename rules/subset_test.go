@@ -23,7 +23,7 @@ func describeDecision(p *rules.Program, f *rules.Facts) string {
 
 // Without must behave like a program compiled from the source with the rules deleted, even for
 // payments with field values that only the deleted rules mention.
-func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
+func TestWithoutMatchesRecompiledSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expressions := make([]string, 8)
 		for i := range expressions {
@@ -48,7 +48,7 @@ func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
 		}
 		for range 10 {
 			f := drawFacts(t)
-			if rapid.Bool().Draw(t, "own word") {
+			if rapid.Bool().Draw(t, "custom channel") {
 				f.Payment.Channel = rapid.SampledFrom([]string{"kiosk", "Kiosk", "APP"}).Draw(t, "sent")
 			}
 			if a, b := describeDecision(got, f), describeDecision(want, f); a != b {
@@ -56,14 +56,14 @@ func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
 			}
 			d := &rules.Decision{}
 			if got.Decide(f, d); !sameDecision(d, decideByCEL(t, got, f)) {
-				t.Fatalf("without %v, Decide and cel-go come to different decisions: %s", removed, describeRules(d))
+				t.Fatalf("without %v, Decide and cel-go disagree: %s", removed, describeRules(d))
 			}
 		}
 	})
 }
 
 // WithOnly must equal Without applied to the remaining rules.
-func TestOnlyEqualsWithoutTheOtherRules(t *testing.T) {
+func TestWithOnlyComplementsWithout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expressions := make([]string, 6)
 		for i := range expressions {

@@ -23,7 +23,7 @@ type fact struct {
 	codes func(*Facts) []uint16
 
 	about    subjects // its subjects; 0 for a fact of the payment
-	moves    bool     // it is velocity, which this node counts itself
+	velocity bool     // it is velocity, which this node counts itself
 	products bool     // it is about the products of the payee's acquirer
 	signs    bool     // it is about signs that the payer's card is stolen
 	windows  uint8    // bit of its velocity window; 0 for a habit
@@ -63,21 +63,21 @@ func FactDocs() []FactDoc {
 func newTable(offset time.Duration) *table {
 	t := &table{byName: map[string]*fact{}}
 	t.addPayment(offset)
-	t.addAbout("any", "any subject", "任一主体", subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
+	t.addSubjectFacts("any", "any subject", "任一主体", subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
 	for r := risk.Role(1); r < risk.Roles; r++ {
 		at := func(f *Facts) *SubjectFacts { return &f.ByRole[r] }
-		t.addAbout(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
+		t.addSubjectFacts(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
 		if r != risk.RoleOther {
-			t.addMoves(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
+			t.addVelocityFacts(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
 		}
 		if r == risk.RolePayer {
-			t.addSigns(r.String())
+			t.addStolenCardFacts(r.String())
 		}
 	}
 	for k := risk.Kind(1); k < risk.Kinds; k++ {
 		at := func(f *Facts) *SubjectFacts { return &f.ByKind[k] }
-		t.addAbout(k.String(), "a subject of kind "+k.String(), k.Chinese(), kindBit(k), at)
-		t.addMoves(k.String(), "the subjects of kind "+k.String(), k.Chinese(), kindBit(k), at)
+		t.addSubjectFacts(k.String(), "a subject of kind "+k.String(), k.Chinese(), kindBit(k), at)
+		t.addVelocityFacts(k.String(), "the subjects of kind "+k.String(), k.Chinese(), kindBit(k), at)
 	}
 	for a := risk.Allow; a.Valid(); a++ {
 		t.names = append(t.names, constantName(a))
@@ -131,7 +131,7 @@ func (t *table) addProducts() {
 		zh:  "清算机构已向收单机构开放产品", flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
 }
 
-func (t *table) addAbout(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+func (t *table) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	flag := func(name, doc, zhDoc string, get func(*SubjectFacts) bool) {
 		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, about: bit,
 			flag: func(f *Facts) bool { return get(at(f)) }})

@@ -13,15 +13,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportValues warns if a rule compares a fact, such as payment.hour, with a value that the fact
+// reportImpossibleValues warns if a rule compares a fact, such as payment.hour, with a value that the fact
 // can never have.
-func (v *review) reportValues(r *reviewedRule) {
+func (v *review) reportImpossibleValues(r *reviewedRule) {
 	if r.Code != 0 && !isRiskCode(int64(r.Code)) {
 		v.warn(r, "code %d is not a PCAC merchant risk type; the nearest is %d", r.Code, NearestRiskCode(int64(r.Code)))
 	}
 	c := &valueReview{condition: r.condition, loops: map[string]string{}, yuan: amountsInYuan(r.ReasonEN + "\n" + r.ReasonZH)}
 	ast.PreOrderVisit(c.root, ast.NewExprVisitor(c.visit))
-	for _, text := range c.texts {
+	for _, text := range c.warnings {
 		v.warn(r, "%s", text)
 	}
 }
@@ -29,14 +29,14 @@ func (v *review) reportValues(r *reviewedRule) {
 // valueReview checks the values in one expression.
 type valueReview struct {
 	*condition
-	loops map[string]string // loop variable -> name of the code list it iterates
-	yuan  map[int64]bool    // yuan amounts mentioned in the rule's reason text
-	texts []string
+	loops    map[string]string // maps a loop variable to its list, such as payee.codes
+	yuan     map[int64]bool    // yuan amounts mentioned in the rule's reason text
+	warnings []string
 }
 
 func (c *valueReview) report(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(c.texts, text) {
-		c.texts = append(c.texts, text)
+	if text := fmt.Sprintf(format, args...); !slices.Contains(c.warnings, text) {
+		c.warnings = append(c.warnings, text)
 	}
 }
 
@@ -67,7 +67,7 @@ func (c *valueReview) visit(e ast.Expr) {
 			c.reviewCode(f.name, code)
 		}
 	case overloads.StartsWith, overloads.EndsWith, overloads.Contains:
-		c.reviewPart(call)
+		c.reviewSubstringCall(call)
 	}
 }
 
@@ -85,8 +85,8 @@ func (c *valueReview) reviewWords(operand ast.Expr, words []string) {
 	}
 }
 
-// reviewPart warns about a call of startsWith, endsWith or contains that matches no valid word.
-func (c *valueReview) reviewPart(call ast.CallExpr) {
+// reviewSubstringCall warns about a call of startsWith, endsWith or contains that matches no valid word.
+func (c *valueReview) reviewSubstringCall(call ast.CallExpr) {
 	if !call.IsMemberFunction() {
 		return
 	}
@@ -95,7 +95,7 @@ func (c *valueReview) reviewPart(call ast.CallExpr) {
 	if !ok || f == nil || vocabularies[f.name] == nil || vocabularies[f.name].isValid != nil {
 		return
 	}
-	vocab, wanted := vocabularies[f.name], part{call.FunctionName(), text}
+	vocab, wanted := vocabularies[f.name], substringTest{call.FunctionName(), text}
 	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.respell(word); return ok }) {
 		c.report("%s.%s(%q) is never true, because no %s matches; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
 	}
@@ -128,7 +128,7 @@ func (c *valueReview) reviewNumbers(e, operand ast.Expr, spans []span) {
 		c.report("%s is never true, because %s is %s; correct the number", c.partText(e), f.name, rangeText(f))
 	}
 	if f.name == "payment.amount" {
-		c.reportYuan(e.AsCall().Args())
+		c.warnIfAmountInYuan(e.AsCall().Args())
 	}
 }
 
@@ -182,8 +182,8 @@ func (c *valueReview) reviewCode(codes string, code int64) {
 	}
 }
 
-// NearestRiskCode returns the valid risk code with the smallest edit distance to code. Ties go to
-// the numerically closest. The codes are defined by the Payment & Clearing Association of China
+// NearestRiskCode returns the merchant risk code with the smallest edit distance to code. Ties go
+// to the numerically closest. The codes are defined by the Payment & Clearing Association of China
 // (PCAC).
 func NearestRiskCode(code int64) int64 {
 	bestCode, minDifference := int64(0), int64(math.MaxInt64)

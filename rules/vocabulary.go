@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// vocabulary describes the valid values (words) of a string that rules can read, such as
-// payment.currency.
+// vocabulary describes the valid values (words) of a string field, such as payment.currency.
 type vocabulary struct {
 	name        string            // such as "channel of a payment", for messages
 	words       []string          // the most common first
@@ -18,7 +17,7 @@ type vocabulary struct {
 	description string            // describes the form of a valid word, for messages
 }
 
-// vocabularies is keyed by the name that rules use. For risk codes, see riskCodes.
+// vocabularies is keyed by the field's name in rules.
 var vocabularies = map[string]*vocabulary{
 	"payment.currency":      &currencies,
 	"payment.country":       &countries,

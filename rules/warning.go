@@ -23,21 +23,21 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 
 // Warnings returns warnings in the order of the rules. It looks for rules that
 //
-//   - stop many payments although nothing is listed
+//   - stop many payments in which nobody is blacklisted
 //   - can never be true
 //   - are redundant, because another rule always gives the same or stricter advice
 //   - compare a field with an impossible value, or an amount in fen (1/100 yuan) with one in yuan
-//   - read payment counters but run only in phase post, where payments are not counted
+//   - read payment counters but run only after the payment, when it is not counted
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
 	v.trySample()
 	for _, r := range v.rules {
-		v.reportValues(r)
+		v.reportImpossibleValues(r)
 		if !r.warned && v.isImpossible(r) {
 			v.warn(r, "can never be true: its conditions exclude each other; correct one of them")
 			continue
 		}
-		v.reportShare(r)
+		v.reportStopRate(r)
 		v.reportVelocity(r)
 	}
 	for _, r := range slices.Backward(v.rules) { // of two equal rules, report the later one
@@ -52,7 +52,7 @@ type review struct {
 	program  *Program
 	rules    []*reviewedRule
 	warnings []Warning
-	steps    int // remaining steps for proofs about pairs of rules
+	steps    int // remaining budget for proofs; see maxPairSteps
 }
 
 // reviewedRule is one rule in a review.
@@ -102,10 +102,10 @@ func (v *review) isImpossible(r *reviewedRule) bool {
 // reportVelocity warns if a rule reads payment counters but runs in neither of the phases "pre" and
 // "in". A node counts payments only in those phases.
 func (v *review) reportVelocity(r *reviewedRule) {
-	if r.moves == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
+	if r.velocity == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
 		return
 	}
-	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.moves })
+	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.velocity })
 	v.warn(r, "%s counts only payments that are checked in phase pre or in, so it stays 0 if payments are checked only in phase %s; add pre and in to the rule's phases",
 		r.reads[i].name, strings.Join(r.PhaseNames(), " or "))
 }
@@ -149,13 +149,13 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 	return other != r && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
-// canAdviseAsMuch reports whether the cap on other's advice is at least as high as r's. A rule's
-// advice is capped by the listings of the subjects that it reads (see [Program.Decide]). The field
-// asks holds one set of subjects for each condition that needs a listing. Each of other's sets must
-// therefore include one of r's sets.
+// canAdviseAsMuch reports whether the cap on other's advice is at least as high as the cap on r's.
+// A rule's advice is capped by the blacklist entries of the subjects that it tests (see
+// [Program.Decide]). listingGroups holds one set of such subjects per condition. Each set of other
+// must include a set of r.
 func canAdviseAsMuch(other, r *reviewedRule) bool {
-	for _, wide := range other.asks {
-		if !slices.ContainsFunc(r.asks, func(narrow subjects) bool { return wide&subjectAny != 0 || narrow&^wide == 0 }) {
+	for _, otherGroup := range other.listingGroups {
+		if !slices.ContainsFunc(r.listingGroups, func(group subjects) bool { return otherGroup&subjectAny != 0 || group&^otherGroup == 0 }) {
 			return false
 		}
 	}
@@ -176,16 +176,16 @@ func (v *review) implies(r, other *reviewedRule) bool {
 	if v.steps <= 0 || r.key.allowsMore(&other.key) {
 		return false
 	}
-	p := prover{steps: min(maxSteps, v.steps)}
+	p := prover{steps: min(maxProofSteps, v.steps)}
 	stepsBefore := p.steps
 	holds := !p.isPossible([]goal{{r.condition, r.condition.root, true}, {other.condition, other.condition.root, false}}, newPossibleValues())
 	v.steps -= stepsBefore - p.steps
 	return holds
 }
 
-// allowsMore reports whether the rules with the keys k and o compare the same input with constants,
-// and k's rule accepts a value that o's rule does not. If so, k's rule does not imply o's rule.
-// This shortcut avoids a proof for most pairs in a large set.
+// allowsMore reports whether k accepts a value of some input that o rejects. A key holds the
+// constants with which a rule compares its inputs. If allowsMore returns true, k's rule does not
+// imply o's rule. This shortcut avoids a proof for most pairs in a large set.
 func (k *key) allowsMore(o *key) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]

@@ -37,7 +37,7 @@ func warnings(t testing.TB, lines ...string) string {
 	var all []string
 	for _, w := range p.Warnings() {
 		if w.Line < 4 {
-			t.Errorf("%v has the line %d, which is before the rules", w, w.Line)
+			t.Errorf("%v: got line %d, want a line of a rule", w, w.Line)
 		}
 		all = append(all, w.String())
 	}
@@ -53,7 +53,7 @@ func TestStarterSetHasNoWarnings(t *testing.T) {
 	}
 }
 
-func TestRuleThatStopsManyPaymentsHasAWarning(t *testing.T) {
+func TestWarnHighStopRate(t *testing.T) {
 	for when, want := range map[string]string{
 		"deny payment.amount >= 0":                                      "would deny 100% of ordinary payments with nobody listed",
 		"deny payment.amount > 0":                                       "would deny 99%",
@@ -108,7 +108,7 @@ func TestOrdinaryRulesHaveNoWarnings(t *testing.T) {
 	}
 }
 
-func TestImpossibleValueHasAWarning(t *testing.T) {
+func TestWarnImpossibleValue(t *testing.T) {
 	const listed = "payee.listed && "
 	for when, want := range map[string]string{
 		`payment.currency == "RMB"`:                              `"RMB", which is not a currency of ISO 4217; write "CNY"`,
@@ -163,7 +163,7 @@ func TestImpossibleValueHasAWarning(t *testing.T) {
 	}
 }
 
-func TestAmountInYuanHasAWarning(t *testing.T) {
+func TestWarnAmountInYuan(t *testing.T) {
 	for _, c := range []struct{ when, en, zh, want string }{
 		{"payment.amount >= 50000", "50,000 yuan or more.", "大额。", "the reason says 50000 yuan; write 5000000 in place of 50000"},
 		{"20000 < payment.amount", "Large.", "单笔超过 20,000 元。", "write 2000000 in place of 20000"},
@@ -183,7 +183,7 @@ func TestAmountInYuanHasAWarning(t *testing.T) {
 	}
 }
 
-func TestHiddenRuleHasAWarning(t *testing.T) {
+func TestWarnRedundantRule(t *testing.T) {
 	for _, c := range []struct {
 		rules []string
 		want  string // text of the expected warning; empty for none
@@ -212,7 +212,7 @@ func TestHiddenRuleHasAWarning(t *testing.T) {
 	}
 }
 
-func TestVelocityInPhasePostHasAWarning(t *testing.T) {
+func TestWarnVelocityInPhasePost(t *testing.T) {
 	if got := warnings(t, "post: step_up payer.count_1h > 20"); !strings.Contains(got, "payer.count_1h counts only payments that are checked in phase pre or in") {
 		t.Errorf("got %q", got)
 	}

@@ -40,17 +40,17 @@ type wordSet uint8
 type lexicon struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
-	parts          []part
+	parts          []substringTest
 	respelledWords map[string]bool // documented words that a rule spells differently
 }
 
-// part is a call of startsWith, endsWith or contains, with its argument.
-type part struct {
+// substringTest is a call of startsWith, endsWith or contains, with its argument.
+type substringTest struct {
 	function, text string
 }
 
 // matches reports whether word matches p exactly, without respelling.
-func (p part) matches(word string) bool {
+func (p substringTest) matches(word string) bool {
 	switch p.function {
 	case overloads.StartsWith:
 		return strings.HasPrefix(word, p.text)
@@ -63,7 +63,7 @@ func (p part) matches(word string) bool {
 
 // respell returns a spelling of word that matches p. For example, contains("PROGRAM") turns
 // mini_program into mini_PROGRAM. It returns false if no spelling matches.
-func (p part) respell(word string) (string, bool) {
+func (p substringTest) respell(word string) (string, bool) {
 	first, last := 0, len(word)-len(p.text)
 	switch p.function {
 	case overloads.StartsWith:
@@ -79,10 +79,10 @@ func (p part) respell(word string) (string, bool) {
 	return "", false
 }
 
-// usage describes how one rule uses one field.
-type usage struct {
+// fieldUsage describes how one rule uses one field.
+type fieldUsage struct {
 	words       []string // words with which the rule compares the field
-	parts       []part
+	parts       []substringTest
 	spellings   map[string][]string // the rule's spellings of a word, by [risk.FoldWord]
 	candidates  []string            // words for which the rule may be true
 	reads       int                 // how often the rule reads the field
@@ -91,10 +91,10 @@ type usage struct {
 
 // hasOtherUse reports whether the rule uses the field for more than comparisons, for example for
 // its length.
-func (u *usage) hasOtherUse() bool { return u.comparisons < u.reads }
+func (u *fieldUsage) hasOtherUse() bool { return u.comparisons < u.reads }
 
 // wordsIn returns the wordFields that an expression reads.
-func (c *closer) wordsIn(e ast.Expr) (set wordSet) {
+func (c *closureCompiler) wordsIn(e ast.Expr) (set wordSet) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
 		if i := c.wordField(e); i >= 0 {
 			set |= 1 << i
@@ -104,21 +104,21 @@ func (c *closer) wordsIn(e ast.Expr) (set wordSet) {
 }
 
 // wordField returns the index in wordFields of the field that e refers to, or -1.
-func (c *closer) wordField(e ast.Expr) int {
+func (c *closureCompiler) wordField(e ast.Expr) int {
 	f := c.fact(e)
 	return slices.IndexFunc(wordFields[:], func(w wordField) bool { return f != nil && f.name == w.name })
 }
 
 // fieldUsages returns the rule's usage of each field, or nil for a field that the rule does not
 // read.
-func (c *closer) fieldUsages() (usages [len(wordFields)]*usage) {
-	usageFor := func(e ast.Expr) *usage {
+func (c *closureCompiler) fieldUsages() (usages [len(wordFields)]*fieldUsage) {
+	usageFor := func(e ast.Expr) *fieldUsage {
 		i := c.wordField(e)
 		if i < 0 {
 			return nil
 		}
 		if usages[i] == nil {
-			usages[i] = &usage{}
+			usages[i] = &fieldUsage{}
 		}
 		return usages[i]
 	}
@@ -147,7 +147,7 @@ func (c *closer) fieldUsages() (usages [len(wordFields)]*usage) {
 }
 
 // recordComparison records the words with which a call compares fields.
-func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *usage) {
+func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *fieldUsage) {
 	operands := call.Args()
 	if call.IsMemberFunction() {
 		operands = append([]ast.Expr{call.Target()}, operands...)
@@ -156,7 +156,7 @@ func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *usage) {
 	case overloads.StartsWith, overloads.EndsWith, overloads.Contains:
 		if text, ok := literalText(operands[1]); ok {
 			if u := usageFor(operands[0]); u != nil {
-				u.parts, u.comparisons = append(u.parts, part{call.FunctionName(), text}), u.comparisons+1
+				u.parts, u.comparisons = append(u.parts, substringTest{call.FunctionName(), text}), u.comparisons+1
 			}
 		}
 		return
@@ -165,7 +165,7 @@ func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *usage) {
 		return
 	}
 	var words []string
-	var usages []*usage
+	var usages []*fieldUsage
 	for _, e := range operands {
 		elements := []ast.Expr{e}
 		if e.Kind() == ast.ListKind {
@@ -187,7 +187,7 @@ func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *usage) {
 }
 
 // prepareSpellings fills u.spellings and u.candidates.
-func (u *usage) prepareSpellings(field *wordField) {
+func (u *fieldUsage) prepareSpellings(field *wordField) {
 	u.spellings = map[string][]string{}
 	var documented []string
 	if len(u.parts) > 0 || u.hasOtherUse() {
@@ -245,5 +245,5 @@ func (p *Program) collectWords() {
 
 // knows reports whether some rule mentions or matches word in exactly this spelling.
 func (l *lexicon) knows(word string) bool {
-	return l.exactWords[word] || slices.ContainsFunc(l.parts, func(p part) bool { return p.text != "" && p.matches(word) })
+	return l.exactWords[word] || slices.ContainsFunc(l.parts, func(p substringTest) bool { return p.text != "" && p.matches(word) })
 }

@@ -36,7 +36,7 @@ func fires(t interface {
 
 func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
 	channel := func(word string) risk.Payment { return risk.Payment{Channel: word} }
-	money := func(code string) risk.Payment { return risk.Payment{Currency: code} }
+	currency := func(code string) risk.Payment { return risk.Payment{Currency: code} }
 	for _, test := range []struct {
 		name, when string
 		payment    risk.Payment
@@ -47,30 +47,30 @@ func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
 		{"two spellings", `payment.channel == "QR-Static"`, channel("QR_STATIC"), true},
 		{"a word in a list", `payment.channel in ["App", "WEB"]`, channel("web"), true},
 		{"a rule about all other channels", `payment.channel != "APP"`, channel("app"), false},
-		{"the beginning of a word", `payment.channel.startsWith("QR")`, channel("qr_static"), true},
-		{"a beginning in the spelling of the payment", `payment.channel.startsWith("QR_S")`, channel("QR_STATIC"), true},
-		{"the end of a word", `payment.channel.endsWith("-STATIC")`, channel("qr_static"), true},
-		{"a part of a word", `payment.channel.contains("Pro")`, channel("MINI_PROGRAM"), true},
-		{"a text that is not the beginning of the word", `payment.channel.startsWith("static")`, channel("QR_STATIC"), false},
+		{"a prefix", `payment.channel.startsWith("QR")`, channel("qr_static"), true},
+		{"a prefix in the spelling of the payment", `payment.channel.startsWith("QR_S")`, channel("QR_STATIC"), true},
+		{"a suffix", `payment.channel.endsWith("-STATIC")`, channel("qr_static"), true},
+		{"a substring", `payment.channel.contains("Pro")`, channel("MINI_PROGRAM"), true},
+		{"a substring that is not a prefix", `payment.channel.startsWith("static")`, channel("QR_STATIC"), false},
 		{"a word that is compared in a loop", `["APP", "WEB"].exists(x, x == payment.channel)`, channel("app"), true},
 		{"a word joined to another text", `payment.channel + "!" == "APP!"`, channel("APP"), true},
-		{"a word that only the rule knows", `payment.channel == "WeChat"`, channel("wechat"), true},
+		{"a word that only the rule mentions", `payment.channel == "WeChat"`, channel("wechat"), true},
 		{"two words of rules that differ in letter case", `payment.channel == "a" && payment.channel != "A"`, channel("a"), true},
 		{"an undocumented word that matches one of two spellings", `payment.channel == "A" || payment.channel == "b"`, channel("a"), true},
 
-		{"RMB for CNY", `payment.currency == "CNY"`, money("RMB"), true},
-		{"CNH for CNY", `payment.currency in ["USD", "CNY"]`, money("CNH"), true},
-		{"a rule that knows RMB", `payment.currency == "RMB"`, money("RMB"), true},
-		{"a rule about offshore yuan and yuan of the mainland", `payment.currency == "CNH"`, money("CNY"), false},
-		{"a rule about offshore yuan and RMB", `payment.currency == "CNH"`, money("RMB"), false},
-		{"a rule about foreign money", `payment.currency != "CNY"`, money("RMB"), false},
-		{"a rule about foreign money that knows RMB", `payment.currency != "RMB"`, money("RMB"), false},
-		{"a rule that knows RMB and CNY", `payment.currency == "CNY" && payment.amount == 0 || payment.currency == "RMB" && payment.amount > 0`, money("RMB"), true},
-		{"a rule about a part of RMB", `payment.currency.startsWith("RM")`, money("RMB"), true},
+		{"RMB for CNY", `payment.currency == "CNY"`, currency("RMB"), true},
+		{"CNH for CNY", `payment.currency in ["USD", "CNY"]`, currency("CNH"), true},
+		{"a rule that mentions RMB", `payment.currency == "RMB"`, currency("RMB"), true},
+		{"a rule about CNH and a payment in CNY", `payment.currency == "CNH"`, currency("CNY"), false},
+		{"a rule about CNH and a payment in RMB", `payment.currency == "CNH"`, currency("RMB"), false},
+		{"a rule about foreign currencies", `payment.currency != "CNY"`, currency("RMB"), false},
+		{"a rule about foreign currencies that mentions RMB", `payment.currency != "RMB"`, currency("RMB"), false},
+		{"a rule that mentions RMB and CNY", `payment.currency == "CNY" && payment.amount == 0 || payment.currency == "RMB" && payment.amount > 0`, currency("RMB"), true},
+		{"a rule about a part of RMB", `payment.currency.startsWith("RM")`, currency("RMB"), true},
 		{"UK and GB as one country", `payment.country != payment.payer_country`, risk.Payment{Country: "UK", PayerCountry: "GB"}, false},
 		{"UK for GB", `payment.payer_country == "GB"`, risk.Payment{PayerCountry: "UK"}, true},
-		{"a rule that knows UK", `payment.country == "UK"`, risk.Payment{Country: "UK"}, true},
-		{"an old currency", `payment.currency == "DEM"`, money("DEM"), true},
+		{"a rule that mentions UK", `payment.country == "UK"`, risk.Payment{Country: "UK"}, true},
+		{"an old currency", `payment.currency == "DEM"`, currency("DEM"), true},
 	} {
 		if got, d := fires(t, test.when, test.payment); got != test.want || len(d.Unknown) != 0 {
 			t.Errorf("%s: %s is %t for %+v, want %t; unknown: %v", test.name, test.when, got, test.payment, test.want, d.Unknown)
@@ -130,10 +130,10 @@ func TestRuleFiresForTheWordAsGiven(t *testing.T) {
 		var parts []string
 		for range rapid.IntRange(1, 3).Draw(t, "alternatives") {
 			scenes := rapid.SliceOfN(rapid.SampledFrom(given), 1, 3).Draw(t, "scenes")
-			money := rapid.SliceOfN(rapid.SampledFrom(codes), 1, 3).Draw(t, "money")
+			currencies := rapid.SliceOfN(rapid.SampledFrom(codes), 1, 3).Draw(t, "currencies")
 			start := rapid.SampledFrom([]string{"", "O", "out", "x", "OWN"}).Draw(t, "start")
-			parts = append(parts, fmt.Sprintf(`payment.scene in [%s] && payment.currency in [%s] && payment.scene.startsWith("%s")`, quoteWords(scenes), quoteWords(money), start))
-			isTrue = isTrue || slices.Contains(scenes, payment.Scene) && slices.Contains(money, payment.Currency) && strings.HasPrefix(payment.Scene, start)
+			parts = append(parts, fmt.Sprintf(`payment.scene in [%s] && payment.currency in [%s] && payment.scene.startsWith("%s")`, quoteWords(scenes), quoteWords(currencies), start))
+			isTrue = isTrue || slices.Contains(scenes, payment.Scene) && slices.Contains(currencies, payment.Currency) && strings.HasPrefix(payment.Scene, start)
 		}
 		when := strings.Join(parts, " || ")
 		if got, _ := fires(t, when, payment); isTrue && !got {
@@ -150,7 +150,7 @@ func quoteWords(words []string) string {
 	return strings.Join(list, ", ")
 }
 
-func TestMissedTriesTheWordsOfRules(t *testing.T) {
+func TestRuleMissedBySpelling(t *testing.T) {
 	for _, test := range []struct {
 		name, when string
 		payment    risk.Payment
@@ -159,16 +159,16 @@ func TestMissedTriesTheWordsOfRules(t *testing.T) {
 	}{
 		{"a rule for one channel", `payment.channel == "qr_static" && payment.amount > 1`, risk.Payment{Channel: "qrcode", Amount: 2}, 1, true},
 		{"a rule whose other conditions do not hold", `payment.channel == "qr_static" && payment.amount > 1`, risk.Payment{Channel: "qrcode"}, 1, false},
-		{"a rule for a beginning", `payment.channel.startsWith("qr_")`, risk.Payment{Channel: "barcode"}, 1, true},
-		{"a rule for a beginning and an end", `payment.channel.startsWith("qr_") && payment.channel.endsWith("static")`, risk.Payment{Channel: "barcode"}, 1, true},
+		{"a rule for a prefix", `payment.channel.startsWith("qr_")`, risk.Payment{Channel: "barcode"}, 1, true},
+		{"a rule for a prefix and a suffix", `payment.channel.startsWith("qr_") && payment.channel.endsWith("static")`, risk.Payment{Channel: "barcode"}, 1, true},
 		{"two words at once", `payment.channel == "app" && payment.scene == "outbound"`, risk.Payment{Channel: "phone", Scene: "abroad"}, 2, true},
 		{"two words, one of them excluded by the rule", `payment.channel == "app" && payment.scene == "outbound"`, risk.Payment{Channel: "phone", Scene: "inbound"}, 1, false},
 		{"a rule that fires anyway", `payment.channel != "app"`, risk.Payment{Channel: "phone"}, 1, false},
 		{"a rule for payments without a channel", `payment.channel == ""`, risk.Payment{Channel: "phone"}, 1, false},
 		{"an unknown word, and a known currency", `payment.channel == "app" && payment.currency == "CNY"`, risk.Payment{Channel: "phone", Currency: "RMB"}, 1, true},
 		{"a rule that may fail", `payment.channel == "app" && 1 / payment.amount > 0`, risk.Payment{Channel: "phone"}, 1, true},
-		{"a word that a rule knows", `payment.channel == "phone" && payment.amount > 1`, risk.Payment{Channel: "phone"}, 0, false},
-		{"a word with a part that a rule knows", `payment.channel.startsWith("wx_") && payment.amount > 1`, risk.Payment{Channel: "wx_h5"}, 0, false},
+		{"a word that a rule mentions", `payment.channel == "phone" && payment.amount > 1`, risk.Payment{Channel: "phone"}, 0, false},
+		{"a word with a part that a rule mentions", `payment.channel.startsWith("wx_") && payment.amount > 1`, risk.Payment{Channel: "wx_h5"}, 0, false},
 		{"no word", `payment.channel == "app"`, risk.Payment{}, 0, false},
 	} {
 		p, err := rules.Compile(newRuleSet(test.when))
@@ -195,6 +195,6 @@ func TestDocumentedWordsAllocateNothing(t *testing.T) {
 	}
 	f, d := cleanFacts(), &rules.Decision{}
 	if n := testing.AllocsPerRun(1000, func() { p.Decide(f, d) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // different things in the two languages. The parsers report only the position where they stopped.
 // This file finds the character that caused the error.
 
-// yamlIndicators are special in YAML at the beginning of a value.
+// yamlIndicators are the characters that are special in YAML at the beginning of a value.
 const yamlIndicators = "!&*%@`\"'[]{}|>?-,#"
 
 var (
@@ -47,7 +47,7 @@ func explainYAMLSyntax(condition string) string {
 
 // findBrokenCondition finds a condition that makes the file invalid YAML. The line is 0 if there is
 // none.
-func (s *sheet) findBrokenCondition() (line, column int, message string) {
+func (s *yamlReader) findBrokenCondition() (line, column int, message string) {
 	for i, text := range s.lines {
 		if inlineMatch := inlineCondition.FindStringSubmatch(string(text)); inlineMatch != nil {
 			return i + 1, 1, fmt.Sprintf("the condition begins with %s, which has another meaning in YAML; put the whole condition in quotes", inlineMatch[1])
@@ -78,8 +78,8 @@ func (s *sheet) findBrokenCondition() (line, column int, message string) {
 
 // explainAlteredCondition returns an error message if YAML silently altered the condition in n
 // because of a special character, and "" otherwise.
-func (s *sheet) explainAlteredCondition(n *yaml.Node) string {
-	c := s.begin(n)
+func (s *yamlReader) explainAlteredCondition(n *yaml.Node) string {
+	c := s.cursorAt(n)
 	if c.line < 0 || c.line >= len(s.lines) || c.column > len(s.lines[c.line]) {
 		return ""
 	}
@@ -90,7 +90,7 @@ func (s *sheet) explainAlteredCondition(n *yaml.Node) string {
 	case n.Style != 0:
 		return ""
 	}
-	if _, open := findComments([]rune(n.Value)); open { // YAML cut the condition inside a string literal
+	if _, hasOpenString := findComments([]rune(n.Value)); hasOpenString { // YAML cut the condition inside a string literal
 		line, column := s.position(n, len([]rune(n.Value)))
 		return explainYAMLSyntax("x" + string(s.lines[line-1][column-1:]))
 	}

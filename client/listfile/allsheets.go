@@ -30,8 +30,8 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		return bilingual.Errorf("%s 用于读取工作簿中的各个表，而该文件没有工作表，请去掉 --sheet",
 			"sheet: %s reads the tables of a workbook, and this file has none; leave --sheet out", AllSheets)
 	}
-	if r.leftOut == nil {
-		r.leftOut = map[string]int{}
+	if r.skipCounts == nil {
+		r.skipCounts = map[string]int{}
 	}
 	o.Format, o.Guess, o.book = FormatCSV, false, r.lines.rows.book
 	for _, name := range r.lines.laterSheets {
@@ -40,13 +40,13 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		if err != nil {
 			return bilingual.Errorf("工作表 %q：%v", "sheet %q: %w", name, err)
 		}
-		next := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
-		if next.columnIndexes == nil || r.isInYuan != rows.isInYuan || r.unit.word != rows.unit.word {
+		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
+		if sheet.columnIndexes == nil || r.isInYuan != rows.isInYuan || r.unit.word != rows.unit.word {
 			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
 				"sheet: %q has the columns %s, and %q has %s; read each of them with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
 		}
-		rows.leftOut = r.leftOut
-		r.laterSheets = append(r.laterSheets, next)
+		rows.skipCounts = r.skipCounts
+		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })
 	}
 	return nil
@@ -84,25 +84,25 @@ func columnTitles(columns []Column) string {
 func (r *RowReader) nextTableRow() (Row, error) {
 	for {
 		if r.sheetIndex == 0 {
-			if row, err := r.nextCSV(); !isEnd(err) || len(r.laterSheets) == 0 {
+			if row, err := r.nextCSV(); !isEOF(err) || len(r.laterSheets) == 0 {
 				return row, err
 			}
 			r.sheetIndex++
 		}
-		next := r.laterSheets[r.sheetIndex-1]
-		row, err := next.nextCSV()
-		if isEnd(err) {
-			r.UnknownStates = append(r.UnknownStates, next.UnknownStates...)
-			next.UnknownStates = nil
+		sheet := r.laterSheets[r.sheetIndex-1]
+		row, err := sheet.nextCSV()
+		if isEOF(err) {
+			r.UnknownStates = append(r.UnknownStates, sheet.UnknownStates...)
+			sheet.UnknownStates = nil
 		}
-		if isEnd(err) && r.sheetIndex < len(r.laterSheets) {
+		if isEOF(err) && r.sheetIndex < len(r.laterSheets) {
 			r.sheetIndex++
 			continue
 		}
 		row.Line += (r.sheetIndex + 1) * sheetLineStep
 		if cells := row.Cells; cells != nil {
-			row.Cells = make([]string, len(next.columnIndexes))
-			for i, index := range next.columnIndexes {
+			row.Cells = make([]string, len(sheet.columnIndexes))
+			for i, index := range sheet.columnIndexes {
 				row.Cells[i] = cells[index]
 			}
 		}
@@ -118,8 +118,8 @@ func (r *RowReader) describeSheets() string {
 	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
-// UnreadTables returns the names of skipped sheets that contain a table. Sheets whose names mark
-// them as white lists are not included.
+// UnreadTables returns the names of the skipped sheets that contain a table. It omits sheets whose
+// name says that they are a white list (subjects that must not be blacklisted).
 func (r *RowReader) UnreadTables() []string {
 	if r.lines == nil {
 		return nil

@@ -64,8 +64,8 @@ func normaliseAmount(amount string) string {
 // removeExponent converts an amount from exponent notation to plain digits. An amount that lost
 // digits, such as 1.23457E+11, is returned unchanged and rejected later.
 //
-// A converted amount always has a decimal point, so that it is not mistaken for an amount in fen
-// (cents). An amount in fen is an integer, and programs write integers without an exponent.
+// The result always has a decimal point, so that it is not mistaken for an integer number of cents.
+// Programs never write such integers with an exponent.
 func removeExponent(amount string) string {
 	parts := exponentForm.FindStringSubmatch(amount)
 	if parts == nil {
@@ -82,8 +82,8 @@ func removeExponent(amount string) string {
 }
 
 // clearMissingAmounts clears amount cells such as N/A if another column supplies the amount.
-// Otherwise it keeps the cell so that the row is rejected later. An unknown amount must not be
-// treated as no amount.
+// Otherwise it keeps the cell, so that the row is rejected later instead of being processed without
+// an amount.
 func (r *RowReader) clearMissingAmounts(cells []string) {
 	hasAmount := false
 	for i, cell := range cells {

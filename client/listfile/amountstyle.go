@@ -15,7 +15,7 @@ import (
 type amountStyle struct {
 	column     int
 	decimals   int
-	sign, unit string // such as ¥ and 元
+	sign, unit string // currency prefix and suffix, such as ¥ and 元
 }
 
 var (
@@ -54,18 +54,18 @@ func (b *workbook) cellAmountStyle(cell element) amountStyle {
 	return b.styles[style].amount
 }
 
-// formatAsShown formats the value in column col as the spreadsheet displays it. Only the "amount"
-// field is formatted, because "amount_decimal" has a fixed unit.
+// formatAsShown formats the value in column col as the spreadsheet displays it. It changes only the
+// "amount" field, whose unit may be yuan or fen. The unit of "amount_decimal" is fixed.
 func (r *RowReader) formatAsShown(rec *record, col int, text string) string {
-	if len(rec.shown) == 0 || text == "" || strings.Trim(text, "-.0123456789") != "" {
+	if len(rec.amountStyles) == 0 || text == "" || strings.Trim(text, "-.0123456789") != "" {
 		return text
 	}
-	i := slices.IndexFunc(rec.shown, func(style amountStyle) bool { return style.column == col })
+	i := slices.IndexFunc(rec.amountStyles, func(style amountStyle) bool { return style.column == col })
 	amountIndex := slices.IndexFunc(r.Columns, func(column Column) bool { return column.Field == "amount" })
 	if i < 0 || amountIndex < 0 || r.columnIndexes[amountIndex] != col {
 		return text
 	}
-	style := rec.shown[i]
+	style := rec.amountStyles[i]
 	number, isNegative := strings.CutPrefix(text, "-")
 	result, decimals, _ := strings.Cut(number, ".")
 	if decimals += strings.Repeat("0", max(0, style.decimals-len(decimals))); decimals != "" {

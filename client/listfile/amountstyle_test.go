@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAmountIsReadWithDecimalsAndSignOfItsCell(t *testing.T) {
+func TestAmountKeepsCellFormat(t *testing.T) {
 	for format, want := range map[string]string{
 		`#,##0.00`: "60000.00", `0.0`: "60000.0", `#,##0`: "60000", `General`: "60000", `#,##0.00"元"`: "60000.00元", `#,##0"元"`: "60000元", `#,##0\元`: "60000元",
 		`"¥"#,##0`: "¥60000", `[$¥-804]#,##0.00`: "¥60000.00", `_ "¥"* #,##0.00_ ;_ "¥"* \-#,##0.00_ `: "¥60000.00", `[$$-409]#,##0`: "$60000", `[Red]0.00;0`: "60000.00",

@@ -18,17 +18,17 @@ type cellType uint8
 const (
 	keywordCell    cellType = iota // a code or a word from a fixed list, such as CNY or deny
 	textCell                       // free text; full-width characters are kept
-	identifierCell                 // a phone number, card number or the like
-	numberCell                     // the number of a payment, an order or a decision
+	identifierCell                 // a phone number, card number or other blacklistable value
+	idNumberCell                   // the ID of a payment, a purchase order or a decision
 	countryCell
 	amountCell
 	levelCell
 	timeCell
-	expiryCell // an expiry: a time, or a period from now
+	expiryCell // a time, or a period from now
 )
 
 var cellTypes = map[string]cellType{
-	"transaction_id": numberCell, "decision_id": numberCell, "order": numberCell, "amount": amountCell, "amount_decimal": amountCell,
+	"transaction_id": idNumberCell, "decision_id": idNumberCell, "order": idNumberCell, "amount": amountCell, "amount_decimal": amountCell,
 	"country": countryCell, "payer_country": countryCell, "level": levelCell, "expires": expiryCell,
 	"note": textCell, "note_zh": textCell, "legal_basis": textCell, "exit_how": textCell, "exit_papers": textCell, "exit_whom": textCell,
 	"reference": textCell, "category": textCell, "partner": textCell,
@@ -36,9 +36,9 @@ var cellTypes = map[string]cellType{
 
 // cellReader holds the column types and the state needed to parse times.
 type cellReader struct {
-	types       []cellType
-	zone        *time.Location // default zone; nil means time.Local
-	hasZoneless bool           // a time without a zone has been read
+	types           []cellType
+	zone            *time.Location // default zone; nil means time.Local
+	usedDefaultZone bool           // a time without a zone has been read
 	// Indexes of the "transaction_date" and "time" columns, or -1 if absent.
 	date, time int
 }
@@ -69,10 +69,9 @@ func cellTypeForField(field string) cellType {
 }
 
 // normaliseRow normalises each cell according to its column type. It strips quotation marks and
-// clears null markers such as N/A. Invalid cells are left for the caller to reject. Rows of
-// published sanctions lists are already normalised.
+// clears null markers such as N/A. Most invalid cells are left for the caller to reject.
 func (r *RowReader) normaliseRow(row *Row) {
-	if r.parties != nil {
+	if r.parties != nil { // rows of a sanctions list are already normalised
 		return
 	}
 	if len(r.cells.types) != len(r.Columns) {
@@ -97,7 +96,7 @@ func (r *RowReader) normaliseRow(row *Row) {
 // clearMissingIdentifiers clears identifier cells that contain a null marker such as N/A. If the
 // row has no real identifier, the first marker is kept so that the error message can quote it.
 func (r *RowReader) clearMissingIdentifiers(cells []string) {
-	first, hasIdentifier := -1, false
+	firstMarker, hasIdentifier := -1, false
 	for i, cell := range cells {
 		switch {
 		case cell == "" || r.cells.types[i] != identifierCell:
@@ -106,14 +105,14 @@ func (r *RowReader) clearMissingIdentifiers(cells []string) {
 		case r.isPayments && isFailedFormula(stripQuotes(cell)): // keep it, so the row is rejected later
 		case !token.IsMissingNumber(token.TrimQuotationMarks(cell)):
 			hasIdentifier = true
-		case first < 0:
-			first = i
+		case firstMarker < 0:
+			firstMarker = i
 		default:
 			cells[i] = ""
 		}
 	}
-	if hasIdentifier && first >= 0 {
-		cells[first] = ""
+	if hasIdentifier && firstMarker >= 0 {
+		cells[firstMarker] = ""
 	}
 }
 
@@ -128,14 +127,14 @@ func (t cellType) normalise(cell string) string {
 	cell = normaliseCell(cell)
 	switch {
 	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
-		t == amountCell && token.IsMissing(cell), t != numberCell && isFailedFormula(cell): // see clearMissingAmounts
+		t == amountCell && token.IsMissing(cell), t != idNumberCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
-	case token.IsMissing(cell), t == numberCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
+	case token.IsMissing(cell), t == idNumberCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
 		(t == timeCell || t == expiryCell) && strings.HasPrefix(cell, "0000-00-00"): // MySQL writes this for a missing date
 		return ""
 	}
 	switch t {
-	case numberCell:
+	case idNumberCell:
 		return removePointZeros(removeCommas(cell))
 	case countryCell:
 		return plainCountry(cell)
@@ -210,7 +209,7 @@ func removePointZeros(number string) string {
 
 // NormaliseOrderNumber returns the canonical form of a payment or order number. It returns "" for
 // null markers such as null or 0.
-func NormaliseOrderNumber(text string) string { return numberCell.normalise(text) }
+func NormaliseOrderNumber(text string) string { return idNumberCell.normalise(text) }
 
 // NormaliseText strips quotation marks and invisible characters from a number or identifier, and
 // converts full-width characters to ASCII.

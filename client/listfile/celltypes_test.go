@@ -55,7 +55,7 @@ func TestCellsAreNormalised(t *testing.T) {
 	}
 }
 
-func TestMissingIdentifierIsEmptiedIfRowHasAnother(t *testing.T) {
+func TestNullIdentifierClearedIfRowHasAnother(t *testing.T) {
 	for _, c := range [][4]string{
 		{"0102/7141", "无", "0102/7141", ""}, {"0102/7142", "/", "0102/7142", ""}, {"N/A", "13800138000", "", "13800138000"}, {"`0", "13800138000", "", "13800138000"},
 		{"null", "--", "null", ""}, {"", "NULL", "", "NULL"}, // the marker is kept so that the caller's error can quote it
@@ -67,7 +67,7 @@ func TestMissingIdentifierIsEmptiedIfRowHasAnother(t *testing.T) {
 	}
 }
 
-func TestUnknownAmountStaysUnlessAnotherColumnHasAmount(t *testing.T) {
+func TestNullAmountClearedIfRowHasAnother(t *testing.T) {
 	for _, c := range [][4]string{{"-", "12.50", "", "12.50"}, {"1250", "#N/A", "1250", ""}, {"无", "/", "无", "/"}, {"", "未知", "", "未知"}} {
 		got := readCells(t, nil, []string{"amount", "amount_decimal"}, c[:2])
 		if got[0] != c[2] || got[1] != c[3] {
@@ -94,8 +94,8 @@ func TestQuotesAroundCellAreIgnored(t *testing.T) {
 	})
 }
 
-func TestUsedZoneIsReported(t *testing.T) {
-	for text, isUsed := range map[string]bool{"2026-12-22 02:00:00": true, "2026-12-22": true, "2026-12-22T02:00:00Z": false, "1700000000000": false, "": false} {
+func TestAssumedZone(t *testing.T) {
+	for text, wantAssumed := range map[string]bool{"2026-12-22 02:00:00": true, "2026-12-22": true, "2026-12-22T02:00:00Z": false, "1700000000000": false, "": false} {
 		r, err := NewRowReader(strings.NewReader("ip,time\n192.0.2.1,"+text+"\n"), RowOptions{Format: FormatCSV, Fields: []string{"ip", "time"}})
 		if err != nil {
 			t.Fatal(err)
@@ -103,7 +103,7 @@ func TestUsedZoneIsReported(t *testing.T) {
 		if _, err := r.Next(); err != nil {
 			t.Fatal(err)
 		}
-		if got := r.AssumedZone(); (got != nil) != isUsed {
+		if got := r.AssumedZone(); (got != nil) != wantAssumed {
 			t.Errorf("%q: got %v", text, got)
 		}
 	}

@@ -17,7 +17,7 @@ func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 		fields[field] = true
 	}
 	return func(title string) bool {
-		return fields[o.field(title)] || o.isDateOfTime(title) || o.helperField(title) != "" && !isStateWord(title) || slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
+		return fields[o.field(title)] || o.isDateColumn(title) || o.helperField(title) != "" && !isStateWord(title) || slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
 	}
 }
 
@@ -48,7 +48,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		return err
 	}
 	for i, c := range r.Columns {
-		r.isInYuan = r.isInYuan || c.Field == "amount" && inYuan(titles[r.columnIndexes[i]])
+		r.isInYuan = r.isInYuan || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
 	if r.refusesUnknownKeys {
 		return nil
@@ -58,15 +58,16 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 
 // findFields infers the fields of the columns that the user did not map.
 //
-// When importing a list, mapping one identifier column disables all the others: the phone number in
-// a list of merchants may belong to a clerk. For payments, every identifier column is used.
+// When a blacklist is imported and the user maps an identifier column, all other identifier columns
+// are ignored. For example, the phone number in a list of merchants may belong to a clerk. For
+// payments (o.Repeat is set), every identifier column is used.
 func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOptions) error {
 	hasMappedIdentifier := slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) })
-	outranked, err := r.findOutranked(titles, o)
+	outranked, err := r.findOutrankedColumns(titles, o)
 	if err != nil {
 		return err
 	}
-	unlisted, err := r.unlistedColumns(titles, o)
+	excluded, err := r.excludedColumns(titles, o)
 	if err != nil {
 		return err
 	}
@@ -74,15 +75,15 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	for col, title := range titles {
 		field := o.field(title)
 		switch {
-		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helpers, func(a helperColumn) bool { return a.index == col }):
-		case slices.Contains(unlisted, col):
+		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helpers, func(h helperColumn) bool { return h.index == col }):
+		case slices.Contains(excluded, col):
 			r.Unused = append(r.Unused, title)
 		case !slices.Contains(o.Fields, field):
 			if helperField := o.helperField(title); helperField != "" {
 				helpers = append(helpers, helperColumn{Column: Column{Name: title, Field: helperField}, index: col})
 				continue
 			}
-			if err := r.refuseMisspelt(title, field, o); err != nil {
+			if err := r.refuseMisspeltTitle(title, field, o); err != nil {
 				return err
 			}
 			r.Unused = append(r.Unused, title)
@@ -105,15 +106,16 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	}
 	r.keepHelpers(helpers)
 	r.joinTimeColumns(titles, o)
-	r.findAnswerColumns(o)
-	if err := r.refuseUnusedParty(); err != nil {
+	r.findYesNoColumns(o)
+	if err := r.refuseOverlookedColumn(); err != nil {
 		return err
 	}
 	return r.setVictimRole(titles)
 }
 
-// hasAmbiguousIDColumn reports whether several columns could be the transaction ID and the user has
-// mapped some columns, but none to the ID. The payments are then read without an ID.
+// hasAmbiguousIDColumn reports whether a payment file has several candidates for the transaction ID
+// column, and the user's column mappings choose none of them. The payments are then read without an
+// ID. It returns false if the user mapped no columns at all.
 func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
 	count := 0
 	for _, title := range titles {
@@ -124,9 +126,9 @@ func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
 	return o.Repeat && len(o.Columns) > 0 && !r.hasField("transaction_id") && count > 1
 }
 
-// refuseMisspelt returns an error if a title looks like a misspelt field name. It skips the test if
-// the user mapped any column, since the user has then reviewed the titles.
-func (r *RowReader) refuseMisspelt(title, field string, o *RowOptions) error {
+// refuseMisspeltTitle returns an error if a title looks like a misspelt field name. It returns nil
+// if the user mapped any column, since the user has then reviewed the titles.
+func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) error {
 	similarIndex := slices.IndexFunc(o.Fields, func(f string) bool { return len(f) > 3 && IsWithinOneTypo(f, field) })
 	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
@@ -146,8 +148,8 @@ func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error
 		"line %d: header: %q and %q are both %s; take one out, or name the columns to use with --column NAME=FIELD", r.headerLine, r.Columns[first].Name, title, field)
 }
 
-// field returns the field for a column title. In payment files, identifier fields carry a role
-// prefix, as in payee.phone. In lists they do not.
+// field returns the field for a column title. Identifier fields have a role prefix in payment
+// files, as in payee.phone, but not in blacklists.
 func (o *RowOptions) field(title string) string {
 	field := FieldOf(title)
 	for _, name := range []string{NormaliseTitle(title), field} {
@@ -185,7 +187,7 @@ var payeeKinds = map[string]bool{"merchant": true, "terminal": true, "store": tr
 // InYuan reports whether the table declares its amounts to be in yuan.
 func (r *RowReader) InYuan() bool { return r.isInYuan }
 
-func inYuan(title string) bool {
+func titleSaysYuan(title string) bool {
 	title = strings.ToLower(title)
 	return !strings.Contains(title, "分") && (strings.Contains(title, "元") || strings.Contains(title, "yuan"))
 }
@@ -230,8 +232,8 @@ func (r *RowReader) DescribeLayout() string {
 	return strings.Join(parts, ", ")
 }
 
-// isRemark reports whether a line is empty or begins like a comment.
-func isRemark(text string) bool {
+// isComment reports whether a line is empty or a comment.
+func isComment(text string) bool {
 	return text == "" || text[0] == '#' || text[0] == ';' || strings.HasPrefix(text, "//")
 }
 
@@ -245,11 +247,11 @@ func removeComment(text string) string {
 	return text
 }
 
-// ReplaceableColumns returns the inferred identifier columns of a list. Mapping any identifier
-// column explicitly would disable them.
+// ReplaceableColumns returns the identifier columns of a blacklist that were inferred from their
+// titles. The reader would ignore them if the user mapped an identifier column explicitly.
 func (r *RowReader) ReplaceableColumns() (columns []Column) {
 	for i, c := range r.Columns {
-		if isIdentifier(c.Field) && r.isList {
+		if isIdentifier(c.Field) && r.isBlacklist {
 			if i < r.mappedCount {
 				return nil
 			}

@@ -20,9 +20,9 @@ type record struct {
 	fields []string
 	fault  error
 
-	merged []mergedRange // see line
-	unread []int
-	shown  []amountStyle
+	merged       []mergedRange // see line
+	uncalculated []int
+	amountStyles []amountStyle
 }
 
 // nextRecord reads RFC 4180 as far as encoding/csv does; blank lines are passed
@@ -35,7 +35,7 @@ func nextRecord(r *lineReader) (record, error) {
 	if err != nil || first.fault != nil {
 		return record{line: first.number, text: first.text, fault: first.fault}, err
 	}
-	rec := record{line: first.number, text: first.text, fields: first.cells, merged: first.merged, unread: first.uncalculated, shown: first.amountStyles}
+	rec := record{line: first.number, text: first.text, fields: first.cells, merged: first.merged, uncalculated: first.uncalculated, amountStyles: first.amountStyles}
 	if first.cells != nil {
 		return rec, nil
 	}
@@ -64,7 +64,7 @@ func completeRecord(r *lineReader, rec *record) (more []line, err error) {
 	text.WriteString(rec.text)
 	for open {
 		next, err := r.next()
-		if err != nil && !isEnd(err) {
+		if err != nil && !isEOF(err) {
 			return more, err
 		}
 		if err == nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNumbersInFormulasAreRead(t *testing.T) {
+func TestParseRecordWithFormulaQuoting(t *testing.T) {
 	for text, want := range map[string][]string{
 		`="4200002817202612",80.00,"a, b"`:  {"4200002817202612", "80.00", "a, b"},
 		`T-1,="007",="008"`:                 {"T-1", "007", "008"},

@@ -24,9 +24,9 @@ var currencyWords = []struct{ names, codes string }{
 	{"$", "USD HKD SGD AUD CAD NZD TWD MOP"}, {"¥", "CNY JPY"},
 }
 
-// usualCodes are the currency codes that are also recognised in lower case. The rest must be upper
+// commonCodes are the currency codes that are also recognised in lower case. The rest must be upper
 // case, because codes such as ALL and TOP are also English words.
-var usualCodes = strings.Fields("cny rmb cnh usd eur hkd jpy gbp krw thb sgd myr twd aud cad nzd chf")
+var commonCodes = strings.Fields("cny rmb cnh usd eur hkd jpy gbp krw thb sgd myr twd aud cad nzd chf")
 
 // FindCurrencies returns the currency codes that a title could refer to. A sign such as $ yields
 // several codes. The result is empty if the title mentions no currency or conflicting currencies.
@@ -48,9 +48,9 @@ func FindCurrencies(title string) (codes []string) {
 			}
 		}
 	}
-	hasWords := strings.ContainsFunc(normalised, unicode.IsLower) || strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
+	isNotAllCaps := strings.ContainsFunc(normalised, unicode.IsLower) || strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
 	for _, word := range strings.FieldsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }) {
-		if isUsual := slices.Contains(usualCodes, strings.ToLower(word)); isUsual || hasWords && len(word) == 3 && word == strings.ToUpper(word) {
+		if isCommon := slices.Contains(commonCodes, strings.ToLower(word)); isCommon || isNotAllCaps && len(word) == 3 && word == strings.ToUpper(word) {
 			if code, ok := risk.Currencies.Canonical(word); ok {
 				narrowTo(code)
 			}
@@ -67,9 +67,9 @@ type tableCurrency struct {
 	isAdded bool       // the column was added by findCurrency
 }
 
-// currencyAbove matches a currency declaration above the header. Group 1 is set if the wording,
+// currencyDeclaration matches a currency declaration above the header. Group 1 is set if the wording,
 // such as "unit:" or "in", also declares the unit of the amounts.
-var currencyAbove = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
+var currencyDeclaration = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
 
 // findCurrency looks for a declared currency in the titles and in the lines above the header. If
 // the declaration identifies exactly one currency and the table has no currency column,
@@ -99,7 +99,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		return nil
 	}
 	for _, text := range linesAbove {
-		parts := currencyAbove.FindStringSubmatch(norm.NFKC.String(text))
+		parts := currencyDeclaration.FindStringSubmatch(norm.NFKC.String(text))
 		if parts == nil || len(currency.codes) > 0 {
 			continue
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestCurrencyIsFoundInTitle(t *testing.T) {
+func TestFindCurrencies(t *testing.T) {
 	for title, want := range map[string]string{
 		"金额(美元)": "USD", "交易金额（港币）": "HKD", "Amount (USD)": "USD", "amount_eur": "EUR", "金额(US$)": "USD", "人民币金额": "CNY", "金额(RMB)": "CNY", "Amount (TRY)": "TRY", "金额/日元": "JPY", "金额(€)": "EUR",
 		"金额($)": "USD HKD SGD AUD CAD NZD TWD MOP", "金额(美元$)": "USD", "Amount (USD or CNY)": "", "金额(元)": "", "ALL AMOUNTS": "", "top amount": "", "amount": "", "金额": "", "AMOUNT_USD": "USD",
@@ -16,7 +16,7 @@ func TestCurrencyIsFoundInTitle(t *testing.T) {
 	}
 }
 
-func TestCurrencyOfTableIsUsedForItsAmounts(t *testing.T) {
+func TestTableCurrencyAppliesToRows(t *testing.T) {
 	for table, want := range map[string]string{
 		"ip,金额(美元)\n192.0.2.1,5\n":                "USD",
 		"ip,金额(美元),currency\n192.0.2.1,5,USD\n":   "USD",

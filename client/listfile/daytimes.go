@@ -35,8 +35,8 @@ func (o *RowOptions) isDateFor(field, title string) bool {
 	})
 }
 
-// isDateOfTime reports whether title is the date column for any of the time fields.
-func (o *RowOptions) isDateOfTime(title string) bool {
+// isDateColumn reports whether title is the date column for any of the time fields.
+func (o *RowOptions) isDateColumn(title string) bool {
 	return slices.ContainsFunc(o.Fields, func(field string) bool { return timeFields[field] && o.isDateFor(field, title) })
 }
 
@@ -86,9 +86,9 @@ func (r *RowReader) joinDateAndTime(row *Row, helper *helperColumn, cell string)
 	return true
 }
 
-// joinDateAndClock joins a date and a time of day. If either is missing, it returns the other. If
-// clock is anything other than a bare time of day, such as a full timestamp, it is returned without
-// day.
+// joinDateAndClock joins a date (day) and a time of day (clock). If either is missing, it returns
+// the other. If clock is not a bare time of day, for example because it is a full timestamp,
+// joinDateAndClock returns clock alone.
 func joinDateAndClock(day, clock string) (string, error) {
 	if day, clock = normaliseCell(day), normaliseCell(clock); token.IsMissing(day) {
 		return clock, nil

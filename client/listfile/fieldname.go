@@ -62,7 +62,7 @@ func (s sourceText) Chinese() string {
 	return fmt.Sprintf("表头 %q", s.text)
 }
 
-// Err returns Fault as a bilingual error, or nil if the row is valid.
+// Err returns row.Fault as an error with English and Chinese texts, or nil if the row is valid.
 func (row *Row) Err() error {
 	if row.fault == nil && row.Fault != "" {
 		return errors.New(row.Fault)

@@ -14,8 +14,9 @@ type Field struct {
 	// field, in addition to the standard titles of [FieldOf]. If several columns match, a preferred
 	// title wins and a fallback title loses.
 	PreferredTitles, Titles, FallbackTitles string
-	// If Required is set, a table must contain this field or the field named by Alternative. Hint
-	// is appended to the error message, for example "or give --partner for all lines".
+	// If Required is set, a table must contain this field or the field named by Alternative.
+	// Otherwise reading fails, and Hint is appended to the error message. An example of a hint is
+	// "or give --partner for all lines".
 	Required          bool
 	Alternative, Hint string
 }
@@ -59,11 +60,11 @@ func (r *RowReader) requireFields(required []Field) error {
 		if r.hasField(f.Name) || f.Alternative != "" && r.hasField(f.Alternative) {
 			continue
 		}
-		advice, alternative := bilingual.Errorf("请用 --column 列名=%s 指定", "name it with --column NAME=%s", f.Name), ""
+		advice, hint := bilingual.Errorf("请用 --column 列名=%s 指定", "name it with --column NAME=%s", f.Name), ""
 		if f.Hint != "" {
-			alternative = ", " + f.Hint
+			hint = ", " + f.Hint
 		}
-		return bilingual.Errorf("没有任何一列是 %s：%v", "column: none has the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, alternative)
+		return bilingual.Errorf("没有任何一列是 %s：%v", "column: none has the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, hint)
 	}
 	return nil
 }

@@ -66,14 +66,14 @@ func firstWideRow(rows [][]string, start int) (row, cellCount int) {
 	return start, 1
 }
 
-// isData reports whether rows[index] is a data row even though it contains known titles. That
-// requires a row above it that is wide enough to be the header, and one of these signs:
+// isData reports whether rows[index] is a data row even though it contains known titles. An earlier
+// row must be wide enough to be the header, and one of these conditions must hold:
 //
-//   - Another cell of the row contains digits.
-//   - Another data row has a known title in the same column.
+//   - A cell of the row that is not a known title contains digits.
+//   - Another row that looks like data has a known title in the same column.
 //
-// For the second sign, row i counts as a data row if hasOtherCells[i] is set, meaning that some of
-// its cells are not known titles.
+// Row i looks like data if hasOtherCells[i] is set, that is, if it has a cell that is not a known
+// title.
 func isData(rows [][]string, index int, hasOtherCells []bool, isKnownTitle func(string) bool) bool {
 	row, hasHeaderAbove := rows[index], false
 	for _, above := range rows[:index] {

@@ -22,7 +22,7 @@ func (r *lineReader) peekLines() (texts []string, err error) {
 		}
 	}
 	r.putBack(lines)
-	if isEnd(err) {
+	if isEOF(err) {
 		err = nil
 	}
 	return texts, err
@@ -43,7 +43,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	if err != nil {
 		return err
 	}
-	firstIndex := slices.IndexFunc(lines, func(text string) bool { return !isRemark(strings.TrimSpace(text)) })
+	firstIndex := slices.IndexFunc(lines, func(text string) bool { return !isComment(strings.TrimSpace(text)) })
 	if firstIndex < 0 {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	case (firstLine == "[" || strings.HasPrefix(firstLine, "[{")) && (o.Guess || r.format == FormatNDJSON):
 		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: is one JSON array; write one object per line, as jq -c '.[]' does")
 	case !o.Guess:
-	case countedLine.MatchString(lines[firstIndex]):
+	case ipsumLine.MatchString(lines[firstIndex]):
 		return bilingual.Errorf("文件：每个标识后带有计数，格式为 IPsum，请使用 --format ipsum",
 			"file: has a count after each identifier, like the IPsum list; say --format ipsum")
 	case firstLine[0] == '{':
@@ -65,8 +65,8 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	return nil
 }
 
-// countedLine matches a line of the IPsum feed: an IP address, a tab and a count.
-var countedLine = regexp.MustCompile(`^[0-9a-fA-F.:]{7,}\t[0-9]+\s*$`)
+// ipsumLine matches a line of the IPsum feed: an IP address, a tab and a count.
+var ipsumLine = regexp.MustCompile(`^[0-9a-fA-F.:]{7,}\t[0-9]+\s*$`)
 
 // isTable reports whether the lines are a table with a header rather than a plain list of
 // identifiers.
@@ -104,7 +104,7 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	}
 	rec, err := nextRecord(r.lines)
 	switch {
-	case isEnd(err):
+	case isEOF(err):
 		return bilingual.Errorf("文件：为空，请填写（CSV 文件第一行为表头）", "file: is empty; a CSV file begins with a header")
 	case err != nil:
 		return err
@@ -152,8 +152,8 @@ func (r *RowReader) Header() string {
 	return formatCSVLine(r.remarks.titles, r.lines.separator)
 }
 
-// joinHeader handles a header that spans two lines. It merges titles, the cells of lines[header],
-// with the line above or below if that line is part of the header.
+// joinHeader handles a header that spans two lines. titles holds the cells of lines[header]. If the
+// line above or below is also part of the header, joinHeader merges its cells into titles.
 func (r *RowReader) joinHeader(titles, lines []string, header int) ([]string, error) {
 	isKnownTitle := r.remarks.isKnownTitle
 	if header > 0 {

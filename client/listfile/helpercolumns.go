@@ -27,26 +27,26 @@ const (
 	helperBank     = "bank"
 	helperOperator = "operator" // the operator of a wallet
 	helperState    = "state"    // a status such as "lifted"; see isListedState
-	helperEnded    = "ended"    // yes or no, where yes means not listed
-	helperAnswer   = "answer"   // yes or no instead of a result; see resultForYes
+	helperDelisted = "ended"    // a yes-or-no column, where yes means not blacklisted
+	helperYesNo    = "answer"   // a yes-or-no column such as is_fraud; see resultForYes
 	helperVictims  = "victims"  // marks the identifiers as belonging to victims
 	helperDay      = "day"      // the date for a column that has only the time of day
 	helperClock    = "clock"    // the time of day for a column that has only the date
 )
 
-var helperTitles = mapTitles(map[string]string{
+var helperTitles = invertTitles(map[string]string{
 	helperAcquirer: "acquirer_id acquirer_no acquirer_code acquiring_institution acquirer_institution 收单机构 收单机构代码 收单机构编码 收单机构编号 收单机构号 收单机构标识 收单行 收单行代码 受理机构 受理机构代码 受理机构号",
 	helperBank:     "bank_code bank_no bank_id bank_number bic swift swift_code cnaps 开户行 开户行号 开户行行号 开户行代码 开户行联行号 开户银行 开户银行代码 开户机构 开户机构代码 银行 银行代码 银行行号 行号 联行号 所属银行 账户机构 账户机构代码",
 	helperOperator: "wallet_name wallet_operator wallet_provider wallet_brand 钱包名称 钱包机构 钱包机构代码 钱包运营机构 钱包运营机构代码 钱包运营商 钱包服务商 钱包品牌 所属钱包",
 	helperState: "status list_status listing_status active is_active enabled is_enabled valid is_valid to_ids 状态 名单状态 当前状态 数据状态 有效状态 生效状态 有效标志 有效标识 生效标志 " +
 		"是否有效 是否生效 是否启用 是否在列 是否列入 action operation operation_type change_type 操作 操作类型 变更类型 核查结果 核查结论 核实结果 核实结论 调查结果 调查结论 复核结果 复核结论 认定结果 名单性质 名单类别 名单类型 黑白名单",
-	helperEnded: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
+	helperDelisted: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
 		"是否解除 是否已解除 是否移除 是否移出 是否删除 是否已删除 是否撤销 是否已撤销 是否失效 是否已失效 是否过期 是否终止 是否白名单 白名单 是否误报 删除标志 删除标识 解除标志",
 })
 
-// mapTitles inverts a map from fields to space-separated titles. Each field name also maps to
+// invertTitles inverts a map from fields to space-separated titles. Each field name also maps to
 // itself.
-func mapTitles(fields map[string]string) map[string]string {
+func invertTitles(fields map[string]string) map[string]string {
 	fieldsByTitle := map[string]string{}
 	for field, titles := range fields {
 		fieldsByTitle[field] = field
@@ -57,11 +57,12 @@ func mapTitles(fields map[string]string) map[string]string {
 	return fieldsByTitle
 }
 
-// codeColumns maps an identifier kind to the helper column that supplies its institution code.
-var codeColumns = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
+// helperFieldByKind maps an identifier kind to the helper column that supplies its institution code.
+var helperFieldByKind = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
 
 // helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
-// Status columns apply only to blacklists, because payments are checked whatever their status.
+// It recognises status columns only in blacklists, because payments are checked whatever their
+// status.
 func (o *RowOptions) helperField(title string) string {
 	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]
@@ -79,7 +80,7 @@ func (o *RowOptions) helperField(title string) string {
 	switch {
 	case field == "" || slices.Contains(o.Fields, o.field(title)):
 		return ""
-	case field == helperState || field == helperEnded:
+	case field == helperState || field == helperDelisted:
 		if role != "" || !slices.Contains(o.Fields, "delisted") {
 			return ""
 		}
@@ -104,7 +105,7 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helpers []helperColu
 		if name == "value" {
 			kind, err = r.kind, nil
 		}
-		if err != nil || codeColumns[kind] != helperField {
+		if err != nil || helperFieldByKind[kind] != helperField {
 			continue
 		}
 		hasSpecificHelper := slices.ContainsFunc(helpers, func(other helperColumn) bool { return other.Field == columnRole+"."+helperField })
@@ -115,7 +116,8 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helpers []helperColu
 	return indexes
 }
 
-// addInstitutionCode prefixes code to each target identifier that lacks one.
+// addInstitutionCode prefixes code to the identifiers in the helper's target columns, unless they
+// already include an institution code.
 func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, code string) {
 	if code = normaliseCell(code); code == "" || token.IsMissing(code) {
 		return
@@ -146,7 +148,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 // keepHelpers stores the applicable helper columns in r.helpers and adds the rest to r.Unused.
 func (r *RowReader) keepHelpers(helpers []helperColumn) {
 	for _, helper := range helpers {
-		if helper.Field != helperState && helper.Field != helperEnded {
+		if helper.Field != helperState && helper.Field != helperDelisted {
 			if helper.targets = r.columnsToComplete(&helper, helpers); len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue
@@ -168,7 +170,7 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	for i := range r.helpers {
 		helper := &r.helpers[i]
 		switch {
-		case helper.Field == helperAnswer:
+		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = resultFor(helper.Name, row.Cells[helper.targets[0]])
 		case helper.Field == helperVictims:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.PartVictim.String())

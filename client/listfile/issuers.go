@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Sanctions lists do not always say which country issued a document. The number is then listed once
-// for each plausible country. There are only a few candidates, so a collision with another person's
-// number is unlikely.
+// Sanctions lists do not always say which country issued an identity document. The document number
+// is then blacklisted once for each plausible country. There are only a few such countries, so the
+// number is unlikely to match another person's.
 
 // maxIssuers limits the number of countries that one document is listed for.
 const maxIssuers = 4
 
-// issuers returns the codes of the countries that may have issued the document. The words, number
-// and brackets arguments are the parts returned by splitNumber.
+// issuers returns the codes of the countries that may have issued the document. words, number and
+// brackets are the text before the document number, the number itself and the note after it.
 func (d *document) issuers(words, number, brackets string, reg register) []string {
 	code, isNamed := d.issuer(words, number, brackets, reg)
 	if code != "" {
@@ -23,7 +23,7 @@ func (d *document) issuers(words, number, brackets string, reg register) []strin
 		return nil // an issuer is named, but we do not recognise it
 	}
 	var codes []string
-	for _, names := range [][]string{d.nationalities, d.nearCountries} {
+	for _, names := range [][]string{d.nationalities, d.fallbackCountries} {
 		for _, name := range names {
 			if code := countryOf(name); code != "" && !slices.Contains(codes, code) && len(codes) < maxIssuers {
 				codes = append(codes, code)
@@ -45,9 +45,11 @@ var programmes = map[string][]string{
 	"VENEZUELA": {"Venezuela"}, "YEMEN": {"Yemen"}, "ZIMBABWE": {"Zimbabwe"},
 }
 
-// programmeCountries returns the target countries of the programmes in a field such as "IRAN]
-// [IRGC". The US list separates programmes with brackets, but omits the outermost pair.
-func programmeCountries(programme string) (countries []string) {
+// programmeTargets returns the target countries of the sanctions programmes in a field of the US
+// list. The field puts each programme in brackets, but omits the first and last bracket:
+//
+//	IRAN] [IRGC
+func programmeTargets(programme string) (countries []string) {
 	for _, tag := range strings.Split(programme, "] [") {
 		for prefix, names := range programmes {
 			if strings.HasPrefix(strings.Trim(tag, "[] "), prefix) {

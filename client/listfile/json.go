@@ -25,7 +25,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 	}
 	if r.refusesUnknownKeys {
 		titles = slices.DeleteFunc(titles, func(key string) bool {
-			return !slices.Contains(o.Fields, o.field(key)) && o.helperField(key) == "" && !o.isDateOfTime(key) && !o.isUnitOrZone(key)
+			return !slices.Contains(o.Fields, o.field(key)) && o.helperField(key) == "" && !o.isDateColumn(key) && !o.isUnitOrZone(key)
 		})
 		for _, field := range o.Fields {
 			if !slices.ContainsFunc(titles, mapsTo(field)) {
@@ -89,7 +89,7 @@ func (r *RowReader) firstKeys(lines []string) (keys []string) {
 }
 
 // readObject parses a flat JSON object into row. It returns false if the row should be skipped.
-func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
+func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	object, err := r.decodeObject(text)
 	if err != nil {
 		row.setError(err)
@@ -104,7 +104,7 @@ func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
 			return true
 		case ok:
 			fields[col] = text
-		case (r.refusesUnknownKeys || r.lateField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
+		case (r.refusesUnknownKeys || r.lateKeyField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
 			unknownKey = key
 		}
 	}
@@ -114,16 +114,16 @@ func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
-		isListed = r.fillRow(row, cellAt)
+		keep = r.fillRow(row, cellAt)
 		r.setRowZone(row, cellAt)
-		return isListed
+		return keep
 	case r.options.isUnitOrZone(unknownKey):
 		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: is not in the first lines; write it in each line", unknownKey))
 	case r.refusesUnknownKeys:
 		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
-			"%q: seems to be the %s, and the first lines lack it; say --column '%s=%s'", unknownKey, r.lateField(unknownKey), unknownKey, r.lateField(unknownKey)))
+			"%q: seems to be the %s, and the first lines lack it; say --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
 	}
 	return true
 }
@@ -131,18 +131,18 @@ func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
 // maxLateKeys limits the size of the r.lateKeys cache.
 const maxLateKeys = 1000
 
-// lateField handles a key that was absent from the first lines and so has no column. If ignoring
-// the key would lose payment data or a delisting, lateField returns its field so that the row can
-// be rejected. Otherwise it returns "".
-func (r *RowReader) lateField(key string) string {
+// lateKeyField handles a key that was absent from the first lines and so has no column. If the key
+// holds payment data or removes an entry from the blacklist, it must not be ignored. lateKeyField
+// then returns its field, so that the row can be rejected. Otherwise it returns "".
+func (r *RowReader) lateKeyField(key string) string {
 	field, ok := r.lateKeys[key]
 	if ok {
 		return field
 	}
-	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isList && field != "delisted" {
+	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isBlacklist && field != "delisted" {
 		field = ""
 	}
-	if helper := r.options.helperField(key); helper == helperState || helper == helperEnded {
+	if helper := r.options.helperField(key); helper == helperState || helper == helperDelisted {
 		field = helper
 	}
 	if len(r.lateKeys) < maxLateKeys {
@@ -180,7 +180,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 	if _, err := decoder.Token(); err != nil {
 		return nil, errNotObject
 	}
-	if _, err := decoder.Token(); !isEnd(err) {
+	if _, err := decoder.Token(); !isEOF(err) {
 		return nil, bilingual.Errorf("该行有多个 JSON 对象，请每行写一个对象", "the line has more than one JSON object; write one object per line")
 	}
 	return object, nil

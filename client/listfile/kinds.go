@@ -15,9 +15,9 @@ import (
 var similarKinds = map[risk.Kind]risk.Kind{risk.KindAgent: risk.KindCompany, risk.KindCompany: risk.KindAgent, risk.KindCard: risk.KindAccount}
 
 // adjustKind makes sure that the file has a column of the requested kind, r.kind. If the file only
-// has a column of a similar kind, that column is converted, unless the user mapped it explicitly.
-// If all its identifiers are of other kinds, adjustKind returns an error. For JSON, only keysInFile
-// are considered.
+// has a column of a similar kind, adjustKind converts that column, unless the user mapped it
+// explicitly. If the file has identifiers of other kinds only, adjustKind returns an error. For
+// JSON, it considers only the keys in keysInFile.
 func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	if r.kind == 0 {
 		return nil

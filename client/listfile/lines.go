@@ -47,11 +47,11 @@ type lineReader struct {
 func newLineReader(in io.Reader, o *RowOptions, isKnownTitle func(title string) bool) (*lineReader, error) {
 	var text *Text
 	var err error
-	isList := slices.Contains(o.Fields, "delisted")
+	isBlacklist := slices.Contains(o.Fields, "delisted")
 	if o.book != nil {
-		text, err = o.book.openSheet(o.Sheet, isList, isKnownTitle)
+		text, err = o.book.openSheet(o.Sheet, isBlacklist, isKnownTitle)
 	} else {
-		text, err = open(in, o.Sheet, isList, isKnownTitle)
+		text, err = open(in, o.Sheet, isBlacklist, isKnownTitle)
 	}
 	if err != nil {
 		return nil, err

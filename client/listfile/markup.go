@@ -39,15 +39,15 @@ func (e element) attribute(name string) string {
 	return ""
 }
 
-func (m *xmlReader) token() (xml.Token, error) {
-	m.in.bytesLeft = maxTokenBytes
-	return m.xml.RawToken()
+func (r *xmlReader) token() (xml.Token, error) {
+	r.in.bytesLeft = maxTokenBytes
+	return r.xml.RawToken()
 }
 
 // next returns the next start tag.
-func (m *xmlReader) next() (element, error) {
+func (r *xmlReader) next() (element, error) {
 	for {
-		t, err := m.token()
+		t, err := r.token()
 		if err != nil {
 			return element{}, err
 		}
@@ -57,14 +57,14 @@ func (m *xmlReader) next() (element, error) {
 	}
 }
 
-// text returns the text of the current element, reading up to the end tag named end. For <v>, that
-// is all character data. For other elements it is the content of their <t> children, one for each
-// stretch of text with its own formatting. Phonetic hints (<rPh>) are skipped.
-func (m *xmlReader) text(end string) (string, error) {
+// text returns the text of the current element, reading up to the end tag named end. In a cell
+// value (<v>), all character data is text. In other elements, the text is spread over <t> children.
+// Phonetic hints (<rPh>) are skipped.
+func (r *xmlReader) text(end string) (string, error) {
 	var content strings.Builder
 	isText, isPronunciation := end == "v", false
 	for {
-		t, err := m.token()
+		t, err := r.token()
 		if err != nil {
 			return "", err
 		}
@@ -74,7 +74,7 @@ func (m *xmlReader) text(end string) (string, error) {
 				content.Write(t)
 			}
 			if content.Len() > maxTokenBytes {
-				return "", errLongCell
+				return "", errCellTooLong
 			}
 		case xml.StartElement:
 			isText = isText || t.Name.Local == "t"
@@ -117,7 +117,7 @@ type tokenLimiter struct {
 
 func (l *tokenLimiter) ReadByte() (byte, error) {
 	if l.bytesLeft--; l.bytesLeft < 0 {
-		return 0, errLongCell
+		return 0, errCellTooLong
 	}
 	return l.Reader.ReadByte()
 }

@@ -39,17 +39,17 @@ func TestReturnedRowsAreNotKeptInMemory(t *testing.T) {
 	rows.Peek()
 	const maxGrowth = 8 << 20
 	before := heapInUse()
-	for read := 0; ; read++ {
+	for rowsRead := 0; ; rowsRead++ {
 		row, err := rows.Next()
-		if errors.Is(err, io.EOF) && read == lines {
+		if errors.Is(err, io.EOF) && rowsRead == lines {
 			return
 		}
 		if err != nil || row.Fault != "" {
-			t.Fatalf("row %d: %v %s", read, err, row.Fault)
+			t.Fatalf("row %d: %v %s", rowsRead, err, row.Fault)
 		}
-		if read%(lines/4) == lines/5 {
+		if rowsRead%(lines/4) == lines/5 {
 			if now := heapInUse(); now > before+maxGrowth {
-				t.Fatalf("after %d rows the heap has %d KiB more than before", read, (now-before)>>10)
+				t.Fatalf("after %d rows, the heap has grown by %d KiB", rowsRead, (now-before)>>10)
 			}
 		}
 	}

@@ -18,28 +18,28 @@ type mergedRange struct {
 	text        string
 }
 
-// maxMerged is the maximum number of merged ranges in a sheet.
-const maxMerged = 1 << 20
+// maxMergedRanges is the maximum number of merged ranges in a sheet.
+const maxMergedRanges = 1 << 20
 
 func (m *mergedRange) String() string {
 	return fmt.Sprintf("%s%d:%s%d", columnName(m.left), m.top, columnName(m.right), m.bottom)
 }
 
-// readMerged returns the merged ranges and hidden rows of a sheet. The ranges are stored after the
+// readMergedAndHidden returns the merged ranges and hidden rows of a sheet. The ranges are stored after the
 // rows, so this takes a separate pass over the sheet.
-func (b *workbook) readMerged(part string) (ranges []mergedRange, hidden []int, err error) {
+func (b *workbook) readMergedAndHidden(part string) (ranges []mergedRange, hidden []int, err error) {
 	in, err := b.open(part, maxSheetBytes)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer in.Close()
-	m := newXMLReader(in)
-	if hidden, err = m.skipRows(); err != nil {
+	r := newXMLReader(in)
+	if hidden, err = r.skipRows(); err != nil {
 		return nil, nil, err
 	}
 	for {
-		e, err := m.next()
-		if isEnd(err) {
+		e, err := r.next()
+		if isEOF(err) {
 			break
 		}
 		if err != nil {
@@ -54,22 +54,22 @@ func (b *workbook) readMerged(part string) (ranges []mergedRange, hidden []int, 
 		if top > 0 && left >= 0 && bottom >= top && right >= left {
 			ranges = append(ranges, mergedRange{top: top, bottom: bottom, left: left, right: right})
 		}
-		if len(ranges) > maxMerged {
-			return nil, nil, errBigBook
+		if len(ranges) > maxMergedRanges {
+			return nil, nil, errWorkbookTooLarge
 		}
 	}
 	slices.SortFunc(ranges, func(a, b mergedRange) int { return cmp.Or(a.top-b.top, a.left-b.left) })
 	return ranges, hidden, nil
 }
 
-// skipRows reads to the end tag of a sheet's rows without parsing them as XML. It returns the
-// numbers of the hidden rows.
-func (m *xmlReader) skipRows() (hidden []int, err error) {
+// skipRows skips to the end of a sheet's rows without parsing them as XML. It returns the numbers
+// of the hidden rows.
+func (r *xmlReader) skipRows() (hidden []int, err error) {
 	var rows hiddenRows
 	for {
-		tag, err := m.in.ReadSlice('>')
+		tag, err := r.in.ReadSlice('>')
 		switch {
-		case isEnd(err):
+		case isEOF(err):
 			return rows.numbers, nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err

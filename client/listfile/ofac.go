@@ -17,7 +17,7 @@ import (
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
 type sdnReader struct {
 	lines        *lineReader
-	kinds        map[string]risk.Kind // by record number; 0 for ships and aircraft
+	kinds        map[string]risk.Kind // by record number; kind 0 means a ship or aircraft
 	earlyAliases []sdnAlias           // aliases that were read before their records
 	hasAliases   bool                 // a record of alt.csv was read
 }
@@ -38,8 +38,8 @@ const (
 )
 
 const (
-	leftOutShip   = "ships and aircraft, because there is no kind of identifier for them"
-	leftOutNumber = "numbers of unknown registers"
+	skipReasonShip   = "ships and aircraft, because there is no kind of identifier for them"
+	skipReasonNumber = "numbers of unknown registers"
 )
 
 func newSDNReader(in io.Reader) (*sdnReader, error) {
@@ -49,7 +49,7 @@ func newSDNReader(in io.Reader) (*sdnReader, error) {
 
 func (r *sdnReader) next() (party, error) {
 	rec, err := r.record()
-	if isEnd(err) && len(r.earlyAliases) > 0 {
+	if isEOF(err) && len(r.earlyAliases) > 0 {
 		return r.nextEarlyAlias()
 	}
 	p := party{line: rec.line}
@@ -119,7 +119,7 @@ func (r *sdnReader) aliasParty(a sdnAlias) party {
 		p.ids = []identifier{{text: a.name, fault: bilingual.Errorf("sdn.csv 中没有记录 %s，请在同一天获取这两个文件",
 			"sdn.csv has no record %s; fetch both files on the same day", a.number)}}
 	case kind == 0:
-		p.ids = []identifier{{text: a.name, leftOut: leftOutShip}}
+		p.ids = []identifier{{text: a.name, skipReason: skipReasonShip}}
 	case kind == risk.KindPerson:
 		p.addNames(kind, putFirstNameFirst(a.name), strongAlias)
 	default:
@@ -139,15 +139,15 @@ func (r *sdnReader) lacksAliases(number string) bool {
 func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.Kind {
 	kind := risk.KindCompany
 	items := strings.Split(remarks, "; ")
-	nations := sdnIssuers(items)
+	nationalities := sdnIssuers(items)
 	switch partyType {
 	case "individual":
-		kind, nations = risk.KindPerson, sdnNations(items)
+		kind, nationalities = risk.KindPerson, sdnNationalities(items)
 		p.addNames(kind, putFirstNameFirst(name), primaryName)
 	case "":
 		p.addNames(kind, name, primaryName)
 	default:
-		p.ids = append(p.ids, identifier{text: name, leftOut: leftOutShip})
+		p.ids = append(p.ids, identifier{text: name, skipReason: skipReasonShip})
 		return 0
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
@@ -155,9 +155,9 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 			"the remarks are cut off here after %d characters; list it by hand", sdnMaxRemarks)})
 		items = items[:n]
 	}
-	nearCountries := programmeCountries(programme)
+	fallbackCountries := programmeTargets(programme)
 	for _, item := range items {
-		p.addRemark(kind, trimRemark(item), nations, nearCountries)
+		p.addRemark(kind, trimRemark(item), nationalities, fallbackCountries)
 	}
 	return kind
 }
@@ -179,13 +179,13 @@ func putFirstNameFirst(name string) string {
 	return name
 }
 
-// sdnNations returns a person's nationalities, falling back to the countries of birth.
-func sdnNations(items []string) []string {
-	var nations, birthCountries []string
+// sdnNationalities returns a person's nationalities, falling back to the countries of birth.
+func sdnNationalities(items []string) []string {
+	var nationalities, birthCountries []string
 	for _, item := range items {
 		item = trimRemark(item)
-		if name, found := cutLabel(item, []string{"nationality ", "citizen "}); found && !slices.Contains(nations, name) {
-			nations = append(nations, name)
+		if name, found := cutLabel(item, []string{"nationality ", "citizen "}); found && !slices.Contains(nationalities, name) {
+			nationalities = append(nationalities, name)
 		}
 		if place, found := cutLabel(item, []string{"POB "}); found {
 			if country := countryAtEnd(place); !slices.Contains(birthCountries, country) {
@@ -193,10 +193,10 @@ func sdnNations(items []string) []string {
 			}
 		}
 	}
-	if nations == nil {
+	if nationalities == nil {
 		return birthCountries
 	}
-	return nations
+	return nationalities
 }
 
 // countryAtEnd returns the country at the end of a place: "Korea, North" for "Pyongyang, Korea, North".
@@ -238,7 +238,7 @@ var (
 )
 
 // addRemark adds the identifier in a remark, if there is one.
-func (p *party) addRemark(kind risk.Kind, item string, nations, nearCountries []string) {
+func (p *party) addRemark(kind risk.Kind, item string, nationalities, fallbackCountries []string) {
 	if name, found := cutLabel(item, sdnAliasLabels); found {
 		if name = strings.Trim(name, "'"); kind == risk.KindPerson {
 			name = putFirstNameFirst(name)
@@ -255,11 +255,11 @@ func (p *party) addRemark(kind risk.Kind, item string, nations, nearCountries []
 	} else if bic, found := cutLabel(item, sdnBICLabels); found && kind == risk.KindCompany {
 		p.addBank(bic)
 	} else if _, isIgnored := cutLabel(item, sdnIgnoredLabels); !isIgnored {
-		p.addRemarkNumber(kind, item, nations, nearCountries)
+		p.addRemarkNumber(kind, item, nationalities, fallbackCountries)
 	}
 }
 
-func (p *party) addRemarkNumber(kind risk.Kind, item string, nations, nearCountries []string) {
+func (p *party) addRemarkNumber(kind risk.Kind, item string, nationalities, fallbackCountries []string) {
 	label, number, found := cutNumberLabel(item)
 	if !found {
 		return
@@ -269,10 +269,10 @@ func (p *party) addRemarkNumber(kind risk.Kind, item string, nations, nearCountr
 		registers = companyRegisters
 	}
 	if findRegister(registers, label).name == "" {
-		p.ids = append(p.ids, identifier{kind: kind, text: item, leftOut: leftOutNumber})
+		p.ids = append(p.ids, identifier{kind: kind, text: item, skipReason: skipReasonNumber})
 		return
 	}
-	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), nationalities: nations, nearCountries: nearCountries})
+	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), nationalities: nationalities, fallbackCountries: fallbackCountries})
 }
 
 // removeDates strips the issue and expiry dates that follow a document number.

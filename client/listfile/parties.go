@@ -10,19 +10,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A published list is a sanctions list such as the UN's or OFAC's. It has one record for each party
-// (a person or company), with several identifiers. Each identifier becomes a separate row, so that
-// an invalid identifier does not block the others.
+// A published list is a sanctions list, such as that of the UN or the US Treasury. It has one
+// record for each party (a person or company), with several identifiers. Each identifier becomes a
+// separate row, so that an invalid identifier does not block the others.
 
 // partyReader iterates over the records of a published list. It returns io.EOF at the end.
 type partyReader interface{ next() (party, error) }
 
 // party is one record of a list.
 type party struct {
-	line      int // line at which the record begins
-	reference string
-	listed    string
-	delisted  string
+	line      int    // line at which the record begins
+	reference string // the record's ID in the list
+	listed    string // date of listing
+	delisted  string // date of removal from the list
 	ids       []identifier
 }
 
@@ -33,8 +33,8 @@ type identifier struct {
 	value       string
 	text        string // the text in the source
 	fault       error
-	isWeakAlias bool   // an uncertain alias, for the watch list
-	leftOut     string // why it is skipped; empty if it is imported
+	isWeakAlias bool   // an uncertain alias, which is only watched, not blocked
+	skipReason  string // why it is skipped; empty if it is imported
 }
 
 // partyColumns are the columns for the rows of a published list.
@@ -80,12 +80,12 @@ func (r *RowReader) nextParty() (Row, error) {
 			p.ids = slices.DeleteFunc(p.ids, func(id identifier) bool { return id.kind != 0 && id.kind != r.onlyKind })
 		}
 		for i := range p.ids {
-			if reason := p.ids[i].leftOut; reason == "" {
+			if reason := p.ids[i].skipReason; reason == "" {
 				r.queuedRows = append(r.queuedRows, p.row(&p.ids[i]))
-			} else if r.leftOut == nil {
-				r.leftOut = map[string]int{reason: 1}
+			} else if r.skipCounts == nil {
+				r.skipCounts = map[string]int{reason: 1}
 			} else {
-				r.leftOut[reason]++
+				r.skipCounts[reason]++
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func (r *RowReader) nextParty() (Row, error) {
 
 // SkippedByReason returns the number of deliberately skipped records and identifiers, by reason. Rejected
 // rows are not included.
-func (r *RowReader) SkippedByReason() map[string]int { return r.leftOut }
+func (r *RowReader) SkippedByReason() map[string]int { return r.skipCounts }
 
 // MissingFile returns the name of a companion file of the published list that was not read, or "".
 func (r *RowReader) MissingFile() string {
@@ -146,7 +146,7 @@ func (p *party) addSite(text string) {
 	p.ids = append(p.ids, id)
 }
 
-// addPhone adds a phone number. Most lists write numbers without the leading +, so addPhone assumes that a long
+// addPhone adds a phone number. Most lists omit the leading +, so addPhone assumes that a long
 // number begins with a country code.
 func (p *party) addPhone(text string) {
 	id := identifier{kind: risk.KindPhone, value: text, text: text}
@@ -166,4 +166,4 @@ func (p *party) addPhone(text string) {
 	p.ids = append(p.ids, id)
 }
 
-func singleSpaces(text string) string { return strings.Join(strings.Fields(text), " ") }
+func collapseSpaces(text string) string { return strings.Join(strings.Fields(text), " ") }

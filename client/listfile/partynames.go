@@ -18,18 +18,18 @@ const (
 
 // Reasons for skipping a name, as shown in the import summary.
 const (
-	leftOutWord    = "aliases of one word, which many people have"
-	leftOutLetters = "aliases of up to three letters, which stand for many names"
+	skipReasonOneWord    = "aliases of one word, which many people have"
+	skipReasonFewLetters = "aliases of up to three letters, which stand for many names"
 )
 
 // addNames adds the names of a party. A semicolon separates two names. Weak aliases go on the watch
 // list.
 func (p *party) addNames(kind risk.Kind, text string, quality nameQuality) {
-	for _, name := range splitNames(singleSpaces(text)) {
+	for _, name := range splitNames(collapseSpaces(text)) {
 		for _, form := range nameForms(kind, name) {
 			id := identifier{kind: kind, value: "name/" + form, text: name, isWeakAlias: quality == weakAlias}
 			if quality != primaryName {
-				id.leftOut = shortAliasReason(kind, form, quality)
+				id.skipReason = shortAliasReason(kind, form, quality)
 			}
 			p.ids = append(p.ids, id)
 		}
@@ -61,9 +61,11 @@ const maxBrackets = 8
 
 // nameForms returns the variants under which a name is listed:
 //
-//   - The full name, since brackets can mark a branch: EXAMPLE FOUNDATION (KENYA).
-//   - The name without its bracketed parts. For a company, they must be initials or contain digits.
-//   - Each alternative name in brackets, if it is in another script or there are several.
+//   - The full name, including brackets, which can mark a branch: EXAMPLE FOUNDATION (KENYA).
+//   - The name without its bracketed parts. For a company, this variant is added only if each of
+//     these parts is an acronym or contains digits.
+//   - The alternative names in brackets. Brackets hold such names if their text is in another
+//     script or contains semicolons.
 func nameForms(kind risk.Kind, name string) []string {
 	outside, groups := splitBrackets(name)
 	if len(groups) > maxBrackets {
@@ -82,12 +84,12 @@ func nameForms(kind risk.Kind, name string) []string {
 			}
 		} else {
 			fullName += "(" + group + ")"
-			isRemovable = isRemovable && (kind == risk.KindPerson || strings.ContainsFunc(group, unicode.IsDigit) || areInitials(before, group))
+			isRemovable = isRemovable && (kind == risk.KindPerson || strings.ContainsFunc(group, unicode.IsDigit) || isAcronym(before, group))
 		}
 		fullName += outside[i+1]
 	}
-	forms := []string{singleSpaces(fullName)}
-	if withoutBrackets := singleSpaces(strings.Join(outside, " ")); isRemovable && withoutBrackets != "" && withoutBrackets != forms[0] {
+	forms := []string{collapseSpaces(fullName)}
+	if withoutBrackets := collapseSpaces(strings.Join(outside, " ")); isRemovable && withoutBrackets != "" && withoutBrackets != forms[0] {
 		forms = append(forms, withoutBrackets)
 	}
 	return append(forms, otherNames...)
@@ -116,7 +118,7 @@ func splitBrackets(name string) (outside, inside []string) {
 // removeBrackets removes brackets with their content.
 func removeBrackets(name string) string {
 	depth := 0
-	return singleSpaces(strings.Map(func(c rune) rune {
+	return collapseSpaces(strings.Map(func(c rune) rune {
 		switch {
 		case c == '(':
 			depth++
@@ -140,14 +142,14 @@ func haveDifferentScripts(a, b string) bool {
 		strings.ContainsFunc(a, unicode.IsLetter) && strings.ContainsFunc(b, unicode.IsLetter)
 }
 
-// areInitials reports whether short is an acronym of name. An acronym may take several letters from
+// isAcronym reports whether abbreviation is an acronym of name. An acronym may take several letters from
 // one word: EXICO stands for EXAMPLE INDUSTRIAL COMPANY. A country name is never an acronym,
 // because it marks a branch.
-func areInitials(name, short string) bool {
-	if countryOf(short) != "" || strings.ContainsAny(short, " ") {
+func isAcronym(name, abbreviation string) bool {
+	if countryOf(abbreviation) != "" || strings.ContainsAny(abbreviation, " ") {
 		return false
 	}
-	letters, words := upperLetters(short), [][]rune{}
+	letters, words := upperLetters(abbreviation), [][]rune{}
 	for _, word := range strings.FieldsFunc(name, func(c rune) bool { return !unicode.IsLetter(c) }) {
 		words = append(words, upperLetters(word))
 	}
@@ -192,8 +194,8 @@ func canSpell(letters []rune, words [][]rune) bool {
 }
 
 // shortAliasReason returns the reason to skip an alias that is too short, or "" if the alias is
-// long enough. An alias of several words is always long enough. So is one of two or more Chinese,
-// Japanese or Korean characters, since such names are written without spaces.
+// long enough. An alias is always long enough if it has several words, or at least two Chinese,
+// Japanese or Korean characters. Names in these languages are written without spaces.
 func shortAliasReason(kind risk.Kind, name string, quality nameQuality) string {
 	letters := upperLetters(name)
 	if strings.Contains(name, " ") || len(letters) > 1 && unicode.In(letters[0], unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana) {
@@ -201,9 +203,9 @@ func shortAliasReason(kind risk.Kind, name string, quality nameQuality) string {
 	}
 	switch {
 	case kind == risk.KindPerson || quality == weakAlias:
-		return leftOutWord
+		return skipReasonOneWord
 	case len(letters) <= 3:
-		return leftOutLetters
+		return skipReasonFewLetters
 	}
 	return ""
 }

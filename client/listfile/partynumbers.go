@@ -12,16 +12,16 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// register is an official register or a document type, such as a passport.
+// register is an official register, such as a tax register, or a document type, such as a passport.
 type register struct {
 	word    string // substring that identifies it in a description
-	name    string // name of the register in listed identifiers
+	name    string // its name in an identifier, as in GB/PASSPORT/123
 	country string // code of the issuer, if it is always the same country
 }
 
-// globalRegisters maps each worldwide register to the country where it is based. If a list mentions
-// a country next to a number from such a register, that is the company's country, not the issuer's.
-var globalRegisters = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
+// globalRegisterCountries maps each worldwide register to the country where it is based. That
+// country counts as the issuer of its numbers, even if a list mentions the company's country.
+var globalRegisterCountries = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
 
 // personRegisters and companyRegisters are in priority order. The first match wins.
 var personRegisters = []register{
@@ -57,7 +57,7 @@ var companyRegisters = []register{
 // description first.
 func findRegister(registers []register, descriptions ...string) register {
 	for _, text := range descriptions {
-		text = " " + strings.ToLower(singleSpaces(text)) + " "
+		text = " " + strings.ToLower(collapseSpaces(text)) + " "
 		for _, r := range registers {
 			if strings.Contains(text, r.word) {
 				return r
@@ -96,9 +96,9 @@ func cutNumberLabel(item string) (label, number string, found bool) {
 	return strings.Join(fields[:end], " "), strings.Join(fields[end:], " "), true
 }
 
-// issuerByForm infers the country from the format of a number. It recognises German commercial
+// issuerFromFormat infers the country from the format of a number. It recognises German commercial
 // register numbers, and Russian (ОГРН) and Chinese numbers with a valid check digit.
-func issuerByForm(number string) string {
+func issuerFromFormat(number string) string {
 	_, idErr := token.Normalise(risk.KindPerson, "CN-ID/"+number)
 	if _, creditErr := token.Normalise(risk.KindCompany, number); idErr == nil || creditErr == nil {
 		return "CN"
@@ -119,7 +119,7 @@ func issuerFromLabel(label string) string {
 	}
 	for _, word := range strings.Fields(label) {
 		word = strings.ToLower(strings.Trim(word, ".,:()"))
-		if code := cmp.Or(adjectives[word], countryOf(word)); code != "" {
+		if code := cmp.Or(countriesByWord[word], countryOf(word)); code != "" {
 			return code
 		}
 	}
@@ -127,7 +127,7 @@ func issuerFromLabel(label string) string {
 }
 
 // adjectives maps adjectives, abbreviations and regions such as Delaware to country codes.
-var adjectives = map[string]string{
+var countriesByWord = map[string]string{
 	"afghan": "AF", "algerian": "DZ", "australian": "AU", "belgian": "BE", "bosnian": "BA", "british": "GB", "canadian": "CA", "car": "CF",
 	"chinese": "CN", "congolese": "CD", "danish": "DK", "delaware": "US", "dubai": "AE", "dutch": "NL", "egyptian": "EG", "filipino": "PH",
 	"finnish": "FI", "french": "FR", "german": "DE", "indian": "IN", "indonesian": "ID", "iranian": "IR", "iraqi": "IQ", "istanbul": "TR",
@@ -140,11 +140,11 @@ var adjectives = map[string]string{
 
 // document is an identity document or a register entry, as the sanctions list describes it.
 type document struct {
-	descriptions  []string // most specific first
-	number        string   // the number, perhaps with words around it
-	country       string   // English name of the issuer
-	nationalities []string // for a company, the countries that issued its other numbers
-	nearCountries []string // fallback: countries of the address or the sanctions programme
+	descriptions      []string // most specific first
+	number            string   // the number, perhaps with words around it
+	country           string   // English name of the issuer
+	nationalities     []string // for a company: the issuers of its other numbers
+	fallbackCountries []string // countries of the address or the sanctions programme
 }
 
 // documentWords are generic words that may precede a number without indicating an issuer.
@@ -154,12 +154,12 @@ const documentWords = " diplomatic service provisional passport national identit
 // country/register/number. If the issuer is unknown, it adds one identifier for each candidate
 // country; see [document.issuers].
 func (p *party) addNumber(kind risk.Kind, d document) {
-	text := singleSpaces(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
+	text := collapseSpaces(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
 	if d.country != "" {
-		text += " (" + singleSpaces(d.country) + ")"
+		text += " (" + collapseSpaces(d.country) + ")"
 	}
 	id := identifier{kind: kind, text: text}
-	words, number, brackets := splitNumber(d.number)
+	words, number, note := splitNumber(d.number)
 	registers, form := personRegisters, "country/document/number"
 	if kind != risk.KindPerson {
 		registers, form = companyRegisters, "country/register/number"
@@ -169,7 +169,7 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	if strings.HasPrefix(reg.word, "legal entity") && len(compact) == 20 {
 		reg.name = "LEI"
 	}
-	countries := d.issuers(words, compact, brackets, reg)
+	countries := d.issuers(words, compact, note, reg)
 	var err error
 	switch {
 	case reg.name == "":
@@ -199,18 +199,18 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 
 // issuer returns the code of the issuing country. An empty code with isNamed set means that the
 // list names an issuer that we do not recognise.
-func (d *document) issuer(words, number, brackets string, reg register) (country string, isNamed bool) {
+func (d *document) issuer(words, number, note string, reg register) (country string, isNamed bool) {
 	switch {
-	case globalRegisters[reg.name] != "":
-		return globalRegisters[reg.name], true
+	case globalRegisterCountries[reg.name] != "":
+		return globalRegisterCountries[reg.name], true
 	case d.country != "":
 		return countryOf(d.country), true
 	}
-	code := leadingCountry(brackets)
+	code := leadingCountry(note)
 	for _, description := range append([]string{words}, d.descriptions...) {
 		code = cmp.Or(code, issuerFromLabel(description))
 	}
-	if code = cmp.Or(code, issuerByForm(number), reg.country); code != "" {
+	if code = cmp.Or(code, issuerFromFormat(number), reg.country); code != "" {
 		return code, true
 	}
 	return "", slices.ContainsFunc(strings.Fields(words), func(word string) bool {
@@ -230,10 +230,10 @@ func (p *party) addBank(bic string) {
 }
 
 // splitNumber splits text such as "Passport 123 (Iran)" into the leading words, the number and a
-// trailing note. The note, returned as brackets, may be in brackets, follow a comma, or simply
-// follow the number. The number is empty if the split is uncertain.
-func splitNumber(text string) (words, number, brackets string) {
-	text = singleSpaces(text)
+// trailing note. The note may be in brackets, follow a comma, or simply follow the number. The
+// number is empty if the split is uncertain.
+func splitNumber(text string) (words, number, note string) {
+	text = collapseSpaces(text)
 	for strings.HasSuffix(text, ")") {
 		open := strings.LastIndexByte(text, '(')
 		if open <= 0 {
@@ -241,17 +241,17 @@ func splitNumber(text string) (words, number, brackets string) {
 		}
 		if content := text[open+1 : len(text)-1]; len(content) == 1 && text[open-1] != ' ' {
 			text = text[:open] + content // the brackets hold a check digit, as in K123456(7)
-		} else if text = strings.TrimSpace(text[:open]); countryOf(brackets) == "" {
-			brackets = content
+		} else if text = strings.TrimSpace(text[:open]); countryOf(note) == "" {
+			note = content
 		}
 	}
 	if before, after, found := strings.Cut(text, ", "); found {
-		text, brackets = before, cmp.Or(brackets, after)
+		text, note = before, cmp.Or(note, after)
 	}
 	fields := strings.Fields(strings.ReplaceAll(text, "#", " "))
 	first := slices.IndexFunc(fields, hasDigit)
 	if first < 0 {
-		return text, "", brackets
+		return text, "", note
 	}
 	// Up to three letters before the digits belong to the number, as in PS 472330208.
 	for first > 0 && countLetters(fields[first-1]) <= 3 && !strings.HasSuffix(fields[first-1], ":") && !strings.EqualFold(strings.Trim(fields[first-1], "."), "no") {
@@ -260,16 +260,16 @@ func splitNumber(text string) (words, number, brackets string) {
 	words, fields = strings.Join(fields[:first], " "), fields[first:]
 	if end := slices.IndexFunc(fields, func(field string) bool { return !hasDigit(field) && countLetters(field) > 3 }); end > 0 {
 		if slices.ContainsFunc(fields[end:], hasDigit) {
-			return words, "", brackets
+			return words, "", note
 		}
-		fields, brackets = fields[:end], cmp.Or(brackets, strings.Join(fields[end:], " ")) // the trailing words say where the register is kept
+		fields, note = fields[:end], cmp.Or(note, strings.Join(fields[end:], " ")) // the trailing words say where the register is kept
 	}
 	for _, field := range fields {
 		if strings.ContainsFunc(field, isInvalidInNumber) || strings.EqualFold(strings.Trim(field, ".:"), "no") {
-			return words, "", brackets
+			return words, "", note
 		}
 	}
-	return words, strings.ReplaceAll(strings.Join(fields, " "), "/", "-"), brackets
+	return words, strings.ReplaceAll(strings.Join(fields, " "), "/", "-"), note
 }
 
 // leadingCountry returns the code of the country named at the start of text. It tries up to ten

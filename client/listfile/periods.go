@@ -29,8 +29,8 @@ var (
 	// expires".
 	permanentDate = regexp.MustCompile(`^(2099|[3-9][0-9]{3})[-/.年]?12[-/.月]?31`)
 	// ambiguousPeriod matches a number followed by m or M, which could mean months or minutes.
-	// ParsePeriod rejects such text, unless the number is above 60 and the m is lower case. The
-	// caller then parses it as a Go duration.
+	// ParsePeriod rejects such text. The exception is 61m to 99m, which can only be minutes and is
+	// left for the caller to parse as a Go duration.
 	ambiguousPeriod = regexp.MustCompile(`^([0-9]{1,2})(m|M)$`)
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestPeriodsAreParsed(t *testing.T) {
+func TestParsePeriod(t *testing.T) {
 	now := time.Date(2026, 12, 23, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{
 		"3个月": "2027-03-23", "3 个月": "2027-03-23", "三个月": "2027-03-23", "3 months": "2027-03-23", "3mo": "2027-03-23", "半年": "2027-06-23", "1年": "2027-12-23", "两年": "2028-12-23",

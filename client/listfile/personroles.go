@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A table about a fraud case may identify suspects, victims and police officers. An import lists
-// only the suspects. If the table identifies only victims, they are imported with the role
-// "victim".
+// A table about a fraud case may identify suspects, victims and police officers. Only the suspects
+// are imported into the blacklist. If the table identifies only victims, they are imported with the
+// role "victim".
 
 // Role prefixes of fields, as in victim.phone.
 const (
@@ -32,8 +32,8 @@ var partyWords = []struct{ prefix, role string }{
 	{"审核人", staffPrefix}, {"店员", staffPrefix}, {"收银员", staffPrefix}, {"操作员", staffPrefix}, {"举报人", staffPrefix}, {"客户经理", staffPrefix}, {"officer_", staffPrefix}, {"handler_", staffPrefix}, {"reporter_", staffPrefix}, {"clerk_", staffPrefix},
 }
 
-// otherSide means "the other party". Victims use it in titles to refer to the suspect.
-const otherSide = "对方"
+// counterpartyWord means "the other party". Victims use it in titles to refer to the suspect.
+const counterpartyWord = "对方"
 
 // paymentRoles maps a role in a fraud case to the matching party of a payment, as a field prefix.
 var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
@@ -59,8 +59,8 @@ func isContact(title string) bool {
 // personalKinds are the kinds of identifiers that suspects and victims can both have.
 var personalKinds = []risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail, risk.KindCard, risk.KindAccount, risk.KindWallet}
 
-// caseAttribute matches the part of a title after its role prefix if that part describes the case
-// rather than a person, such as "amount" in "victim amount".
+// caseAttribute matches words that describe the case rather than a person, such as "amount" in the
+// title "victim amount".
 var caseAttribute = regexp.MustCompile(`^数|(?:金额|数|类型|类别|时间|日期|原因|地点|地址|情况|手法|方式|等级|标志|标识|状态|amount|count|type|time|date|reason)$`)
 
 // identifierColumns groups the indexes of a list's identifier columns by role.
@@ -82,7 +82,7 @@ func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identif
 		role, rest := splitRole(title)
 		if !caseAttribute.MatchString(rest) {
 			columns.mentionsSuspects = columns.mentionsSuspects || role == suspectPrefix
-			columns.mentionsVictims = columns.mentionsVictims || role == victimPrefix || strings.HasPrefix(title, otherSide)
+			columns.mentionsVictims = columns.mentionsVictims || role == victimPrefix || strings.HasPrefix(title, counterpartyWord)
 		}
 		kind, isKind := fieldKind(o.field(title))
 		if !isKind {
@@ -108,19 +108,19 @@ func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identif
 	return columns
 }
 
-// unlistedColumns returns the identifier columns that must not be imported, such as an officer's
+// excludedColumns returns the identifier columns that must not be imported, such as an officer's
 // phone. If the titles are ambiguous, it returns an error that asks the user to map the columns
 // explicitly.
-func (r *RowReader) unlistedColumns(titles []string, o *RowOptions) (unlisted []int, err error) {
-	if !r.isList {
+func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []int, err error) {
+	if !r.isBlacklist {
 		return nil, nil
 	}
 	columns := r.groupByRole(titles, o)
 	ambiguous := []int(nil)
 	switch {
 	case len(columns.suspects) > 0:
-		if unlisted = slices.Concat(columns.contacts, columns.victims); columns.mentionsVictims {
-			unlisted = slices.Concat(unlisted, columns.persons, columns.payers)
+		if excluded = slices.Concat(columns.contacts, columns.victims); columns.mentionsVictims {
+			excluded = slices.Concat(excluded, columns.persons, columns.payers)
 		}
 	case len(columns.payers) > 0 && len(columns.payees) > 0:
 		ambiguous = columns.payers
@@ -128,22 +128,22 @@ func (r *RowReader) unlistedColumns(titles []string, o *RowOptions) (unlisted []
 	case columns.mentionsVictims && len(columns.persons) > 0:
 		ambiguous = columns.persons
 	case len(columns.otherKinds) > 0:
-		unlisted = slices.Concat(columns.contacts, columns.victims)
+		excluded = slices.Concat(columns.contacts, columns.victims)
 	case len(columns.persons)+len(columns.victims)+len(columns.payers)+len(columns.payees) > 0:
-		unlisted = columns.contacts
+		excluded = columns.contacts
 	default:
 		ambiguous = columns.contacts
 	}
 	if len(ambiguous) == 0 || slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) }) {
-		return unlisted, nil
+		return excluded, nil
 	}
 	title := titles[ambiguous[0]]
 	return nil, bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能是受害人或无关人员的信息；请指定要报送的列，例如 --column '%[3]s=%[4]s'",
 		"line %d: header: %q may belong to a victim or to another person who must not be listed; name the columns to be listed, such as --column '%s=%s'", r.headerLine, title, title, o.field(title))
 }
 
-// existingTitles returns the titles that actually occur in the file. For JSON, titles also includes
-// field names that readKeys added.
+// existingTitles returns the titles that actually occur in the file. For JSON, the titles argument
+// also contains field names that readKeys added, and these are left out.
 func (r *RowReader) existingTitles(titles []string) []string {
 	if !r.refusesUnknownKeys {
 		return titles
@@ -155,7 +155,7 @@ func (r *RowReader) existingTitles(titles []string) []string {
 // setVictimRole sets the role to "victim" if the list's identifiers belong to victims. A record has
 // only one role, so mixing victim columns with other identifier columns is an error.
 func (r *RowReader) setVictimRole(titles []string) error {
-	if !r.isList {
+	if !r.isBlacklist {
 		return nil
 	}
 	victimIndex, otherTitle, titlesInFile := noColumn, "", r.existingTitles(titles)
@@ -185,5 +185,5 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	return nil
 }
 
-// noColumn is the column index of a field whose value is inferred from another column's title.
+// noColumn is the column index of a field that has no column in the file.
 const noColumn = -1

@@ -8,9 +8,9 @@ import (
 
 // A column title can be a yes-or-no question about the row, such as is_fraud, blacklisted or 是否涉案.
 
-// accusations are topics of such questions that accuse the row's subject, such as "fraud". If the
-// answer is "no", the row is not imported. The words in listedStates can be topics too.
-var accusations = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
+// accusationTopics are the topics, such as "fraud", that accuse the row's subject. If the answer to
+// such a question is "no", the row is not imported.
+var accusationTopics = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
 	"fraud fraudulent confirmed_fraud scam suspicious suspect suspected confirmed reported high_risk")
 
 // questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. If the title
@@ -44,32 +44,32 @@ func removeNoun(topic string) string {
 	return topic
 }
 
-// stateField returns helperState or helperEnded if title is a yes-or-no question that decides
+// stateField returns helperState or helperDelisted if title is a yes-or-no question that decides
 // whether a row is imported. It returns "" for other titles.
 func stateField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStates[topic] && len(topic) > 1:
-		return helperEnded
-	case listedStates[topic] && len(topic) > 1, accusations[topic]:
+		return helperDelisted
+	case listedStates[topic] && len(topic) > 1, accusationTopics[topic]:
 		return helperState
 	}
 	return ""
 }
 
-// oppositeResults maps the result that "yes" stands for in a column to the result that "no" stands
-// for.
+// oppositeResults maps each result to its opposite. If "yes" in a column means one result, "no"
+// means the opposite.
 var oppositeResults = map[string]string{"approved": "declined", "declined": "approved", "confirmed_fraud": "confirmed_good", "confirmed_good": "confirmed_fraud", "passed": "failed", "failed": "passed"}
 
-// resultForYes returns the result that "yes" stands for in a column such as is_fraud. It returns ""
-// for other columns.
+// resultForYes returns the result that "yes" means in a column, such as confirmed_fraud for the
+// column is_fraud. It returns "" if the title is not such a question.
 func (o *RowOptions) resultForYes(title string) string {
 	topic, result := questionTopic(title), ""
 	switch {
 	case topic == "" || !slices.Contains(o.Fields, "result"):
 		return ""
-	case slices.Contains(o.Fields, "next"):
+	case slices.Contains(o.Fields, "next"): // a table of merchant inspections
 		result = ParseInspectionResult(topic)
-	case slices.Contains(o.Fields, "decision_id"):
+	case slices.Contains(o.Fields, "decision_id"): // a table of payment results
 		result = ParsePaymentResult(topic)
 	}
 	if oppositeResults[result] == "" {
@@ -78,11 +78,11 @@ func (o *RowOptions) resultForYes(title string) string {
 	return result
 }
 
-// findAnswerColumns finds the result columns whose cells are yes or no.
-func (r *RowReader) findAnswerColumns(o *RowOptions) {
+// findYesNoColumns finds the result columns whose cells are yes or no.
+func (r *RowReader) findYesNoColumns(o *RowOptions) {
 	for i, c := range r.Columns {
 		if result := o.resultForYes(c.Name); c.Field == "result" && result != "" {
-			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: result, Field: helperAnswer}, index: r.columnIndexes[i], targets: []int{i}})
+			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
 		}
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// findOutranked returns the columns that are not used because another column maps to the same field
-// and has a better-ranked title; see RowOptions.Rank.
-func (r *RowReader) findOutranked(titles []string, o *RowOptions) (outranked map[int]bool, err error) {
+// findOutrankedColumns returns the columns that are not used because another column maps to the
+// same field and has a better-ranked title; see RowOptions.Rank.
+func (r *RowReader) findOutrankedColumns(titles []string, o *RowOptions) (outranked map[int]bool, err error) {
 	if o.Rank == nil {
 		return nil, nil
 	}

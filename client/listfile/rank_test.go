@@ -32,7 +32,7 @@ func TestBestRankedColumnIsUsed(t *testing.T) {
 	}
 	r, err := openTable("ip,说明,描述\n", RowOptions{Rank: rank, Columns: []Column{{Name: "描述", Field: "note"}}})
 	if err != nil || len(r.Outranked) != 0 || r.Columns[0].Name != "描述" || len(r.Columns) != 2 {
-		t.Errorf("the user has named one of two columns: %+v, %v", r, err)
+		t.Errorf("one of two columns mapped explicitly: got %+v, %v", r, err)
 	}
 	if _, err := openTable("ip,备注,备注\n", RowOptions{Rank: rank}); err == nil || !strings.Contains(err.Error(), "take one out") {
 		t.Errorf("two columns with the same title: %v", err)

@@ -11,14 +11,14 @@ import (
 
 func (r *RowReader) nextCSV() (Row, error) {
 	for {
-		if row, isListed, err := r.readRecord(); isListed || err != nil {
+		if row, keep, err := r.readRecord(); keep || err != nil {
 			return row, err
 		}
 	}
 }
 
-// readRecord returns the next row. isListed is false if a status column says to skip it.
-func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
+// readRecord returns the next row. keep is false if a status column says to skip the row.
+func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 	rec, err := r.nextNonEmpty()
 	row = newRow(rec.line, rec.text, rec.fault)
 	if err != nil || rec.fault != nil {
@@ -42,12 +42,12 @@ func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
 		}
 		return r.formatAsShown(&rec, col, trimPointZero(strings.TrimSpace(Value(rec.fields[col]))))
 	}
-	isListed = r.fillRow(&row, cellAt)
+	keep = r.fillRow(&row, cellAt)
 	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {
 		r.convert1904Dates(row.Cells)
 	}
-	return row, isListed, nil
+	return row, keep, nil
 }
 
 // convert1904Dates converts day numbers to dates in a workbook that uses the 1904 date system.
@@ -68,7 +68,7 @@ func (r *RowReader) convert1904Dates(cells []string) {
 // cell.
 func (r *RowReader) sheetError(rec *record) error {
 	for i, col := range r.columnIndexes {
-		if slices.Contains(rec.unread, col) {
+		if slices.Contains(rec.uncalculated, col) {
 			return bilingual.Errorf("%s：单元格 %s%d 的公式尚无计算结果，请用表格软件打开并重新保存",
 				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet and save it again", FieldName(r.Columns[i].Field), columnName(col), rec.line)
 		}

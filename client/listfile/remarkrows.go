@@ -8,12 +8,12 @@ import (
 )
 
 // Tables often contain totals, remarks, signatures and repeated headers between or below the data
-// rows. A column that accepts any text, such as device IDs, would import them as identifiers. Yet a
-// real device can be called Note12-88213, so a row is skipped only if the whole row looks like one
-// of these. The patterns are in remarks.go.
+// rows. In a column that accepts any text, such as device IDs, they would be imported as
+// identifiers. But a real device can be called Note12-88213, so a single word is not enough: a row
+// is skipped only if all of it matches the patterns in remarks.go.
 
-// leftOutRemarks is the reason under which [RowReader.SkippedByReason] counts such rows.
-const leftOutRemarks = "sums, remarks and signatures beside the rows of the table"
+// skipReasonRemark is the reason under which [RowReader.SkippedByReason] counts such rows.
+const skipReasonRemark = "sums, remarks and signatures beside the rows of the table"
 
 // remarkFinder recognises rows that are not data.
 type remarkFinder struct {
@@ -31,7 +31,7 @@ type remarkFinder struct {
 	isAfterSumTitles bool
 	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
-	// lastValueLabel is the text before the colon in the last line that isValueWithColons accepted.
+	// lastValueLabel caches the last prefix, such as "wallet", that isValueWithColons accepted.
 	lastValueLabel string
 }
 
@@ -51,7 +51,7 @@ func (r *RowReader) nextRow() (record, error) {
 		if err != nil || rec.fault != nil {
 			return rec, err
 		}
-		if r.isList && mayBeWhiteList(rec.text) && countFilled(rec.fields) == 1 && isRemarkOnly(rec.fields) {
+		if r.isBlacklist && mayBeWhiteList(rec.text) && countFilled(rec.fields) == 1 && isRemarkOnly(rec.fields) {
 			if err := r.refuseWhiteList(rec.line, rec.text); err != nil {
 				return rec, err
 			}
@@ -65,7 +65,7 @@ func (r *RowReader) nextRow() (record, error) {
 		switch kind {
 		case titleRow:
 		case remarkRow:
-			r.countLeftOut()
+			r.countSkippedRemark()
 		case otherTableRow:
 			rec.fault = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
 				"a table with other columns begins in line %d; save it as a separate file", r.remarks.otherTableLine)
@@ -76,11 +76,11 @@ func (r *RowReader) nextRow() (record, error) {
 	}
 }
 
-func (r *RowReader) countLeftOut() {
-	if r.leftOut == nil {
-		r.leftOut = map[string]int{}
+func (r *RowReader) countSkippedRemark() {
+	if r.skipCounts == nil {
+		r.skipCounts = map[string]int{}
 	}
-	r.leftOut[leftOutRemarks]++
+	r.skipCounts[skipReasonRemark]++
 }
 
 func (f *remarkFinder) classify(rec *record) rowKind {
@@ -146,9 +146,9 @@ func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
 	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
 }
 
-// isClearlyData is the fast path of classify. It reports whether a row starts with a value (see
-// isValue), or starts with a word and has a value in a later cell. It returns false if that word
-// could start a total, a signature or a header.
+// isClearlyData is the fast path of classify. It reports whether the first non-empty cell is a
+// value (see isValue), or is a word that is followed by a value. The word must not look like the
+// start of a total, a signature or a header.
 func (f *remarkFinder) isClearlyData(fields []string) bool {
 	for col, field := range fields {
 		first := strings.Trim(field, quoteCutset)
@@ -168,7 +168,7 @@ func (f *remarkFinder) isClearlyData(fields []string) bool {
 }
 
 // isValue reports whether text looks like data: it contains a digit, and no spaces, non-ASCII
-// characters or sentence punctuation.
+// characters, colons, opening parentheses or hash signs.
 func isValue(text string) bool {
 	hasDigits := false
 	for i := range len(text) {

@@ -52,7 +52,7 @@ func TestDeviceNamesAreNotRemarks(t *testing.T) {
 		"total:5501-ab", "2026-12-23", "Zhang's iPhone", "设备：AbCd-1", "终端设备：AbCd-1"} {
 		for _, text := range []string{"设备号,备注\nAbCd-1,x\n" + device + ",群控\n", "设备号\nAbCd-1\n" + device + "\n", "设备号,备注\nAbCd-1,x\n" + device + ",\n"} {
 			if rows := readAll(t, strings.NewReader(text), deviceOptions); len(rows) != 2 || !strings.HasPrefix(rows[1], device) {
-				t.Errorf("%s: %q of %q", device, rows, text)
+				t.Errorf("%s: got rows %q from file %q", device, rows, text)
 			}
 		}
 	}

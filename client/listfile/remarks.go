@@ -103,7 +103,7 @@ func (r *RowReader) isRemarkLine(cells []string) bool {
 	if !isRemarkRow(filledCells, r.remarks.isIdentifierTitle) && (len(filledCells) == 0 || !isSumRow(filledCells)) {
 		return false
 	}
-	r.countLeftOut()
+	r.countSkippedRemark()
 	return true
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestQuickTestForValuesAcceptsNoRemark(t *testing.T) {
+func TestIsValueWithColonsRejectsRemarks(t *testing.T) {
 	parts := []string{":", ":", ":", "1", "2026", "key", "Total", "sum", "count", "date", "note", "version", "page", "end", "db8",
 		"=", "-", "--", "*", "(", ")", "#", "'", " ", ".", ",", "/", "注", "："}
 	random := rand.New(rand.NewPCG(1, 2))
@@ -22,10 +22,10 @@ func TestQuickTestForValuesAcceptsNoRemark(t *testing.T) {
 		}
 		accepted++
 		if row := []string{normaliseRemark(cell.String())}; isRemarkRow(row, func(string) bool { return false }) || isSumRow(row) {
-			t.Fatalf("%q is a remark, but the quick test takes it for a value", cell.String())
+			t.Fatalf("%q is a remark, but isValueWithColons accepts it", cell.String())
 		}
 	}
 	if accepted < 500 || !finder.isValueWithColons("wallet:4711") || !finder.isValueWithColons("2001:db8::1") {
-		t.Errorf("the quick test accepted %d texts, and must accept both examples", accepted)
+		t.Errorf("isValueWithColons accepted %d texts, want at least 500 and both examples", accepted)
 	}
 }

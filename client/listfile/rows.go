@@ -23,9 +23,9 @@ const (
 	FormatCSV Format = "csv"
 	// FormatNDJSON has one flat JSON object per line.
 	FormatNDJSON Format = "ndjson"
-	// FormatIPsum is the format of the IPsum feed. Each line has an identifier, a tab and the
-	// number of feeds that report it. Lines starting with # are comments. The number is ignored,
-	// because it does not identify the feeds.
+	// FormatIPsum is the format of IPsum, a public list of malicious IP addresses. Each line has an
+	// identifier, a tab and the number of sources that report it. The number is ignored. Lines
+	// starting with # are comments.
 	FormatIPsum Format = "ipsum"
 	// FormatUN is the consolidated list of the UN Security Council in XML.
 	FormatUN Format = "un-xml"
@@ -104,16 +104,16 @@ type RowReader struct {
 	helpers       []helperColumn
 	keyIndexes    map[string]int    // NDJSON: index of each key among the titles
 	options       *RowOptions       // NDJSON only
-	lateKeys      map[string]string // NDJSON: cache for lateField
-	isList        bool              // the rows are being imported as a blacklist
+	lateKeys      map[string]string // NDJSON: cache for lateKeyField
+	isBlacklist   bool              // the rows are being imported as a blacklist
 	headerLine    int               // CSV: line of the header
 	isDetected    bool              // the format was detected, not specified
 	firstRows     []rowOrError      // rows that Peek has read
 	dateOrder     string            // dayFirst or monthFirst; empty if not known
 	cells         cellReader
-	unit          amountUnit
-	isInYuan      bool // see InYuan
-	isPayments    bool // the rows are payments
+	unit          amountUnit // see tableunit.go
+	isInYuan      bool       // see InYuan
+	isPayments    bool       // the rows are payments
 	currency      tableCurrency
 	tableZone     tableZone
 	amounts       struct { // statistics for RowsWithoutAmount
@@ -122,17 +122,17 @@ type RowReader struct {
 	}
 	remarks            remarkFinder
 	laterSheets        []laterSheet   // sheets that are read after the first sheet
-	sheetIndex         int            // the sheet that is read now; 0 is the first sheet
-	emptyLines         []int          // lines of the empty records that are returned next
+	sheetIndex         int            // the sheet being read; 0 is the first sheet
+	emptyLines         []int          // line numbers of empty records yet to be returned
 	recordAfterEmpty   *record        // the record after the empty records
 	refusesUnknownKeys bool           // NDJSON: an unknown key is an error
 	ignoresDuplicates  bool           // see IgnoresDuplicates
 	identity           string         // see RowOptions.Identity
 	kind               risk.Kind      // kind of identifiers in a list without columns; may be 0
-	parties            partyReader    // used instead of the lines field for a sanctions list
+	parties            partyReader    // for a sanctions list; used instead of lines
 	queuedRows         []Row          // remaining rows of the current party
 	onlyKind           risk.Kind      // see RowOptions.Only
-	leftOut            map[string]int // number of records that were left out, by reason
+	skipCounts         map[string]int // number of skipped records, by reason
 	createdAt          string         // see CreatedAt
 }
 
@@ -152,11 +152,10 @@ type RowOptions struct {
 	Rank func(title string) int
 	// Identity is the field of the identifiers in a file without columns, such as "phone".
 	Identity string
-	// Kind is the kind of the identifiers in files without columns. It is needed only if Identity
-	// is not the name of a kind.
+	// Kind is the kind of the identifiers in a file without columns. It is needed only if Identity
+	// is a generic field such as "value".
 	Kind risk.Kind
-	// Repeat allows several columns to map to the same field. It also marks the file as containing
-	// payments.
+	// Repeat marks the file as containing payments. Several columns may then map to the same field.
 	Repeat bool
 	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
 	Only risk.Kind
@@ -172,13 +171,13 @@ type RowOptions struct {
 	// first sheet with a table is read.
 	Sheet string
 
-	book *workbook // an open workbook, instead of the file
+	book *workbook // if set, it is read instead of the file
 }
 
 // NewRowReader returns a reader for a file. It reads the beginning of the file, including the
 // header of a table.
 func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
-	r := &RowReader{format: o.Format, Columns: o.Columns, identity: o.Identity, kind: o.Kind, onlyKind: o.Only, isPayments: o.Repeat, isList: slices.Contains(o.Fields, "delisted")}
+	r := &RowReader{format: o.Format, Columns: o.Columns, identity: o.Identity, kind: o.Kind, onlyKind: o.Only, isPayments: o.Repeat, isBlacklist: slices.Contains(o.Fields, "delisted")}
 	r.cells.zone = o.Zone
 	if kind, err := risk.ParseKind(o.Identity); err == nil {
 		r.kind = kind
@@ -214,7 +213,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.parties, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.made
+		r.parties, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.createdAt
 	case FormatOFAC:
 		sdn, err := newSDNReader(in)
 		if err != nil {
@@ -229,7 +228,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.requireFields(o.required); err != nil {
 		return nil, err
 	}
-	if err := refuseMultipleInTitle(r.Columns); err != nil {
+	if err := refuseScaledUnitInTitle(r.Columns); err != nil {
 		return nil, err
 	}
 	if err := r.refuseHiddenRows(&o); err != nil {
@@ -266,9 +265,9 @@ func (r *RowReader) hasField(field string) bool {
 	return slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Field == field })
 }
 
-// Kinds returns the identifier kinds of the columns. A column named "value" has the kind valueKind.
-// For NDJSON without mapped columns, only valueKind is returned, because the kinds vary from record
-// to record.
+// Kinds returns the identifier kinds of the columns. A column with the generic field "value" has
+// the kind valueKind. For NDJSON without mapped columns, only valueKind is returned, because the
+// kinds vary from record to record.
 func (r *RowReader) Kinds(valueKind risk.Kind) (kinds []risk.Kind) {
 	for _, c := range r.Columns {
 		if kind, err := risk.ParseKind(c.Field); err == nil && r.onlyKind != 0 && kind != r.onlyKind {
@@ -284,8 +283,8 @@ func (r *RowReader) Kinds(valueKind risk.Kind) (kinds []risk.Kind) {
 
 // Limits on the number of rows and bytes that Peek reads.
 const (
-	aheadRows  = 1000
-	aheadBytes = 4 << 20
+	maxPeekRows  = 1000
+	maxPeekBytes = 4 << 20
 )
 
 // Peek returns the first rows without consuming them; [RowReader.Next] still returns them. Call it
@@ -299,7 +298,7 @@ func (r *RowReader) Peek() (rows []Row) {
 		}
 		return rows
 	}
-	for size := 0; len(r.firstRows) < aheadRows && size < aheadBytes; {
+	for size := 0; len(r.firstRows) < maxPeekRows && size < maxPeekBytes; {
 		row, err := r.next()
 		r.firstRows = append(r.firstRows, rowOrError{row, err})
 		if err != nil {
@@ -358,10 +357,10 @@ func (r *RowReader) next() (Row, error) {
 		if row.fault != nil {
 			return row, nil
 		}
-		if err := r.refuseWhiteLine(l.number, text); err != nil {
+		if err := r.refuseWhiteListLine(l.number, text); err != nil {
 			return row, err
 		}
-		if text == "" || isRemark(text) {
+		if text == "" || isComment(text) {
 			continue
 		}
 		switch r.format {
@@ -418,4 +417,4 @@ func readIPsum(row *Row, text string) {
 	row.Cells = parts[:1]
 }
 
-func isEnd(err error) bool { return errors.Is(err, io.EOF) }
+func isEOF(err error) bool { return errors.Is(err, io.EOF) }

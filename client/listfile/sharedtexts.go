@@ -9,10 +9,10 @@ import (
 // packed into large blocks, each with a length prefix. Millions of separate Go strings would need
 // several times the memory.
 type sharedTexts struct {
-	part   string // path in the ZIP archive; may be empty
+	part   string // path of the table in the workbook's ZIP archive; may be empty
 	isRead bool
 	blocks [][]byte
-	starts []uint32 // block number << blockBits | offset, for each string
+	starts []uint32 // for each string, (block index << blockBits) | offset
 }
 
 const (
@@ -26,16 +26,16 @@ func (s *sharedTexts) add(text string) error {
 	last := len(s.blocks) - 1
 	if last < 0 || len(s.blocks[last])+len(text)+binary.MaxVarintLen32 > cap(s.blocks[last]) {
 		if len(s.blocks) == maxTextsBytes>>blockBits {
-			return errBigBook
+			return errWorkbookTooLarge
 		}
 		s.blocks = append(s.blocks, make([]byte, 0, 1<<blockBits))
 		last++
 	}
 	if len(s.starts) == maxTexts {
-		return errBigBook
+		return errWorkbookTooLarge
 	}
 	if len(text) > 1<<blockBits-binary.MaxVarintLen32 {
-		return errLongCell
+		return errCellTooLong
 	}
 	block := s.blocks[last]
 	s.starts = append(s.starts, uint32(last<<blockBits|len(block)))
@@ -50,7 +50,7 @@ func (b *workbook) text(index string) (string, error) {
 	}
 	n, err := strconv.Atoi(index)
 	if err != nil || n < 0 || n >= len(b.texts.starts) {
-		return "", errBook
+		return "", errInvalidWorkbook
 	}
 	start := b.texts.starts[n]
 	block := b.texts.blocks[start>>blockBits][start&(1<<blockBits-1):]
@@ -67,11 +67,11 @@ func (b *workbook) readTexts() error {
 	if b.parts[b.texts.part] == nil {
 		return nil
 	}
-	return b.eachElement(b.texts.part, maxSheetBytes, func(m *xmlReader, e element) error {
+	return b.eachElement(b.texts.part, maxSheetBytes, func(r *xmlReader, e element) error {
 		if e.name != "si" {
 			return nil
 		}
-		text, err := m.text("si")
+		text, err := r.text("si")
 		if err != nil {
 			return err
 		}

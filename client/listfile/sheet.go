@@ -35,32 +35,32 @@ type sheetRows struct {
 	row        int           // number of the row that was read last
 	width      int           // number of columns that are read
 	maxCells   int           // number of cells in the widest row so far
-	nextLine   *line         // buffered while the empty rows above it are returned
+	nextLine   *line         // the next non-empty row, held back until the gap above it is returned
 }
 
 func (b *workbook) rows(s *sheet) (*sheetRows, error) {
-	ranges, hidden, err := b.readMerged(s.part)
+	ranges, hidden, err := b.readMergedAndHidden(s.part)
 	if err != nil {
-		return nil, bookError(err)
+		return nil, workbookError(err)
 	}
 	in, err := b.open(s.part, maxSheetBytes)
 	if err != nil {
-		return nil, bookError(err)
+		return nil, workbookError(err)
 	}
 	return &sheetRows{book: b, xml: newXMLReader(in), merged: ranges, hidden: hidden, width: maxColumns}, nil
 }
 
-// firstTexts returns the first rows of a sheet as CSV lines, without expanding merged cells.
-func (b *workbook) firstTexts(s *sheet) (lines []string, err error) {
+// firstLines returns the first rows of a sheet as CSV lines, without expanding merged cells.
+func (b *workbook) firstLines(s *sheet) (lines []string, err error) {
 	in, err := b.open(s.part, maxSheetBytes)
 	if err != nil {
-		return nil, bookError(err)
+		return nil, workbookError(err)
 	}
 	defer in.Close()
 	rows := &sheetRows{book: b, xml: newXMLReader(in), width: maxColumns}
 	for len(lines) < headerSearchLines {
 		l, err := rows.nextNonEmpty()
-		if isEnd(err) {
+		if isEOF(err) {
 			break
 		}
 		if err != nil {
@@ -98,14 +98,14 @@ func (s *sheetRows) nextNonEmpty() (line, error) {
 	for {
 		found, err := s.nextRow()
 		if err != nil {
-			return line{}, bookError(err)
+			return line{}, workbookError(err)
 		}
 		if !found {
 			return line{}, io.EOF
 		}
 		l := line{number: s.row}
 		if err := s.readCells(&l); err != nil {
-			return line{}, bookError(err)
+			return line{}, workbookError(err)
 		}
 		if s.copyMerged(&l); len(l.cells) > 0 || l.fault != nil {
 			s.maxCells = max(s.maxCells, len(l.cells))
@@ -134,7 +134,7 @@ func (s *sheetRows) nextRow() (bool, error) {
 				s.row = n
 			}
 			if s.row > maxSheetRows {
-				return false, errBook
+				return false, errInvalidWorkbook
 			}
 			return true, nil
 		}
@@ -189,7 +189,8 @@ func (s *sheetRows) readCells(l *line) error {
 
 var newlinesToSpaces = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ")
 
-// cell returns the text of a cell as a spreadsheet shows it. It is empty if isWanted is false.
+// cell returns the text of a cell as a spreadsheet shows it. If isWanted is false, it skips the
+// cell and returns "".
 func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 	kind, style := c.attribute("t"), c.attribute("s")
 	hasFormula := false

@@ -61,16 +61,16 @@ func builtInFormat(id string) string {
 }
 
 var (
-	// formatWords matches the parts of a format that do not describe the number: quoted and escaped
+	// formatNoise matches the parts of a format that do not describe the number: quoted and escaped
 	// characters, colours and languages.
-	formatWords   = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*[^\]hmsHMS][^\]]*\]|(?i:general|e[+-]0)`)
+	formatNoise   = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*[^\]hmsHMS][^\]]*\]|(?i:general|e[+-]0)`)
 	onlyZeros     = regexp.MustCompile(`^0{2,}$`)
 	fixedDecimals = regexp.MustCompile(`0\.(0{2,})([^0]|$)`)
 )
 
 func parseNumberStyle(code string) (style numberStyle) {
 	style.amount = parseAmountStyle(code)
-	code, _, _ = strings.Cut(formatWords.ReplaceAllString(code, ""), ";")
+	code, _, _ = strings.Cut(formatNoise.ReplaceAllString(code, ""), ";")
 	code = strings.ToLower(strings.TrimSpace(code))
 	style.showsTime = strings.ContainsAny(code, "hs")
 	style.showsDate = strings.ContainsAny(code, "yd") || !style.showsTime && strings.Contains(code, "m")
@@ -127,15 +127,15 @@ func roundLikeSheet(value float64) string {
 }
 
 const (
-	lastDay    = 2_958_465 // 9999-12-31
-	minDateDay = 20_000    // a day in 1954; smaller values are taken as durations
-	leapDay    = 60        // 1900-02-29: spreadsheets count it, but it never existed
+	maxDayNumber = 2_958_465 // 9999-12-31
+	minDateDay   = 20_000    // a day in 1954; smaller values are durations
+	leapDay      = 60        // 1900-02-29: spreadsheets count it, but it never existed
 )
 
 // formatDay formats a spreadsheet's serial day number as a date, a time or both.
 func (b *workbook) formatDay(text string, style numberStyle) (string, bool) {
 	days, err := strconv.ParseFloat(text, 64)
-	if err != nil || days < 0 || days > lastDay || days >= 1 && days < minDateDay && !style.showsDate {
+	if err != nil || days < 0 || days > maxDayNumber || days >= 1 && days < minDateDay && !style.showsDate {
 		return "", false
 	}
 	day, fraction := math.Modf(days)

@@ -12,17 +12,17 @@ import (
 
 // openSheet opens the named sheet. If name is empty, it opens the first visible sheet that contains
 // a table, because a workbook may start with a page of instructions. Failing that, it opens the
-// first non-empty sheet. When a blacklist is imported from all sheets, sheets named as white lists
-// are skipped.
-func openSheet(in io.Reader, name string, isList bool, isKnownTitle func(title string) bool) (*Text, error) {
+// first non-empty sheet. If name is AllSheets and isBlacklist is set, it skips sheets with names
+// such as "white list".
+func openSheet(in io.Reader, name string, isBlacklist bool, isKnownTitle func(title string) bool) (*Text, error) {
 	book, err := openWorkbook(in)
 	if err != nil {
 		return nil, err
 	}
-	return book.openSheet(name, isList, isKnownTitle)
+	return book.openSheet(name, isBlacklist, isKnownTitle)
 }
 
-func (b *workbook) openSheet(name string, isList bool, isKnownTitle func(title string) bool) (*Text, error) {
+func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(title string) bool) (*Text, error) {
 	readsAllSheets := name == AllSheets && !slices.ContainsFunc(b.sheets, func(s *sheet) bool { return s.name == name })
 	if readsAllSheets {
 		name = ""
@@ -32,9 +32,9 @@ func (b *workbook) openSheet(name string, isList bool, isKnownTitle func(title s
 	others := &otherSheets{}
 	text := &Text{Encoding: textform.UTF8, others: others}
 	for _, s := range b.sheets {
-		lines, err := b.firstTexts(s)
+		lines, err := b.firstLines(s)
 		isWhiteList := isWhiteListCaption(s.name)
-		isSkipped := readsAllSheets && isList && isWhiteList
+		isSkipped := readsAllSheets && isBlacklist && isWhiteList
 		isWanted := s.name == name || name == "" && !s.isHidden && !isSkipped
 		if err != nil && isWanted && chosen == nil {
 			return nil, err
@@ -68,7 +68,7 @@ func (b *workbook) openSheet(name string, isList bool, isKnownTitle func(title s
 		return nil, errNoSheet
 	}
 	rows, err := b.rows(chosen)
-	text.Sheet, text.rows, text.Reader = chosen.name, rows, bufio.NewReaderSize(&sheetText{rows: rows}, minBuffer)
+	text.Sheet, text.rows, text.Reader = chosen.name, rows, bufio.NewReaderSize(&sheetCSVReader{rows: rows}, minBuffer)
 	return text, err
 }
 
@@ -78,13 +78,13 @@ func isTableOrList(lines []string, isKnownTitle func(string) bool) bool {
 	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isValue(text) })
 }
 
-// sheetText is an io.Reader that converts a sheet to CSV, one row at a time.
-type sheetText struct {
+// sheetCSVReader is an io.Reader that converts a sheet to CSV, one row at a time.
+type sheetCSVReader struct {
 	rows      *sheetRows
 	remaining string
 }
 
-func (t *sheetText) Read(p []byte) (int, error) {
+func (t *sheetCSVReader) Read(p []byte) (int, error) {
 	if t.remaining == "" {
 		l, err := t.rows.next()
 		if err != nil {

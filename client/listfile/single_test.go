@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestQuotesAndSeparatorsAroundIdentifierAreRemoved(t *testing.T) {
+func TestSingleColumnStripsQuotesAndSeparators(t *testing.T) {
 	const columnsError = "has several columns"
 	for _, c := range []struct {
 		kind       risk.Kind

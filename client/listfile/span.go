@@ -9,8 +9,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// Span is the interval that a date or time denotes, in Unix milliseconds. A date spans the whole
-// day. For an exact time, First and Last are equal.
+// Span is the interval that a date or time denotes, in Unix milliseconds. First and Last are
+// inclusive. A date spans the whole day, and a number with a precision of seconds spans one second.
+// For other times, First and Last are equal.
 type Span struct {
 	First, Last int64
 	IsDay       bool

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// Values of a status column that say whether a row is on the list. Words such as "closed" and 停用
-// are deliberately absent, because they may describe the merchant or account rather than the
-// listing. An account may have been closed precisely because it is listed.
+// Values of a status column that say whether a row is on the blacklist. Words such as "closed" and
+// "disabled" are deliberately absent, because they may describe the merchant or account rather than
+// the blacklist entry. An account may have been closed precisely because it is blacklisted.
 var (
 	listedStates = wordSet("1 y yes true t on active current valid enabled listed effective in_force black blacklist blacklisted blocklist grey gray greylist watch watchlist hint " +
 		"add added insert create new update upsert 新增 增加 添加 修改 更新 属实 查实 已查实 核实 已核实 确认 已确认 确认欺诈 " +
@@ -33,25 +33,25 @@ func wordSet(text string) map[string]bool {
 
 // isStateWord reports whether text, such as "active", can be a value in a status column.
 func isStateWord(text string) bool {
-	return listedStates[NormaliseTitle(text)] || unlistedStates[NormaliseTitle(text)] || accusations[NormaliseTitle(text)]
+	return listedStates[NormaliseTitle(text)] || unlistedStates[NormaliseTitle(text)] || accusationTopics[NormaliseTitle(text)]
 }
 
 // isListedState reports whether a row should be imported, given its status cell. It counts skipped
 // rows and records unrecognised values.
 func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
-	isEnded := unlistedStates[word]
-	if helper.Field == helperEnded && (yesWords[word] || noWords[word]) {
-		isEnded = yesWords[word]
-	} else if helper.Field == helperEnded && r.isPastDate(cell) {
-		isEnded, word = true, "a date that has passed"
+	isDelisted := unlistedStates[word]
+	if helper.Field == helperDelisted && (yesWords[word] || noWords[word]) {
+		isDelisted = yesWords[word]
+	} else if helper.Field == helperDelisted && r.isPastDate(cell) {
+		isDelisted, word = true, "a date that has passed"
 	}
 	switch {
-	case isEnded:
-		if r.leftOut == nil {
-			r.leftOut = map[string]int{}
+	case isDelisted:
+		if r.skipCounts == nil {
+			r.skipCounts = map[string]int{}
 		}
-		r.leftOut[fmt.Sprintf("%s: %s", helper.Name, word)]++
+		r.skipCounts[fmt.Sprintf("%s: %s", helper.Name, word)]++
 		return false
 	case word != "" && !listedStates[word] && !noWords[word]:
 		r.recordUnknownState(helper.Name, word)

@@ -93,9 +93,9 @@ var fieldsByTitle = func() map[string]string {
 	return fields
 }()
 
-// eventTitles maps events that end a listing to date fields. A full title is an event followed by
-// one of dateWords, as in deleted_at.
-var eventTitles = mapTitles(map[string]string{
+// eventTitles maps words for the end of a blacklist entry, such as "deleted", to date fields. In a
+// title, such a word is followed by one of dateWords, as in deleted_at.
+var eventTitles = invertTitles(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",
 })
@@ -112,9 +112,9 @@ func eventDateField(name string) string {
 	return ""
 }
 
-// paymentTitles apply only to payment files. In a list, for example, "channel" would mean how the
-// report was received.
-var paymentTitles = mapTitles(map[string]string{
+// paymentTitles maps titles to fields in payment files only. In a blacklist, the same titles may
+// mean something else.
+var paymentTitles = invertTitles(map[string]string{
 	"channel":       "支付方式 支付场景",
 	"scene":         "业务方向",
 	"country":       "商户国家 收单国家 merchant_country",

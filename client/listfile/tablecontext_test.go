@@ -13,11 +13,11 @@ import (
 )
 
 // tableEncoders maps each file format to a function that encodes a table in it.
-var tableEncoders = map[string]func(t failer, lines [][]string) string{
-	"CSV":        func(_ failer, lines [][]string) string { return separatedBy(',', lines) },
-	"TSV":        func(_ failer, lines [][]string) string { return separatedBy('\t', lines) },
-	"semicolons": func(_ failer, lines [][]string) string { return separatedBy(';', lines) },
-	"XLSX": func(t failer, lines [][]string) string {
+var tableEncoders = map[string]func(t testingT, lines [][]string) string{
+	"CSV":        func(_ testingT, lines [][]string) string { return separatedBy(',', lines) },
+	"TSV":        func(_ testingT, lines [][]string) string { return separatedBy('\t', lines) },
+	"semicolons": func(_ testingT, lines [][]string) string { return separatedBy(';', lines) },
+	"XLSX": func(t testingT, lines [][]string) string {
 		var rows strings.Builder
 		for i, cells := range lines {
 			fmt.Fprintf(&rows, `<row r="%d">`, i+1)

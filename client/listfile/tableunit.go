@@ -10,17 +10,17 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// A table may declare the unit of its amounts, usually yuan or fen (cents), above the header, in a
-// separate column or in a remark. The reader appends that unit to the amount column's title, as in
-// 金额(元), because that is where all commands look for it. A unit already in the title takes
-// precedence.
+// A table may declare the unit of its amounts, usually yuan or fen (cents). The declaration can be
+// above the header, in a separate column or in a remark. The reader appends the unit to the title
+// of the amount column, as in 金额(元), "amount (yuan)", because callers look for it there. A unit
+// already in the title takes precedence.
 
 const (
 	yuanUnit = "元"
 	fenUnit  = "分"
 
 	unitWords   = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
-	optionalAll = `(?:均|都|皆|一律|全部)?`
+	optionalAll = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
 )
 
 var (
@@ -47,9 +47,8 @@ type amountUnit struct {
 }
 
 // SetDefaultUnit tells the reader which unit, "yuan" or "fen", the caller assumes if the table
-// declares none. This matters when a remark declares a unit after amounts were already read. The
-// remark is accepted if both it and the default say fen, or neither does. Without a default, such a
-// remark is always an error.
+// declares none. This matters when a remark declares a unit after amounts were already read. Such a
+// remark is an error unless it agrees with the default. Any unit other than fen agrees with "yuan".
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {
@@ -78,13 +77,13 @@ func parseUnit(text string) (unit string) {
 // titleHasUnit reports whether an amount column's title includes a unit.
 func titleHasUnit(title string) bool {
 	title = strings.ToLower(norm.NFKC.String(title))
-	return inYuan(title) || slices.ContainsFunc([]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"}, func(word string) bool { return strings.Contains(title, word) })
+	return titleSaysYuan(title) || slices.ContainsFunc([]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"}, func(word string) bool { return strings.Contains(title, word) })
 }
 
 // findUnit looks for the amount unit in a unit column and in the lines around the header, unless
 // the titles already include it. Conflicting units are an error.
 func (r *RowReader) findUnit(lines []string, header int, titles []string) error {
-	if err := r.refuseMultipleInLines(lines[:header]); err != nil {
+	if err := r.refuseScaledUnitInLines(lines[:header]); err != nil {
 		return err
 	}
 	if r.detectMissingUnit(); !r.unit.isMissing {
@@ -103,7 +102,7 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 	}
 	for _, text := range lines[min(header+1, len(lines)):] {
 		if cells := Cells(text, r.lines.separator); isRemarkOnly(cells) {
-			if err := r.refuseMultipleInLines([]string{text}); err != nil {
+			if err := r.refuseScaledUnitInLines([]string{text}); err != nil {
 				return err
 			}
 			units = append(units, parseUnit(text))
@@ -131,7 +130,7 @@ func (r *RowReader) addUnitToTitles() error {
 	if r.unit.word == "" {
 		return nil
 	}
-	if r.unit.word == "角" {
+	if r.unit.word == "角" { // jiao, a tenth of a yuan
 		return bilingual.Errorf("文件：注明金额以角为单位，请改为以元填写，并将表头写为 金额(元)",
 			"file: says that amounts are in units of 角; write out each amount in yuan, and 金额(元) as the title")
 	}
@@ -176,7 +175,7 @@ func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) stri
 		match := unitCell.FindStringSubmatch(cell)
 		if match != nil && (hasUnitTitle || match[1] != "cny" && match[1] != "rmb") {
 			r.unit.column, unit = col, normaliseUnit(match[1])
-		} else if hasUnitTitle && (cell == "" || isMultiple(cell)) {
+		} else if hasUnitTitle && (cell == "" || isScaledUnit(cell)) {
 			r.unit.column = col
 		}
 		if r.unit.column == col {
@@ -189,8 +188,8 @@ func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) stri
 
 func normaliseUnitCell(cell string) string { return strings.ToLower(normaliseCell(cell)) }
 
-func isMultiple(cell string) bool {
-	_, unit := findMultiple(cell)
+func isScaledUnit(cell string) bool {
+	_, unit := findScaledUnit(cell)
 	return unit != ""
 }
 
@@ -202,7 +201,7 @@ func (r *RowReader) unitError(fields []string) error {
 	cell := normaliseUnitCell(fields[r.unit.column])
 	match := unitCell.FindStringSubmatch(cell)
 	switch {
-	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isMultiple(cell):
+	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isScaledUnit(cell):
 		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: is in %s, and the first rows are not; write all amounts in one unit", cell)
 	}
 	return nil
@@ -214,7 +213,7 @@ func (r *RowReader) checkUnitRemark(rec *record) (isRemark bool, err error) {
 	if !r.unit.isMissing || !isRemarkOnly(rec.fields) {
 		return false, nil
 	}
-	if err := r.refuseMultipleInLines([]string{rec.text}); err != nil {
+	if err := r.refuseScaledUnitInLines([]string{rec.text}); err != nil {
 		return true, fmt.Errorf("%w: %w", ErrContradictingUnits, err)
 	}
 	unit := parseUnit(rec.text)

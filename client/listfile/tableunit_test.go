@@ -56,15 +56,15 @@ func TestContradictingUnitsAreRefused(t *testing.T) {
 	}
 }
 
-func TestUnitAfterReadAmountsIsAnError(t *testing.T) {
+func TestLateUnitMustMatchDefault(t *testing.T) {
 	text := "ip,金额\n" + strings.Repeat("203.0.113.7,5\n", 100) + "注：金额单位为元\n"
-	for assumedUnit, isError := range map[string]bool{"": true, "fen": true, "yuan": false} {
+	for assumedUnit, wantErr := range map[string]bool{"": true, "fen": true, "yuan": false} {
 		r, err := openTable(text, RowOptions{})
 		r.SetDefaultUnit(assumedUnit)
 		for err == nil {
 			_, err = r.Next()
 		}
-		if errors.Is(err, ErrContradictingUnits) != isError {
+		if errors.Is(err, ErrContradictingUnits) != wantErr {
 			t.Errorf("%q: got %v", assumedUnit, err)
 		}
 	}

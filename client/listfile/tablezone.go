@@ -16,16 +16,16 @@ import (
 // header, or in a separate column.
 
 var (
-	// zoneOffset matches an offset after the name UTC or GMT. zoneDistrict matches an offset in
-	// Chinese: 东八区 is UTC+8.
-	zoneOffset   = regexp.MustCompile(`(?:utc|gmt) ?([+-] ?[0-9]{1,2}(?::?[0-9]{2})?)`)
-	zoneDistrict = regexp.MustCompile(`([东西])(十[一二]?|[一二三四五六七八九]|1[0-2]|[1-9])(?:时)?区`)
-	zonePlace    = regexp.MustCompile(`[A-Z][A-Za-z]+/[A-Z][A-Za-z_]+`)
-	zoneWord     = regexp.MustCompile(`[a-z]+`)
-	bareOffset   = regexp.MustCompile(`^([+-]?[0-9]{1,2}(?::?[0-9]{2})?)$`)
-	mentionsTime = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
-	timeOfDay    = regexp.MustCompile(`[0-9]:[0-9]{2}`)
-	zoneColumn   = regexp.MustCompile(`^(?:.*时区|(?:.*_)?time_?zone|tz|zone|utc_offset)$`)
+	// zoneOffset matches an offset after the name UTC or GMT. chineseOffset matches an offset in
+	// Chinese, such as 东八区 for UTC+8.
+	zoneOffset    = regexp.MustCompile(`(?:utc|gmt) ?([+-] ?[0-9]{1,2}(?::?[0-9]{2})?)`)
+	chineseOffset = regexp.MustCompile(`([东西])(十[一二]?|[一二三四五六七八九]|1[0-2]|[1-9])(?:时)?区`)
+	ianaZoneName  = regexp.MustCompile(`[A-Z][A-Za-z]+/[A-Z][A-Za-z_]+`)
+	zoneWord      = regexp.MustCompile(`[a-z]+`)
+	bareOffset    = regexp.MustCompile(`^([+-]?[0-9]{1,2}(?::?[0-9]{2})?)$`)
+	mentionsTime  = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
+	timeOfDay     = regexp.MustCompile(`[0-9]:[0-9]{2}`)
+	zoneColumn    = regexp.MustCompile(`^(?:.*时区|(?:.*_)?time_?zone|tz|zone|utc_offset)$`)
 )
 
 // zoneHours maps zone names to their UTC offsets in hours.
@@ -43,14 +43,14 @@ func parseZone(text string) (*time.Location, error) {
 	if parts := zoneOffset.FindStringSubmatch(lower); parts != nil {
 		return offsetZone(parts[1]), nil
 	}
-	if parts := zoneDistrict.FindStringSubmatch(lower); parts != nil {
+	if parts := chineseOffset.FindStringSubmatch(lower); parts != nil {
 		hours := slices.Index(strings.Fields("零 一 二 三 四 五 六 七 八 九 十 十一 十二"), parts[2])
 		if hours < 0 {
 			hours, _ = strconv.Atoi(parts[2])
 		}
 		return hoursZone(hours * map[string]int{"东": 1, "西": -1}[parts[1]]), nil
 	}
-	if name := zonePlace.FindString(text); name != "" {
+	if name := ianaZoneName.FindString(text); name != "" {
 		if zone, err := time.LoadLocation(name); err == nil {
 			return zone, nil
 		}

@@ -47,7 +47,7 @@ func Open(in io.Reader) (*Text, error) { return open(in, "", false, nil) }
 
 // open opens a file. In a workbook, it opens the named sheet, or the first sheet that has a table
 // with known titles.
-func open(in io.Reader, sheet string, isList bool, isKnownTitle func(title string) bool) (*Text, error) {
+func open(in io.Reader, sheet string, isBlacklist bool, isKnownTitle func(title string) bool) (*Text, error) {
 	size := detectionBytes
 	if sized, ok := in.(interface{ Len() int }); ok {
 		size = min(size, sized.Len()+1)
@@ -62,9 +62,9 @@ func open(in io.Reader, sheet string, isList bool, isKnownTitle func(title strin
 	}
 	switch {
 	case bytes.HasPrefix(head, xlsMagic):
-		return nil, errOldBook
+		return nil, errOldWorkbook
 	case bytes.HasPrefix(head, xlsxMagic):
-		return openSheet(raw, sheet, isList, isKnownTitle)
+		return openSheet(raw, sheet, isBlacklist, isKnownTitle)
 	}
 	name, decoder := textform.Detect(head)
 	text := &Text{Reader: raw, Encoding: name}
@@ -78,20 +78,20 @@ func open(in io.Reader, sheet string, isList bool, isKnownTitle func(title strin
 		head, _ = text.Peek(text.Buffered())
 	}
 	if bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(head, '\r') >= 0 {
-		text.Reader = bufio.NewReaderSize(&carriageReturns{text.Reader}, minBuffer)
+		text.Reader = bufio.NewReaderSize(&crToLFReader{text.Reader}, minBuffer)
 	}
 	return text, nil
 }
 
-// minBuffer is larger than the longest line that is read.
+// minBuffer is the minimum size of a read buffer. It exceeds the maximum line length.
 const minBuffer = 64<<10 + 1
 
 var utf8BOM = []byte("\xef\xbb\xbf")
 
-// carriageReturns converts CR line endings to LF.
-type carriageReturns struct{ in io.Reader }
+// crToLFReader converts CR line endings to LF.
+type crToLFReader struct{ in io.Reader }
 
-func (r *carriageReturns) Read(p []byte) (int, error) {
+func (r *crToLFReader) Read(p []byte) (int, error) {
 	n, err := r.in.Read(p)
 	for i, c := range p[:n] {
 		if c == '\r' {

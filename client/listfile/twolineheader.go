@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// A header may have two lines. A group heading, such as 付款方 (payer), appears above the titles of
-// its columns. A unit, such as 元 (yuan), appears below the title of an amount column.
+// A header may have two lines. A group heading, such as "payer", appears above the titles of its
+// columns. A unit, such as "yuan", appears below the title of an amount column.
 //
-//	订单号 | 付款方 |      | 金额
-//	       | 手机号 | 账号 | 元
+//	order ID | payer |         | amount
+//	         | phone | account | yuan
 
-// unitBelow matches a unit written below an amount column's title.
-var unitBelow = regexp.MustCompile(`^(?i:[(（]?(?:人民币)?[十百千万亿]*(?:元|圆|分|角|yuan|fen|cny|rmb)[)）]?)$`)
+// unitOnlyCell matches a unit written below an amount column's title.
+var unitOnlyCell = regexp.MustCompile(`^(?i:[(（]?(?:人民币)?[十百千万亿]*(?:元|圆|分|角|yuan|fen|cny|rmb)[)）]?)$`)
 
 // joinTitles merges the two lines of a header. joined is false if the lower line is not part of the
 // header.
@@ -31,7 +31,7 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 		case below == "" || above == below:
 			titles, group = append(titles, above), ""
 			continue
-		case above != "" && unitBelow.MatchString(below):
+		case above != "" && unitOnlyCell.MatchString(below):
 			titles, joined = append(titles, above+"("+strings.Trim(below, "()（）")+")"), true
 			continue
 		case above != "" && !isGroup, above == "" && group == "", strings.ContainsAny(below, "0123456789") && !isKnownTitle(below):

@@ -9,19 +9,19 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Management reports often state amounts in a multiple of the currency, such as thousands or 万元
-// (10,000 yuan). Reading them as yuan would silently understate them.
+// Management reports often state amounts in a scaled unit, such as thousands or 万元 (10,000 yuan).
+// Reading such amounts as yuan would silently understate them.
 
-// multipleUnit matches such a unit in lower-case text. It must not match 万事达 (Mastercard).
-var multipleUnit = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万亿仟佰萬億] *(?:元|圆|圓|块|人民币|美[元金]|港[元币]|欧元|日元|英镑|澳元|加元|新台币|新加坡元|[^\p{Han} ]|$)` +
+// scaledUnit matches such a unit in lower-case text. It must not match 万事达 (Mastercard).
+var scaledUnit = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万亿仟佰萬億] *(?:元|圆|圓|块|人民币|美[元金]|港[元币]|欧元|日元|英镑|澳元|加元|新台币|新加坡元|[^\p{Han} ]|$)` +
 	`|(?:^|[^a-z])(?:(?:hundred|thousand|million|billion|lakh|crore)s?|k|m|mn|mln|mio|bn|[km](?:cny|rmb|usd|eur|hkd|yuan)|(?:cny|rmb|usd|eur|hkd|yuan)[km])(?:[^a-z]|$)` +
 	`|(?:^|[^0-9])1?0*(?:,?000)+(?:[^0-9]|$)|100 *(?:元|yuan)`)
 
-// findMultiple finds a unit such as "thousands" in text, and returns the preceding text and the
+// findScaledUnit finds a unit such as "thousands" in text, and returns the preceding text and the
 // unit. Both are empty if there is no match.
-func findMultiple(text string) (before, unit string) {
+func findScaledUnit(text string) (before, unit string) {
 	text = strings.ToLower(norm.NFKC.String(text))
-	match := multipleUnit.FindStringIndex(text)
+	match := scaledUnit.FindStringIndex(text)
 	if match == nil || len(text) == 1 { // a lone "m" may be a column's name rather than "millions"
 		return "", ""
 	}
@@ -30,10 +30,10 @@ func findMultiple(text string) (before, unit string) {
 
 func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_decimal" }
 
-// refuseMultipleInTitle returns an error if the title of a column of amounts has a unit such as 万元.
-func refuseMultipleInTitle(columns []Column) error {
+// refuseScaledUnitInTitle returns an error if the title of a column of amounts has a unit such as 万元.
+func refuseScaledUnitInTitle(columns []Column) error {
 	for _, c := range columns {
-		if _, unit := findMultiple(c.Name); unit != "" && isAmount(c) {
+		if _, unit := findScaledUnit(c.Name); unit != "" && isAmount(c) {
 			return bilingual.Errorf("列 %q 注明金额以%s为单位，请写出完整金额（例如 12500.00），并去掉表头中的单位",
 				"column: %q says that its amounts are in units of %s; write out each amount, such as 12500.00, and take the unit out of the title", c.Name, unit)
 		}
@@ -41,18 +41,18 @@ func refuseMultipleInTitle(columns []Column) error {
 	return nil
 }
 
-// wordsBeforeUnit matches the words that introduce a unit, such as "unit:" or "in". Without them,
-// 100万元 may just be part of the table's caption.
+// wordsBeforeUnit matches the words that introduce a unit, such as "unit:" or "in". Without them, a
+// scaled unit may just be part of a caption, as in "orders above 1 million".
 var wordsBeforeUnit = regexp.MustCompile(`(?:单位[为是]?|units?|in|[(\[])[ :]*(?:人民币|rmb|cny|usd)?[ :]*$`)
 
-// refuseMultipleInLines returns an error if one of the lines says that the amounts are in a unit
+// refuseScaledUnitInLines returns an error if one of the lines says that the amounts are in a unit
 // such as 万元.
-func (r *RowReader) refuseMultipleInLines(lines []string) error {
-	if !slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !inYuan(c.Name) }) {
+func (r *RowReader) refuseScaledUnitInLines(lines []string) error {
+	if !slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !titleSaysYuan(c.Name) }) {
 		return nil
 	}
 	for _, text := range lines {
-		if before, unit := findMultiple(text); unit != "" && wordsBeforeUnit.MatchString(before) {
+		if before, unit := findScaledUnit(text); unit != "" && wordsBeforeUnit.MatchString(before) {
 			return bilingual.Errorf("文件：表头上方注明金额以%s为单位，请写出完整金额（例如 12500.00），并删除该行",
 				"file: says above the header that amounts are in units of %s; write out each amount, such as 12500.00, and take that line out", unit)
 		}

@@ -13,7 +13,7 @@ func openTable(text string, o RowOptions) (*RowReader, error) {
 	return NewRowReader(strings.NewReader(text), o)
 }
 
-func TestAmountsInMultiplesOfTheCurrencyAreRefused(t *testing.T) {
+func TestScaledUnitInTitleIsRefused(t *testing.T) {
 	for title, unit := range map[string]string{
 		"金额(万元)": "万元", "金额（千元）": "千元", "交易金额(百万)": "百万", "金额（亿元）": "亿元", "金额(百元)": "百元", "金额(万美元)": "万美元", "金额(人民币万元)": "万元", "金額(萬元)": "萬元",
 		"Amount (thousand CNY)": "thousand", "amount (k)": "k", "Amount (CNY millions)": "millions", "amount (kCNY)": "kcny", "Amount (RMB '000)": "000", "Amount (1,000 yuan)": "1,000", "Amount (10000元)": "10000元",
@@ -32,7 +32,7 @@ func TestAmountsInMultiplesOfTheCurrencyAreRefused(t *testing.T) {
 	}
 }
 
-func TestMultipleAboveHeaderIsRefused(t *testing.T) {
+func TestScaledUnitAboveHeaderIsRefused(t *testing.T) {
 	for above, wantErr := range map[string]bool{
 		"单位：万元": true, "十二月投诉订单（单位：人民币万元）": true, "投诉订单（千元）": true, "Complaints, in thousands": true,
 		"单位：元": false, "100万元以上的订单": false, "订单（2000笔）": false,

@@ -27,10 +27,10 @@ func (o *RowOptions) withRole(c Column, title string) Column {
 	return c
 }
 
-// refuseUnusedParty returns an error if a payment file has no column for the amount, payer or
-// payee, but has an unused column that might hold it. A payment that is checked without this
-// information could get too lenient an answer.
-func (r *RowReader) refuseUnusedParty() error {
+// refuseOverlookedColumn returns an error if a payment file has no column for the amount, payer or
+// payee, but has an unused column that might hold it. Without this information, a risky payment
+// could be allowed.
+func (r *RowReader) refuseOverlookedColumn() error {
 	if !r.isPayments {
 		return nil
 	}

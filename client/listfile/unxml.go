@@ -15,9 +15,9 @@ import (
 // is at https://www.un.org/sc/resources/sc-sanctions.xsd: an INDIVIDUAL or an
 // ENTITY after the other, of which one is in memory at a time.
 type unReader struct {
-	in   *bounded
-	xml  *xml.Decoder
-	made string // when the list was generated
+	in        *bounded
+	xml       *xml.Decoder
+	createdAt string // when the list was generated
 }
 
 // maxPartyBytes bounds what is read for one record; the longest have 10 KiB.
@@ -82,7 +82,7 @@ func newUNReader(in io.Reader) (*unReader, error) {
 	r.xml = xml.NewDecoder(r.in)
 	for {
 		token, err := r.xml.Token()
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil, bilingual.Errorf("文件：为空；un-xml 格式的文件是联合国综合名单（XML）", "file: is empty; a file of format un-xml is the UN consolidated list in XML")
 		}
 		if err != nil {
@@ -98,7 +98,7 @@ func newUNReader(in io.Reader) (*unReader, error) {
 		}
 		for _, a := range start.Attr {
 			if a.Name.Local == "dateGenerated" {
-				r.made = a.Value
+				r.createdAt = a.Value
 			}
 		}
 		return r, nil
@@ -127,7 +127,7 @@ func (r *unReader) next() (party, error) {
 
 // unDay reads a date. Some have a time zone, and no time.
 func unDay(text string) string {
-	text = singleSpaces(text)
+	text = collapseSpaces(text)
 	return text[:min(len(text), len("2026-01-31"))]
 }
 
@@ -139,14 +139,14 @@ var committees = map[string]string{
 
 // near are the countries in which a person lives, and that of the committee.
 func (un *unParty) near() []string {
-	reference := singleSpaces(un.Reference)
+	reference := collapseSpaces(un.Reference)
 	return append(slices.Clone(un.Homes), committees[reference[:min(2, len(reference))]])
 }
 
 func (un *unParty) party(line int, person bool) party {
-	p := party{line: line, reference: singleSpaces(un.Reference), listed: unDay(un.Listed), delisted: unDay(un.Delisted)}
+	p := party{line: line, reference: collapseSpaces(un.Reference), listed: unDay(un.Listed), delisted: unDay(un.Delisted)}
 	if p.reference == "" {
-		p.reference = singleSpaces(un.DataID)
+		p.reference = collapseSpaces(un.DataID)
 	}
 	kind := risk.KindCompany
 	if person {
@@ -155,7 +155,7 @@ func (un *unParty) party(line int, person bool) party {
 	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primaryName)
 	p.addNames(kind, un.Script, primaryName)
 	for _, alias := range append(un.Aliases, un.Others...) {
-		if strings.EqualFold(singleSpaces(alias.Quality), "low") {
+		if strings.EqualFold(collapseSpaces(alias.Quality), "low") {
 			p.addNames(kind, alias.Name, weakAlias)
 		} else {
 			p.addNames(kind, alias.Name, strongAlias)
@@ -166,14 +166,14 @@ func (un *unParty) party(line int, person bool) party {
 		nations = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return countryOf(name) == "" })
 	}
 	for _, d := range un.Documents {
-		if number := singleSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
+		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
 			continue // the schema has an empty element where there is no document
 		}
 		country := d.Issuer
-		if singleSpaces(country) == "" {
+		if collapseSpaces(country) == "" {
 			country = d.At
 		}
-		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, nationalities: nations, nearCountries: un.near()})
+		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, nationalities: nations, fallbackCountries: un.near()})
 	}
 	if person {
 		return p

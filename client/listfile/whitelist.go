@@ -10,16 +10,16 @@ import (
 )
 
 // A sheet name or a caption may say that the rows are not to be blacklisted, for example "white
-// list" or "the following were removed". The reader rejects such files.
+// list" or "the following were removed". The reader rejects such files when it imports a blacklist.
 
 var (
 	whiteListWords = regexp.MustCompile(`(?i)白名单|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|white ?list|allow ?list|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
-	// aboutNextLines matches a comment line that introduces the lines below it. Any other comment
-	// line may mention a white list without the file being rejected.
-	aboutNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
-	// likeIdentifier matches text that is an identifier rather than a caption, such as
+	// introducesNextLines matches a comment that introduces the lines below it. Other comments may
+	// mention a white list harmlessly.
+	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
+	// identifierPattern matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.
-	likeIdentifier    = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
+	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
 	notWhiteListWords = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
 )
 
@@ -27,11 +27,13 @@ var (
 // text is treated as an explanation.
 const maxCaptionWidth = 60
 
-func isShort(text string) bool { return (len(text)+utf8.RuneCountInString(text))/2 <= maxCaptionWidth }
+func fitsCaption(text string) bool {
+	return (len(text)+utf8.RuneCountInString(text))/2 <= maxCaptionWidth
+}
 
-// isWhiteListCaption reports whether a caption says that the rows must not be listed.
+// isWhiteListCaption reports whether a caption says that the rows must not be blacklisted.
 func isWhiteListCaption(caption string) bool {
-	return isShort(caption) && whiteListWords.MatchString(caption) && !notWhiteListWords.MatchString(caption) && !likeIdentifier.MatchString(caption)
+	return fitsCaption(caption) && whiteListWords.MatchString(caption) && !notWhiteListWords.MatchString(caption) && !identifierPattern.MatchString(caption)
 }
 
 // mayBeWhiteList is a quick test that excludes most lines before the slower isWhiteListCaption.
@@ -39,14 +41,14 @@ func mayBeWhiteList(line string) bool {
 	return len(line) < 1024 && strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
 }
 
-// refuseWhiteLine returns an error if a line marks the lines below it as a white list. It handles
-// plain lists and JSON.
-func (r *RowReader) refuseWhiteLine(lineNumber int, text string) error {
-	if !r.isList || !mayBeWhiteList(text) {
+// refuseWhiteListLine returns an error if a line of a plain list or JSON file marks the lines below
+// it as a white list.
+func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
+	if !r.isBlacklist || !mayBeWhiteList(text) {
 		return nil
 	}
-	if isRemark(text) {
-		if text = strings.TrimLeft(text, "#;/ "); !aboutNextLines.MatchString(text) {
+	if isComment(text) {
+		if text = strings.TrimLeft(text, "#;/ "); !introducesNextLines.MatchString(text) {
 			return nil
 		}
 	} else if text[0] == '{' {
@@ -74,10 +76,10 @@ func (r *RowReader) ValidateRest() error {
 		} else {
 			var l line
 			if l, err = r.lines.next(); err == nil {
-				err = r.refuseWhiteLine(l.number, strings.TrimSpace(l.text))
+				err = r.refuseWhiteListLine(l.number, strings.TrimSpace(l.text))
 			}
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			break
 		}
 		if err != nil {
@@ -95,7 +97,7 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	if !r.isList || r.hasField("delisted") && !r.refusesUnknownKeys {
+	if !r.isBlacklist || r.hasField("delisted") && !r.refusesUnknownKeys {
 		return nil
 	}
 	for _, text := range captions {

@@ -13,7 +13,7 @@ func TestWhiteListIsRefused(t *testing.T) {
 		"ip\n" + longList + "以下IP已解除\n203.0.113.8\n": true, "ip,note\n" + longList + "The following are no longer listed,\n203.0.113.8,\n": true,
 		"domain\nexample.com\nwhitelist.example.org\n": false,
 	} {
-		for name, o := range map[string]RowOptions{"named format": {}, "recognised format": {Format: FormatValues, Guess: true, Identity: "value"}} {
+		for name, o := range map[string]RowOptions{"specified format": {}, "detected format": {Format: FormatValues, Guess: true, Identity: "value"}} {
 			o.Fields = []string{"value", "ip", "domain", "note", "delisted"}
 			expectRefusal(t, name, text, o, wantErr)
 		}
@@ -52,12 +52,12 @@ func expectRefusal(t *testing.T, name, text string, o RowOptions, wantErr bool) 
 		for err == nil {
 			_, err = rows.Next()
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil
 		}
 		return err
 	}
 	if validateErr, readErr := read(true), read(false); (validateErr != nil) != wantErr || (readErr != nil) != wantErr {
-		t.Errorf("%s: %.60q: ValidateRest returns %v, reading the rows %v", name, text, validateErr, readErr)
+		t.Errorf("%s: %.60q: got %v from ValidateRest and %v from Next", name, text, validateErr, readErr)
 	}
 }

@@ -20,8 +20,8 @@ import (
 // temporary file.
 
 const (
-	maxBookBytes  = 64 << 20  // the packed file
-	maxSheetBytes = 512 << 20 // a sheet, unpacked
+	maxBookBytes  = 64 << 20  // the compressed file
+	maxSheetBytes = 512 << 20 // a sheet, uncompressed
 	maxTextsBytes = 128 << 20 // the shared string table
 	maxPartBytes  = 16 << 20  // any other part
 
@@ -35,14 +35,14 @@ var (
 	xlsxMagic = []byte("PK\x03\x04")
 	xlsMagic  = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
 
-	errOldBook = bilingual.Errorf("文件：是旧版 Excel（.xls）格式，或设有密码；请去掉密码，另存为 .xlsx 或 CSV",
+	errOldWorkbook = bilingual.Errorf("文件：是旧版 Excel（.xls）格式，或设有密码；请去掉密码，另存为 .xlsx 或 CSV",
 		"file: is a workbook in the old .xls format, or protected by a password; save it as .xlsx or CSV, without a password")
-	// errBook is returned for a damaged workbook or any other ZIP archive.
-	errBook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
+	// errInvalidWorkbook is returned for a damaged workbook or any other ZIP archive.
+	errInvalidWorkbook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
 		"file: is an archive or a damaged .xlsx workbook; unpack it, or save the list as CSV")
-	errBigBook = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
+	errWorkbookTooLarge = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
 		"file: is a workbook of more than %d MiB, or is too large when unpacked; save the list as CSV", maxBookBytes>>20)
-	errLongCell = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
+	errCellTooLong = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
 		"file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
 	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no sheet with cells")
 )
@@ -63,55 +63,55 @@ type sheet struct {
 }
 
 func openWorkbook(in io.Reader) (*workbook, error) {
-	packed, err := io.ReadAll(io.LimitReader(in, maxBookBytes+1))
+	compressed, err := io.ReadAll(io.LimitReader(in, maxBookBytes+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(packed) > maxBookBytes {
-		return nil, errBigBook
+	if len(compressed) > maxBookBytes {
+		return nil, errWorkbookTooLarge
 	}
-	archive, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
+	archive, err := zip.NewReader(bytes.NewReader(compressed), int64(len(compressed)))
 	if err != nil {
-		return nil, errBook
+		return nil, errInvalidWorkbook
 	}
 	b := &workbook{parts: map[string]*zip.File{}}
 	for _, f := range archive.File {
 		b.parts[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
 	}
 	if err := b.readParts(); err != nil {
-		return nil, bookError(err)
+		return nil, workbookError(err)
 	}
 	return b, nil
 }
 
-// bookError replaces low-level ZIP and XML errors with errBook.
-func bookError(err error) error {
-	if errors.Is(err, errBigBook) || errors.Is(err, errLongCell) {
+// workbookError replaces low-level ZIP and XML errors with errInvalidWorkbook.
+func workbookError(err error) error {
+	if errors.Is(err, errWorkbookTooLarge) || errors.Is(err, errCellTooLong) {
 		return err
 	}
-	return errBook
+	return errInvalidWorkbook
 }
 
 // readParts reads the parts that all sheets need, except the shared texts.
 func (b *workbook) readParts() error {
-	main := "xl/workbook.xml"
+	mainPart := "xl/workbook.xml"
 	links, err := b.links("_rels/.rels", "")
 	if err != nil {
 		return err
 	}
 	for _, l := range links {
 		if l.kind == "officeDocument" {
-			main = l.part
+			mainPart = l.part
 		}
 	}
-	if b.parts[main] == nil {
-		return errBook
+	if b.parts[mainPart] == nil {
+		return errInvalidWorkbook
 	}
-	folder, file := path.Split(main)
+	folder, file := path.Split(mainPart)
 	if links, err = b.links(folder+"_rels/"+file+".rels", folder); err != nil {
 		return err
 	}
-	if err := b.readSheets(main, links); err != nil {
+	if err := b.readSheets(mainPart, links); err != nil {
 		return err
 	}
 	for _, l := range links {
@@ -134,7 +134,7 @@ func (b *workbook) links(part, folder string) (links []link, err error) {
 	if b.parts[part] == nil {
 		return nil, nil
 	}
-	err = b.eachElement(part, maxPartBytes, func(m *xmlReader, e element) error {
+	err = b.eachElement(part, maxPartBytes, func(r *xmlReader, e element) error {
 		if e.name != "Relationship" {
 			return nil
 		}
@@ -155,11 +155,11 @@ func (b *workbook) readSheets(part string, links []link) error {
 			parts[l.id] = l.part
 		}
 	}
-	return b.eachElement(part, maxPartBytes, func(m *xmlReader, e element) error {
+	return b.eachElement(part, maxPartBytes, func(r *xmlReader, e element) error {
 		switch e.name {
 		case "workbookPr":
-			system := e.attribute("date1904")
-			b.countsFrom1904 = system == "1" || system == "true"
+			date1904 := e.attribute("date1904")
+			b.countsFrom1904 = date1904 == "1" || date1904 == "true"
 		case "sheet":
 			if part := parts[e.attribute("id")]; b.parts[part] != nil {
 				b.sheets = append(b.sheets, &sheet{name: e.attribute("name"), part: part, isHidden: cmp.Or(e.attribute("state"), "visible") != "visible"})
@@ -174,10 +174,10 @@ func (b *workbook) readSheets(part string, links []link) error {
 func (b *workbook) open(part string, limit uint64) (io.ReadCloser, error) {
 	f := b.parts[part]
 	if f == nil {
-		return nil, errBook
+		return nil, errInvalidWorkbook
 	}
 	if size := f.UncompressedSize64; size > limit || size > ratioExemptBytes && size/maxRatio > f.CompressedSize64 {
-		return nil, errBigBook
+		return nil, errWorkbookTooLarge
 	}
 	return f.Open() // reads fail if the declared size is exceeded
 }
@@ -189,14 +189,14 @@ func (b *workbook) eachElement(part string, limit uint64, visit func(*xmlReader,
 		return err
 	}
 	defer in.Close()
-	m := newXMLReader(in)
+	r := newXMLReader(in)
 	for {
-		e, err := m.next()
-		if isEnd(err) {
+		e, err := r.next()
+		if isEOF(err) {
 			return nil
 		}
 		if err == nil {
-			err = visit(m, e)
+			err = visit(r, e)
 		}
 		if err != nil {
 			return err

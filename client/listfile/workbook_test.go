@@ -13,7 +13,7 @@ import (
 )
 
 // failer is a *testing.T or a *rapid.T.
-type failer interface {
+type testingT interface {
 	Helper()
 	Fatal(...any)
 }
@@ -35,7 +35,7 @@ const hugePlaceholder = "HUGE"
 var mebibyte = strings.Repeat("a", 1<<20)
 
 // pack writes an .xlsx file.
-func (s sheetXML) pack(t failer) []byte {
+func (s sheetXML) pack(t testingT) []byte {
 	t.Helper()
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
@@ -77,7 +77,7 @@ func textCellXML(cell, text string) string {
 }
 
 // readAll returns each row as its cells joined by "|", or as "! " and the error message.
-func readAll(t failer, in io.Reader, o RowOptions) (rows []string) {
+func readAll(t testingT, in io.Reader, o RowOptions) (rows []string) {
 	t.Helper()
 	r, err := NewRowReader(in, o)
 	if err != nil {
@@ -149,7 +149,7 @@ func TestDayNumbersFollowWorkbookDateSystem(t *testing.T) {
 		book := sheetXML{bookAttributes: c.book, styles: `<cellXfs><xf numFmtId="14"/><xf/></cellXfs>`,
 			rows: `<row>` + textCellXML("A1", "ip") + textCellXML("B1", "expires") + `</row><row>` + textCellXML("A2", "192.0.2.1") + `<c r="B2" s="` + c.style + `"><v>` + c.days + `</v></c></row>`}
 		if got := readAll(t, bytes.NewReader(book.pack(t)), RowOptions{Format: FormatCSV, Fields: []string{"ip", "expires"}}); !slices.Equal(got, []string{"192.0.2.1|" + c.want}) {
-			t.Errorf("day %s with %q: %q, want %s", c.days, c.book, got, c.want)
+			t.Errorf("day %s with %q: got %q, want %s", c.days, c.book, got, c.want)
 		}
 	}
 }
@@ -174,10 +174,10 @@ func TestMergedCellsFillEachRow(t *testing.T) {
 
 // allocatedBytes returns the number of bytes that a function allocates on the heap, including bytes that
 // it frees.
-func allocatedBytes(function func()) uint64 {
+func allocatedBytes(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	function()
+	f()
 	runtime.ReadMemStats(&after)
 	return after.TotalAlloc - before.TotalAlloc
 }
@@ -198,7 +198,7 @@ func TestHugeCellIsRefusedEarly(t *testing.T) {
 				_, err = r.Next()
 			}
 		})
-		if !errors.Is(err, errBigBook) && !errors.Is(err, errLongCell) {
+		if !errors.Is(err, errWorkbookTooLarge) && !errors.Is(err, errCellTooLong) {
 			t.Errorf("%s: got %v", name, err)
 		}
 		if used > 32<<20 {
@@ -222,13 +222,13 @@ func TestDistantCellNeedsLittleMemory(t *testing.T) {
 		packed := sheetXML{rows: all.String()}.pack(t)
 		return allocatedBytes(func() {
 			if got := readAll(t, bytes.NewReader(packed), RowOptions{Format: FormatCSV, Fields: []string{"ip"}}); len(got) != rows-1 || got[rows-2] != "10.0.78.32" {
-				t.Errorf("%d rows, the last %q", len(got), got[len(got)-1])
+				t.Errorf("got %d rows, ending with %q", len(got), got[len(got)-1])
 			}
 		})
 	}
 	withoutDistantCell := read(func(int) string { return "" })
 	for name, distantCell := range map[string]func(int) string{
-		"a distant cell in the row of the titles": func(n int) string { return strings.Repeat(textCellXML("XFD1", "x"), max(0, 2-n)) },
+		"a distant cell in the header": func(n int) string { return strings.Repeat(textCellXML("XFD1", "x"), max(0, 2-n)) },
 		"a distant cell in the middle": func(n int) string {
 			if n == rows/2 {
 				return textCellXML(fmt.Sprint("XFD", n), "x")

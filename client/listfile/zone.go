@@ -10,7 +10,7 @@ import (
 // AssumedZone returns the default zone if it has been applied to any time so far, and nil
 // otherwise.
 func (r *RowReader) AssumedZone() *time.Location {
-	if !r.cells.hasZoneless {
+	if !r.cells.usedDefaultZone {
 		return nil
 	}
 	return r.Zone()
@@ -32,9 +32,9 @@ const zonedLayout = "2006-01-02T15:04:05.999Z07:00"
 // instantFields are the fields in which a bare date means the start of that day.
 var instantFields = []string{"time", "transaction_date"}
 
-// addZone adds a zone to a time that lacks one. It uses declaredZone, or the default zone if that
-// is nil. Most dates without a time are left unchanged, because only the caller knows whether they
-// mean the start or the end of the day.
+// addZone adds a zone to a time that lacks one. It uses declaredZone, or the default zone if
+// declaredZone is nil. Most dates without a time are left unchanged, because only the caller knows
+// whether they mean the start or the end of the day.
 func (c *cellReader) addZone(field, text string, declaredZone *time.Location) string {
 	zone := declaredZone
 	if zone == nil {
@@ -44,7 +44,7 @@ func (c *cellReader) addZone(field, text string, declaredZone *time.Location) st
 	if err != nil || !span.HasNoZone {
 		return text
 	}
-	c.hasZoneless = c.hasZoneless || declaredZone == nil
+	c.usedDefaultZone = c.usedDefaultZone || declaredZone == nil
 	millis := span.First
 	switch {
 	case !span.IsDay:
@@ -56,7 +56,8 @@ func (c *cellReader) addZone(field, text string, declaredZone *time.Location) st
 	return time.UnixMilli(millis).In(zone).Format(zonedLayout)
 }
 
-// mayBeTime reports whether a text is long enough for a date. A period such as 30d is not.
+// mayBeTime reports whether text has a digit and is at least as long as the shortest date, which is
+// a five-digit spreadsheet day number. This excludes periods such as 30d.
 func mayBeTime(text string) bool {
 	return len(text) >= len("46053") && strings.ContainsAny(text, "0123456789")
 }
