@@ -123,7 +123,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
-			"%q: seems to be the %s, and the first lines lack it; say --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
+			"%q: looks like the field %s, but is missing from the first lines; use --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
 	}
 	return true
 }
@@ -173,7 +173,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 			return nil, errNotObject
 		}
 		if _, isRepeated := object[name]; isRepeated && r.isUsedKey(name) {
-			return nil, bilingual.Errorf("%q 在对象中出现两次，请只写一次", "%q: is in the object twice; write it once", name)
+			return nil, bilingual.Errorf("%q 在对象中出现两次，请只写一次", "%q: occurs twice in the object; remove one occurrence", name)
 		}
 		object[name] = value
 	}

@@ -96,7 +96,7 @@ func (r *lineReader) next() (line, error) {
 	}
 	if l.fault == nil && r.encoding != textform.UTF8 && bytes.ContainsRune(raw, utf8.RuneError) {
 		l.fault = bilingual.Errorf("该行的编码与前面各行（%s）不同，请将文件另存为 UTF-8",
-			"the line is not %s text, as the lines before are; convert the file to UTF-8", r.encoding)
+			"the line is not %s text, unlike the preceding lines; convert the file to UTF-8", r.encoding)
 	}
 	if errors.Is(err, io.EOF) {
 		err = nil // the last line has no line feed; the next call returns io.EOF

@@ -141,7 +141,7 @@ func (r *RowReader) addUnitToTitles() error {
 		}
 		if c.Field == "amount_decimal" && r.unit.word == fenUnit {
 			return bilingual.Errorf("列 %q 以元为单位，而表中注明金额以分为单位。请按 12.50 填写各金额，或使用 --column '%s=amount'",
-				"column: %q is in major units, but the table says that its amounts are in fen; write out each amount, such as 12.50, or say --column '%s=amount'", c.Name, c.Name)
+				"column: %q is in major units, but the table says that its amounts are in fen; write out each amount, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
 		}
 		c.Name += "(" + r.unit.word + ")"
 		r.isInYuan = r.isInYuan || c.Field == "amount" && r.unit.word != fenUnit
@@ -202,7 +202,7 @@ func (r *RowReader) unitError(fields []string) error {
 	match := unitCell.FindStringSubmatch(cell)
 	switch {
 	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isScaledUnit(cell):
-		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: is in %s, and the first rows are not; write all amounts in one unit", cell)
+		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: is in %s, unlike the first rows; write all amounts in one unit", cell)
 	}
 	return nil
 }

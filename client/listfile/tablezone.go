@@ -175,7 +175,7 @@ func (r *RowReader) recordZone(text string, source sourceText) error {
 	case userZone != nil && (err != nil || zone == nil):
 		return nil
 	case err != nil:
-		return bilingual.Errorf("时间：%s 的时区不明确（%v），也可用 --zone 指定", "time: %s has no clear zone: %w, or say --zone", source, err)
+		return bilingual.Errorf("时间：%s 的时区不明确（%v），也可用 --zone 指定", "time: %s has an ambiguous time zone: %w, or use --zone", source, err)
 	case zone == nil:
 		return nil
 	case userZone != nil && !sameZone(userZone, zone):
@@ -214,7 +214,7 @@ func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	case zone == nil:
 		row.setError(bilingual.Errorf("时间：时区 %q 无法识别，请写明偏移量，例如 UTC+8", "time: %q is not a known zone; write an offset such as UTC+8", text))
 	case expected != nil && !sameZone(expected, zone):
-		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row says %s, and the table or --zone says %s; take one of them out", zone, expected))
+		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row says %s, but the table or --zone says %s; remove one of them", zone, expected))
 	}
 	if row.fault != nil {
 		row.Cells = nil

@@ -54,7 +54,7 @@ func (r *RowReader) refuseScaledUnitInLines(lines []string) error {
 	for _, text := range lines {
 		if before, unit := findScaledUnit(text); unit != "" && wordsBeforeUnit.MatchString(before) {
 			return bilingual.Errorf("文件：表头上方注明金额以%s为单位，请写出完整金额（例如 12500.00），并删除该行",
-				"file: says above the header that amounts are in units of %s; write out each amount, such as 12500.00, and take that line out", unit)
+				"file: says above the header that amounts are in units of %s; write out each amount, such as 12500.00, and remove that line", unit)
 		}
 	}
 	return nil

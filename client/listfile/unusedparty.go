@@ -46,7 +46,7 @@ func (r *RowReader) refuseOverlookedColumn() error {
 		switch {
 		case field == "amount" && !r.hasField("amount") && !r.hasField("amount_decimal"):
 			return bilingual.Errorf("第 %[1]d 行（表头）：没有金额列，%[2]q 可能是金额；请用 --column '%[3]s=amount' 指定，或删除该列",
-				"line %d: header: no column is read as the amount, and %q may be it; name the right one with --column '%s=amount', or take it out", r.headerLine, title, title)
+				"line %d: header: no column is read as the amount, but %q may contain it; name the right one with --column '%s=amount', or take it out", r.headerLine, title, title)
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
 		case !hasParty("payee."), !hasParty("payer."):
 			return bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能属于付款人，也可能属于收款人；请用 --column '%[3]s=payer.%[4]s' 或 --column '%[5]s=payee.%[6]s' 指明，均不是则用 %[7]s",
