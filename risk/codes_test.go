@@ -22,7 +22,7 @@ func TestRiskTypeOfFindsEachCode(t *testing.T) {
 	}
 }
 
-func TestCodesPageIsUpToDate(t *testing.T) {
+func TestPageOfCodesIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Codes
 
