@@ -8,19 +8,20 @@ import (
 	"sync/atomic"
 )
 
-// DayCounter counts payments on the first day of a rule set, and "blames" the rules that stop too
-// many of them. It counts only payments of known payers, meaning those who have paid before.
+// DayCounter counts payments on the first day of a rule set, and identifies ("blames") the rules
+// that stop too many of them. It counts only payments of known payers, meaning those who have paid
+// before.
 //
 // A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 
 	mu               sync.Mutex
-	bets             bets    // the evidence that the limit is exceeded; see evidence.go
+	bets             bets    // tests whether the stop limit is exceeded
 	seenPayers       *Payers // payers with a stopped payment; each counts once
 	countedStops     []stop  // recent stops that count as evidence
 	passedAtLastStop uint64  // passedPayments at the last counted stop
-	excusedPayments  uint64  // payments that recount treated as passed; carried to the next stop
+	carriedPasses    uint64  // passed payments left over from recount
 
 	blamed          []string
 	stoppedPayments uint64
@@ -38,14 +39,14 @@ type stop struct {
 const (
 	seenPayersCapacity = 1 << 17
 
-	// maxCountedStops is the number of stops kept for finding the harmful rules. A few hundred
-	// suffice for a set that stops 1.5 times as many payments as its limit allows.
+	// maxCountedStops is the minimum number of recent stops that are kept for finding the harmful
+	// rules. A few hundred suffice even if the set exceeds its limit by only 50%.
 	maxCountedStops = 1 << 13
 )
 
 // NewDayCounter returns a counter for a new rule set. stopLimit is the share of all payments, in
-// millionths, that the set may stop beyond those stopped by the previous set. Values below 100 are
-// treated as 100.
+// parts per million, that the set may stop in addition to those that the previous set stops. Values
+// below 100 are treated as 100.
 func NewDayCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, seenPayersCapacity) }
 
 func newDayCounter(stopLimit uint32, capacity int) *DayCounter {
@@ -53,7 +54,7 @@ func newDayCounter(stopLimit uint32, capacity int) *DayCounter {
 }
 
 // Add counts one payment of a known payer. payee is 0 if the payment has no payee. stops lists the
-// rules that stop the payment although the previous set would pass it.
+// rules that stop the payment. It must be empty if the previous set would stop the payment too.
 //
 // If the set clearly exceeds its limit, Add returns the rules responsible. Each rule is returned
 // only once. The caller must then revert these rules to their previous version.
@@ -79,8 +80,8 @@ func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) 
 		return nil
 	}
 	passed := d.passedPayments.Load()
-	s := stop{passedPayments: passed - d.passedAtLastStop + d.excusedPayments, payee: payee, rules: slices.Clone(stops)}
-	d.passedAtLastStop, d.excusedPayments = passed, 0
+	s := stop{passedPayments: passed - d.passedAtLastStop + d.carriedPasses, payee: payee, rules: slices.Clone(stops)}
+	d.passedAtLastStop, d.carriedPasses = passed, 0
 	if d.addEvidence(s) < requiredGrowth || len(d.countedStops) < minPayees {
 		return nil
 	}
@@ -165,12 +166,12 @@ func (d *DayCounter) recount() {
 		d.bets[i].capital = 0
 	}
 	for _, s := range oldStops {
-		s.passedPayments += d.excusedPayments
+		s.passedPayments += d.carriedPasses
 		if d.allBlamed(s.rules) || !d.canCount(s.payee) {
-			d.excusedPayments = s.passedPayments + 1
+			d.carriedPasses = s.passedPayments + 1
 			continue
 		}
-		d.excusedPayments = 0
+		d.carriedPasses = 0
 		d.addEvidence(s)
 	}
 }

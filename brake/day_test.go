@@ -6,12 +6,13 @@ import (
 	"testing"
 )
 
-// countStopsUntilBraked returns how many payments a harmful rule stops before the counter blames
-// it. First earlierPayments pass, then the rule stops stopShare of all payments. unknownShare of
-// the payers are unknown to the node, so their payments are not counted.
+// countStopsUntilBraked returns how many payments a harmful rule stops before the counter
+// identifies it. After earlierPayments have passed, the rule starts to stop the fraction stopShare
+// of all payments. The fraction unknownShare of the payers is new to the node, so their payments
+// are not counted.
 func countStopsUntilBraked(seed, earlierPayments uint64, stopShare, unknownShare float64, payeeMix payeeDistribution) (stopped int) {
 	rng := newRandom(seed)
-	counter := newTestDay(onePercent)
+	counter := newTestCounter(onePercent)
 	counter.addPassed(earlierPayments)
 	for {
 		stops := []string(nil)
@@ -25,12 +26,13 @@ func countStopsUntilBraked(seed, earlierPayments uint64, stopShare, unknownShare
 	}
 }
 
-// The brake needs stops for ten different payees, so it cannot trip in fewer than ten stops.
+// No rule is blamed until payments to ten different payees have been stopped, so ten stops is the
+// minimum.
 func TestSetThatRefusesEverythingIsBrakedBefore20Stops(t *testing.T) {
 	const runs = 300
 	for _, earlierPayments := range []uint64{0, 4_000_000} {
 		for _, unknownShare := range []float64{0, 0.1} {
-			for _, payeeMix := range []payeeDistribution{manyPayees, fiftyPayees, oneLargePayee, unnamedPayees} {
+			for _, payeeMix := range []payeeDistribution{manyPayees, fiftyPayees, oneLargePayee, noPayees} {
 				maxStops, sum, slowRuns := 0, 0, 0
 				for seed := range uint64(runs) {
 					stopped := countStopsUntilBraked(seed, earlierPayments, 1, unknownShare, payeeMix)
@@ -68,7 +70,7 @@ func TestHarmfulRuleIsFoundAtAnyTimeOfDay(t *testing.T) {
 	}
 }
 
-func TestFewPayersCannotTripTheBrake(t *testing.T) {
+func TestNinePayersDoNotTripTheBrake(t *testing.T) {
 	rng := newRandom(1)
 	known, counter := NewPayers(1<<16), NewDayCounter(onePercent)
 	accounts := make([]uint64, 9)
@@ -99,7 +101,7 @@ func TestPaymentsToNinePayeesDoNotTripTheBrake(t *testing.T) {
 		}
 	}
 	if blamed := counter.Add(rng.Uint64(), 10, []string{"good"}); !slices.Equal(blamed, []string{"good"}) {
-		t.Errorf("the tenth payee does not trip the brake: %v", blamed)
+		t.Errorf("tenth payee: got blamed rules %v, want [good]", blamed)
 	}
 }
 
@@ -139,15 +141,15 @@ func TestOnlyHarmfulRulesAreBlamed(t *testing.T) {
 	}{
 		{"one rule stops all payments", []ruleShare{{"good", 0.003}, {"bad", 1}, {"fine", 0.002}}, []string{"bad"}},
 		{"one rule stops a tenth of the payments", []ruleShare{{"good", 0.005}, {"bad", 0.1}, {"fine", 0.001}}, []string{"bad"}},
-		{"one rule stops three times the bound", []ruleShare{{"good", 0.005}, {"bad", 0.03}}, []string{"bad"}},
+		{"one rule stops three times the limit", []ruleShare{{"good", 0.005}, {"bad", 0.03}}, []string{"bad"}},
 		{"two rules stop half of the payments each", []ruleShare{{"bad", 0.5}, {"good", 0.003}, {"worse", 0.5}}, []string{"bad", "worse"}},
 		{"all rules stop all payments", []ruleShare{{"a", 1}, {"b", 1}, {"c", 1}}, []string{"a", "b", "c"}},
-		{"two rules exceed the bound only together", []ruleShare{{"less", 0.006}, {"more", 0.02}}, []string{"more"}},
-		{"all rules together stay within the bound", []ruleShare{{"a", 0.003}, {"b", 0.003}, {"c", 0.003}}, nil},
+		{"two rules exceed the limit only together", []ruleShare{{"less", 0.006}, {"more", 0.02}}, []string{"more"}},
+		{"all rules together stay within the limit", []ruleShare{{"a", 0.003}, {"b", 0.003}, {"c", 0.003}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for seed := range uint64(20) {
-				blamed := runRules(t, newTestDay(onePercent), seed, 50_000, c.rules...)
+				blamed := runRules(t, newTestCounter(onePercent), seed, 50_000, c.rules...)
 				slices.Sort(blamed)
 				if !slices.Equal(blamed, c.want) {
 					t.Errorf("run %d: got blamed rules %v, want %v", seed, blamed, c.want)
@@ -161,12 +163,12 @@ func TestOnlyHarmfulRulesAreBlamed(t *testing.T) {
 // fewer stops. Only the harmful rule may be blamed.
 func TestRuleThatIsHarmfulOnlyAtNightIsBlamed(t *testing.T) {
 	for seed := range uint64(20) {
-		counter := newTestDay(onePercent)
+		counter := newTestCounter(onePercent)
 		if blamed := runRules(t, counter, seed, 200_000, ruleShare{"good", 0.007}); blamed != nil {
-			t.Fatalf("run %d: %v is blamed by day", seed, blamed)
+			t.Fatalf("run %d, by day: got blamed rules %v, want none", seed, blamed)
 		}
 		if blamed := runRules(t, counter, seed+100, 10_000, ruleShare{"good", 0.007}, ruleShare{"night", 0.3}); !slices.Equal(blamed, []string{"night"}) {
-			t.Errorf("run %d: %v is blamed at night", seed, blamed)
+			t.Errorf("run %d, at night: got blamed rules %v, want [night]", seed, blamed)
 		}
 	}
 }
@@ -180,19 +182,19 @@ func TestOtherRulesCanBeBlamedLater(t *testing.T) {
 	}
 	figures := counter.Figures()
 	if len(figures.ByRule) != 2 || figures.ByRule[0].Stopped < 10 || figures.Payments != 2000 {
-		t.Errorf("%+v", figures)
+		t.Errorf("got %+v, want 2 rules, at least 10 stopped payers and 2000 payments", figures)
 	}
 }
 
-func TestSetWithAHighBoundMayStopManyPayments(t *testing.T) {
+func TestHighStopLimitAllowsManyStops(t *testing.T) {
 	if blamed := runRules(t, NewDayCounter(300_000), 1, 20_000, ruleShare{"wave", 0.28}); blamed != nil {
 		t.Errorf("stop limit 30%%: got blamed rules %v, want none", blamed)
 	}
 	if blamed := runRules(t, NewDayCounter(300_000), 1, 1000, ruleShare{"wave", 1}); blamed == nil {
 		t.Error("a rule that stops everything was not blamed under a limit of 30%")
 	}
-	for _, bound := range []uint32{1_000_000, 1<<32 - 1} {
-		if blamed := runRules(t, NewDayCounter(bound), 1, 1000, ruleShare{"wave", 1}); blamed != nil {
+	for _, stopLimit := range []uint32{1_000_000, 1<<32 - 1} {
+		if blamed := runRules(t, NewDayCounter(stopLimit), 1, 1000, ruleShare{"wave", 1}); blamed != nil {
 			t.Errorf("no stop limit: got blamed rules %v, want none", blamed)
 		}
 	}

@@ -3,7 +3,8 @@ package brake
 import "math"
 
 // This file implements a sequential test of whether a rule set stops a larger share of payments
-// than its bound allows. The evidence is modeled as the capital of a gambler who bets that it does.
+// than its configured bound allows. The evidence is modeled as the capital of a gambler who bets
+// that it does.
 //
 // Let p0 be the bound and p1 a higher share. Each stopped payment multiplies the capital by p1/p0,
 // and each passed payment by (1-p1)/(1-p0). If the set stays within its bound, the expected capital
@@ -14,12 +15,11 @@ import "math"
 // night is found as quickly as a rule that is harmful all day. The fractions sum to at most 1, so
 // the probability above still holds.
 //
-// A single payee whose payments are rightly stopped must not trip the brake. So a payee counts only
-// once in any ten consecutive stops. Whichever payee we single out, at least 0.9(n-1) of n counted
-// stops then involve other payees. With r = p1/p0, a bet on those stops alone would grow by at
-// least r^(0.9(n-1)). Each stop therefore multiplies the capital by only r^0.9, and the initial
-// stake is divided by r^0.9. This keeps the capital at or below the capital of a bet on the other
-// payees alone.
+// A single payee whose payments are rightly stopped must not trip the brake, so a payee counts only
+// once in any ten consecutive stops. Of n counted stops, at least 0.9(n-1) then involve payees
+// other than any given one. With r = p1/p0, a bet on those stops alone would grow by at least
+// r^(0.9(n-1)). To stay at or below that bet, each stop multiplies the capital by only r^0.9, and
+// the initial stake is divided by r^0.9.
 
 const (
 	// requiredGrowth is the factor by which the capital must grow to trip the brake. It limits
@@ -66,16 +66,16 @@ func newBets(stopLimit uint32) (result bets) {
 // addStop records a run of passed payments followed by one stopped payment, and returns the total
 // growth of the capital. totalPayments is the day's count so far, including the stopped payment.
 func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
-	// Each payment starts a new bet, with stake fractions that sum to 0.79. All payments since the
-	// last stop use the fraction of the latest payment, which is the smallest.
+	// Each payment starts a new bet, with stake fractions that sum to 0.79. For simplicity, all
+	// payments since the last stop use the smallest of their fractions.
 	paymentNumber := float64(totalPayments) + 3
-	stakePart := 1 / (paymentNumber * math.Log(paymentNumber) * math.Log(paymentNumber))
+	stakeFraction := 1 / (paymentNumber * math.Log(paymentNumber) * math.Log(paymentNumber))
 	for i := range b {
 		b := &b[i]
 		// newStakes is f + f² + … + f^passed, where f is the factor per passed payment.
 		decay := math.Exp(b.logPass * float64(passed))
 		newStakes := (1 - decay) / math.Expm1(-b.logPass)
-		b.capital = (b.capital*decay + b.stake*stakePart*(newStakes+1)) * math.Exp(b.logStop)
+		b.capital = (b.capital*decay + b.stake*stakeFraction*(newStakes+1)) * math.Exp(b.logStop)
 		growth += b.capital
 	}
 	return growth

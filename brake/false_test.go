@@ -26,17 +26,17 @@ var harmlessDays = []harmlessDay{
 		}
 		return 1
 	}},
-	{name: "up and down three times, to the bound", shareOfBound: func(hour float64) float64 {
+	{name: "oscillating between zero and the bound", shareOfBound: func(hour float64) float64 {
 		return 0.5 + 0.5*math.Sin(hour/24*6*math.Pi)
 	}},
 	{name: "at the bound, and a merchant with 5% of all payments", shareOfBound: func(float64) float64 { return 1 }, merchantShare: 0.05},
-	{name: "half of the bound, and a merchant with 30% from noon", shareOfBound: func(float64) float64 { return 0.5 }, merchantShare: 0.3},
+	{name: "half of the bound, and a merchant with 30% of all payments", shareOfBound: func(float64) float64 { return 0.5 }, merchantShare: 0.3},
 }
 
 // tripsBrake simulates the day and reports whether the brake tripped. For speed, it samples the gap
 // to the next candidate stop and counts the payments in between in one step.
 func (d harmlessDay) tripsBrake(rng *rand.Rand, stopLimit uint32, payments float64) bool {
-	counter := newTestDay(stopLimit)
+	counter := newTestCounter(stopLimit)
 	bound := float64(stopLimit) / 1e6
 	stopShare := bound + d.merchantShare
 	for paymentNumber := 0.0; ; {
@@ -72,16 +72,16 @@ func TestSetWithinItsBoundIsNotBraked(t *testing.T) {
 		payments = float64(n)
 	}
 	bounds := []uint32{onePercent, 1_000, 50_000}
-	braked := 0
+	falseAlarms := 0
 	for n := range days {
 		dayType, bound := harmlessDays[n%len(harmlessDays)], bounds[n/len(harmlessDays)%len(bounds)]
 		if dayType.tripsBrake(newRandom(uint64(n)), bound, payments) {
-			braked++
+			falseAlarms++
 			t.Logf("braked on day %d: %s, bound %d millionths", n, dayType.name, bound)
 		}
 	}
-	t.Logf("%d false brakes on %d days of %.0f payments", braked, days, payments)
-	if braked > 1 {
-		t.Errorf("got %d false alarms in %d days, want at most 1", braked, days)
+	t.Logf("%d false alarms in %d days of %.0f payments", falseAlarms, days, payments)
+	if falseAlarms > 1 {
+		t.Errorf("got %d false alarms in %d days, want at most 1", falseAlarms, days)
 	}
 }

@@ -20,11 +20,11 @@ var (
 		}
 		return 2 + r.Uint64N(10_000)
 	}}
-	unnamedPayees = payeeDistribution{"no payee named", func(*rand.Rand) uint64 { return 0 }}
+	noPayees = payeeDistribution{"no payee", func(*rand.Rand) uint64 { return 0 }}
 )
 
-// newTestDay returns a DayCounter with a small payer table, which keeps simulations of many days
+// newTestCounter returns a DayCounter with a small payer table, which keeps simulations of many days
 // fast.
-func newTestDay(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, 1<<12) }
+func newTestCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, 1<<12) }
 
 func (d *DayCounter) addPassed(payments uint64) { d.passedPayments.Add(payments) }

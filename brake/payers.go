@@ -97,8 +97,8 @@ func (p *Payers) Has(key uint64) bool {
 // Slots returns the number of slots in the table.
 func (p *Payers) Slots() int { return len(p.fingerprints) }
 
-// ClearPart clears one of several equal parts of the table. part is its index, and parts is their
-// number.
+// ClearPart divides the table into the given number of equal parts, and clears the one with index
+// part.
 func (p *Payers) ClearPart(part, parts int) {
 	buckets := len(p.fingerprints) / bucketSize
 	for i := buckets * part / parts * bucketSize; i < buckets*(part+1)/parts*bucketSize; i++ {

@@ -30,7 +30,7 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 	}
 	wg.Wait()
 	if n := countKnown(0, 1<<15); n < 1<<15*99/100 {
-		t.Errorf("%d of %d payers are known in a table with twice as many places", n, 1<<15)
+		t.Errorf("%d of %d payers are known in a table with twice as many slots", n, 1<<15)
 	}
 	if n := countKnown(1<<20, 1<<21); n > 0 {
 		t.Errorf("got %d false positives, want 0", n)
@@ -46,7 +46,7 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 	}
 }
 
-func TestMergeAndForget(t *testing.T) {
+func TestMergeAndClearPart(t *testing.T) {
 	known, other := NewPayers(1000), NewPayers(1000)
 	if !known.IsEmpty() || known.Slots() != other.Slots() {
 		t.Error("want new tables to be empty and of equal size")
@@ -63,12 +63,12 @@ func TestMergeAndForget(t *testing.T) {
 	}
 	for part := range 7 {
 		if known.IsEmpty() {
-			t.Errorf("the table is empty after %d of 7 parts were forgotten", part)
+			t.Errorf("the table is empty after %d of 7 parts were cleared", part)
 		}
 		known.ClearPart(part, 7)
 	}
 	if !known.IsEmpty() {
-		t.Error("some payers are not forgotten")
+		t.Error("the table is not empty after all parts were cleared")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestKeyDependsOnKindAndToken(t *testing.T) {
 	}
 	// Keys are persisted, so they must never change.
 	if key := TokenKey(risk.KindCard, &token); key != 0xc191bc828f32fc57 {
-		t.Errorf("got key %#x, want the frozen value", key)
+		t.Errorf("got key %#x, want 0xc191bc828f32fc57", key)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestReadPayersReturnsTheWrittenTable(t *testing.T) {
 	}
 }
 
-func TestDamagedTablesOfPayersAreRefused(t *testing.T) {
+func TestReadPayersRejectsDamagedFiles(t *testing.T) {
 	payers := NewPayers(64)
 	payers.Add(7)
 	validFile := encodePayers(t, payers)
@@ -121,12 +121,12 @@ func TestDamagedTablesOfPayersAreRefused(t *testing.T) {
 		{"empty", "cut off", nil},
 		{"truncated", "cut off", validFile[:len(validFile)-1]},
 		{"another file", "not a table", []byte("name: industry-starter\n")},
-		{"no places", "not a table", append([]byte(payersFormat), 0, 0, 0, 0)},
-		{"too many places", "not a table", append([]byte(payersFormat), 0, 0, 0, 255)},
+		{"zero slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 0)},
+		{"too many slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 255)},
 		{"header larger than the file", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
 	} {
 		if _, err := ReadPayers(bytes.NewReader(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got unexpected error %v", c.name, err)
 		}
 	}
 	for i := range validFile {

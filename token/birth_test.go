@@ -11,8 +11,8 @@ import (
 )
 
 // [token.Normalise] refuses an identity number with a date of birth in the future.
-// [token.NormaliseLegacy] accepts it, so that listings created by the first release can still be
-// found.
+// [token.NormaliseLegacy] accepts it, so that blacklist entries created by the first release can
+// still be found.
 func TestFutureDateOfBirthIsRefused(t *testing.T) {
 	const number = "CN-ID/990101203001010210"
 	synctest.Test(t, func(t *testing.T) {

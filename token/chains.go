@@ -8,8 +8,9 @@ import (
 )
 
 // chainAliases maps alternative names of blockchains to their short names, in addition to the names
-// in [chainOf]. An asset that exists on only one chain counts as a name of that chain. The first
-// release treated each alias as a separate chain, so a check looks up an address under every alias.
+// in [chainOf]. The name of an asset that exists on only one chain is also an alias. The first
+// release treated each alias as a separate chain, so a payment check looks up an address under
+// every alias.
 var chainAliases = map[string]string{
 	"btc-mainnet": "btc", "bitcoin-mainnet": "btc", "tron-mainnet": "tron", "trc-20": "tron", "usdt-trc20": "tron", "usdt-trc-20": "tron", "trc20-usdt": "tron",
 	"stellar": "xlm", "cardano": "ada", "cosmos": "atom", "cosmoshub": "atom", "toncoin": "ton", "spl": "sol",

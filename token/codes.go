@@ -14,13 +14,13 @@ import (
 // hash of an identifier.
 //
 // Identifiers of merchants and accounts begin with the code of an acquirer or bank, and one
-// institution can have several codes and names. The directory lets a check find a listing no matter
-// which code or name the listing uses.
+// institution can have several codes and names. The directory lets a payment check find a listing
+// (blacklist entry) no matter which code or name the listing uses.
 //
 // Codes is immutable. A nil *Codes is an empty directory.
 type Codes struct {
-	isClosed bool
-	names    [risk.Kinds]map[string]institutionName
+	isComplete bool
+	names      [risk.Kinds]map[string]institutionName
 }
 
 type institutionName struct {
@@ -34,10 +34,10 @@ type institution struct {
 	names []string
 }
 
-// maxLookupNames limits the names under which a check looks up one value, so that a check needs no
-// more than risk.MaxTokenLookups tokens. Each subject needs its tokens once per token key in use
-// (epoch). Two tokens are reserved for the additional lookups of an account: under its branch code,
-// and as a card number.
+// maxLookupNames limits the number of names under which one value is looked up, so that a check
+// needs at most risk.MaxTokenLookups tokens. The limit allows for the maximum number of subjects
+// and of hashing keys (epochs). It also reserves two tokens for looking up an account under its
+// branch code and as a card number.
 const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
@@ -46,7 +46,7 @@ func NewCodes(directory *risk.InstitutionCodes, now int64) *Codes {
 	if len(directory.List) == 0 {
 		return nil
 	}
-	c := &Codes{isClosed: directory.Closed}
+	c := &Codes{isComplete: directory.Closed}
 	for i := range directory.List {
 		entry := &directory.List[i]
 		for _, kind := range risk.AllKinds() {
@@ -73,24 +73,25 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCode, now int64) {
 		}
 	}
 	for _, name := range inst.names { // a BIC is also written with the branch code XXX
-		long := name + headOffice
-		if _, taken := c.names[kind][long]; taken || !isBIC(name) {
+		longBIC := name + headOfficeBranch
+		if _, exists := c.names[kind][longBIC]; exists || !isBIC(name) {
 			continue
 		}
-		c.names[kind][long] = c.names[kind][name]
+		c.names[kind][longBIC] = c.names[kind][name]
 		if len(inst.names) < maxLookupNames {
-			inst.names = append(inst.names, long)
+			inst.names = append(inst.names, longBIC)
 		}
 	}
 }
 
-// headOffice is the optional branch code that denotes the head office in an 11-character BIC (ISO
+// headOfficeBranch is the optional branch code that denotes the head office in an 11-character BIC (ISO
 // 9362).
-const headOffice = "XXX"
+const headOfficeBranch = "XXX"
 
-// find returns the institution whose code begins the normalised value, and the index at which the
-// code ends. If an account begins with a branch code, find returns the bank. The bank is identified
-// by the first three digits of a CNAPS number, or by the first eight characters of a BIC.
+// find returns the institution whose code is the prefix of the normalised value, and the index at
+// which the code ends. If an account begins with a branch code, find returns the bank. The bank is
+// identified by the first three digits of a CNAPS number, or by the first eight characters of a
+// BIC.
 func (c *Codes) find(kind risk.Kind, value string) (name institutionName, slash int) {
 	if kind == risk.KindWallet {
 		return c.findOperator(value)
@@ -175,11 +176,11 @@ func (c *Codes) StateOf(kind risk.Kind, value string) (CodeState, string) {
 // Current returns the main code of the institution with the given name. It is empty if there is no
 // such institution, or if the code is retired.
 func (c *Codes) Current(kind risk.Kind, name string) string {
-	end := "/"
+	separator := "/"
 	if kind == risk.KindWallet {
-		end = ":"
+		separator = ":"
 	}
-	entry, _ := c.find(kind, name+end)
+	entry, _ := c.find(kind, name+separator)
 	if entry.institution == nil || c != nil && c.names[kind][entry.institution.names[0]].isRetired {
 		return ""
 	}
@@ -188,7 +189,7 @@ func (c *Codes) Current(kind risk.Kind, name string) string {
 
 // IsComplete reports whether the directory has been declared complete. If so, new listings must use
 // codes from the directory.
-func (c *Codes) IsComplete() bool { return c != nil && c.isClosed }
+func (c *Codes) IsComplete() bool { return c != nil && c.isComplete }
 
 // InUse returns the sorted codes and names for a kind, omitting retired names.
 func (c *Codes) InUse(kind risk.Kind) (names []string) {
@@ -266,8 +267,8 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	name, err := readable(raw, limits{raw: MaxRawBytes, errRaw: errCodeLong})
 	if err == nil {
 		name = strings.Join(strings.Fields(capitals(name)), " ")
-		if short := strings.TrimSuffix(name, headOffice); isBIC(short) {
-			name = short
+		if shortBIC := strings.TrimSuffix(name, headOfficeBranch); isBIC(shortBIC) {
+			name = shortBIC
 		}
 		switch {
 		case strings.Contains(name, "/"):

@@ -39,12 +39,12 @@ func newDirectory() *risk.InstitutionCodes {
 	}}
 }
 
-func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
+func TestCodesResolveAliases(t *testing.T) {
 	codes := token.NewCodes(newDirectory(), retiredAt)
 	for _, c := range []struct {
 		kind             risk.Kind
 		value, canonical string
-		others           string
+		aliases          string
 		state            token.CodeState
 	}{
 		{risk.KindMerchant, "JIALIAN/880000", "48021000/880000", "JIALIAN/880000 嘉联/880000 OLD/880000", token.CodeKnown},
@@ -64,18 +64,18 @@ func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
 		{risk.KindAccount, "GB82WEST12345698765432", "GB82WEST12345698765432", "", token.CodeKnown},
 		{risk.KindPhone, "+8613800138000", "+8613800138000", "", token.CodeKnown},
 	} {
-		canonical, others := codes.Canonical(c.kind, c.value), strings.Join(codes.AppendAliases(nil, c.kind, c.value), " ")
+		canonical, aliases := codes.Canonical(c.kind, c.value), strings.Join(codes.AppendAliases(nil, c.kind, c.value), " ")
 		state, code := codes.StateOf(c.kind, c.value)
-		if canonical != c.canonical || others != c.others || state != c.state || !strings.HasPrefix(c.value, code) {
-			t.Errorf("%s %s: got canonical %s, others %q, state %d, code %q", c.kind, c.value, canonical, others, state, code)
+		if canonical != c.canonical || aliases != c.aliases || state != c.state || !strings.HasPrefix(c.value, code) {
+			t.Errorf("%s %s: got canonical %s, aliases %q, state %d, code %q", c.kind, c.value, canonical, aliases, state, code)
 		}
 	}
 	if got := codes.InUse(risk.KindMerchant); !slices.Equal(got, []string{"48021000", "JIALIAN", "嘉联"}) {
 		t.Errorf("InUse returned %q", got)
 	}
 	expiredCodes := token.NewCodes(newDirectory(), retiredAt+risk.MaxListingMillis)
-	if others := expiredCodes.AppendAliases(nil, risk.KindMerchant, "48021000/7"); slices.Contains(others, "OLD/7") {
-		t.Errorf("got %q, want no name whose listings have all expired", others)
+	if aliases := expiredCodes.AppendAliases(nil, risk.KindMerchant, "48021000/7"); slices.Contains(aliases, "OLD/7") {
+		t.Errorf("got %q, want no name whose listings have all expired", aliases)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 	}
 }
 
-func TestAccountWithACardNumberFindsTheCard(t *testing.T) {
+func TestCardNumberAccountLooksUpCard(t *testing.T) {
 	ring := ringOf(t, 1)
 	for account, card := range map[string]string{
 		"102/6222020000000000000": "6222020000000000000", "102/4111 1111 1111 1111": "4111111111111111",
@@ -136,7 +136,7 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 	}{{risk.KindMerchant, "UNKNOWN/880000"}, {risk.KindMerchant, "48021000/880000"}, {risk.KindAccount, "102/6222020000000000000"}, {risk.KindCard, "4111111111111111"}} {
 		s := token.Subject{Kind: c.kind, Value: c.value}
 		if n := testing.AllocsPerRun(100, func() { ring.AskSubject(dst, s, token.ScopesInUse{}) }); n != 0 {
-			t.Errorf("%s %s: %v allocations", c.kind, c.value, n)
+			t.Errorf("%s %s: got %v allocations, want 0", c.kind, c.value, n)
 		}
 	}
 }

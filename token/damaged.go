@@ -7,9 +7,10 @@ import "strings"
 func isDamaged(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// A run of at least minStars asterisks, or of at least minX letters x, indicates masking.
-	minStars = 2
-	minX     = 4
+	// A run of at least minAsterisks asterisks, or of at least minX letters x, indicates masking.
+	// Between two digits, one x fewer is enough.
+	minAsterisks = 2
+	minX         = 4
 )
 
 // isMasked reports whether asterisks or letters x replace some digits, as in 6222****1234.
@@ -18,7 +19,7 @@ func isMasked(value string) bool {
 	for i := range len(value) {
 		switch value[i] {
 		case '*':
-			if starCount++; starCount == minStars {
+			if starCount++; starCount == minAsterisks {
 				return true
 			}
 			continue
@@ -58,7 +59,7 @@ func isRounded(value string) bool {
 }
 
 // minRepeated is the minimum length at which a number of identical digits counts as a placeholder.
-// Some shorter numbers of this form are real.
+// Shorter ones can be real identifiers.
 const minRepeated = 10
 
 // isRepeated reports whether digits is a long run of one digit, such as 111111111111111.

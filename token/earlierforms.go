@@ -9,14 +9,14 @@ import (
 
 // The normal form of an identifier is the spelling from which its token (keyed hash) is computed.
 // Some normal forms changed after the first release. This file computes the old forms, so that old
-// listings can still be found.
+// listings (blacklist entries) can still be found.
 //
 // newFormsProtocol is the first protocol version in which listings use the new forms. A network on
 // an older version may still include programs of the first release.
 const newFormsProtocol = 3
 
-// firstForm returns the first release's normal form of raw, which must come from readIdentifier.
-func firstForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err error) {
+// firstReleaseForm returns the first release's normal form of raw, which must come from readIdentifier.
+func firstReleaseForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err error) {
 	if value, scope, err = normalisers[kind](raw); err != nil {
 		return "", risk.Scope{}, err
 	}
@@ -38,19 +38,19 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 	if err != nil {
 		return Subject{}, err
 	}
-	value, scope, err := firstForm(kind, raw)
+	value, scope, err := firstReleaseForm(kind, raw)
 	if err != nil {
 		return Subject{}, about(kind, err)
 	}
 	return Subject{Kind: kind, Value: value, Scope: scope}, nil
 }
 
-// hasOlderForms marks the kinds for which earlierForms can return values.
-var hasOlderForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
+// hasEarlierForms marks the kinds for which earlierForms can return values.
+var hasEarlierForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
 // earlierForms appends other spellings under which the first release may have listed s. It covers
-// only cases with few possible spellings. It need not cover the spelling that the caller supplied,
-// whose old form is in s.Former.
+// only identifiers with a small number of possible spellings. The old form of the caller's own
+// spelling is already in s.Former.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:
@@ -69,9 +69,9 @@ func earlierForms(dst []string, s *Subject) []string {
 		if name, ok := strings.CutPrefix(s.Value, namePrefix); ok {
 			return appendNamePermutations(dst, strings.Fields(name))
 		}
-		if number, ok := strings.CutPrefix(s.Value, hongKongID); ok {
+		if number, ok := strings.CutPrefix(s.Value, hongKongIDPrefix); ok {
 			end := len(number) - 1
-			return append(dst, hongKongID+number[:end]+"("+number[end:]+")")
+			return append(dst, hongKongIDPrefix+number[:end]+"("+number[end:]+")")
 		}
 	case risk.KindAccount:
 		if slash := strings.IndexByte(s.Value, '/'); slash == 8 && isBIC(s.Value[:slash]) {

@@ -150,7 +150,7 @@ func (r *Keyring) askText(dst []risk.TokenLookup, kind risk.Kind, raw string, in
 	}
 	s := Subject{Kind: kind}
 	if err = s.normalise(text, exists); err != nil {
-		if first, _, failed := firstForm(kind, text); failed == nil {
+		if first, _, failed := firstReleaseForm(kind, text); failed == nil {
 			dst = r.askValue(dst, kind, first, inUse)
 		}
 		return dst, about(kind, err)
@@ -170,7 +170,7 @@ func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesIn
 		from := len(dst)
 		dst = withoutTwins(r.askValue(dst, s.Kind, s.Former, inUse), first, from)
 	}
-	if !hasOlderForms[s.Kind] {
+	if !hasEarlierForms[s.Kind] {
 		return dst
 	}
 	var room [8]string

@@ -11,9 +11,9 @@ import (
 var missingWords = newSet("null", "\\n", "nil", "none", "n/a", "n.a.", "#n/a", "unknown", "undefined", "unavailable", "not available",
 	"not applicable", "missing", "empty", "blank", "无", "空", "空白", "空值", "未知", "没有", "暂无", "不详", "不适用", "未提供", "未填写", "暂缺", "缺失", "无设备", "无数据", "无记录")
 
-// missingCells indicate a missing value only when they fill a whole table cell. Elsewhere they may
-// be names, such as Nan.
-var missingCells = newSet("na", "nan", "nat")
+// missingCellWords are words that indicate a missing value only when they fill a whole table cell.
+// Elsewhere they may be names, such as Nan.
+var missingCellWords = newSet("na", "nan", "nat")
 
 // maxMissingBytes is the longest text that IsMissing examines. All words above are shorter, even in
 // brackets.
@@ -29,7 +29,7 @@ func IsMissing(text string) bool {
 	word := strings.ToLower(strings.TrimSpace(norm.NFKC.String(text)))
 	for {
 		inner := strings.TrimSpace(trimBrackets(word))
-		if missingWords[word] || missingCells[word] || word != "" && strings.Trim(word, emptyMarks) == "" {
+		if missingWords[word] || missingCellWords[word] || word != "" && strings.Trim(word, fillerCharacters) == "" {
 			return true
 		}
 		if inner == word {
@@ -39,8 +39,8 @@ func IsMissing(text string) bool {
 	}
 }
 
-// emptyMarks are the characters that people use to fill an empty cell.
-const emptyMarks = "-‐‑‒–—―−ー_/\\.…?~·"
+// fillerCharacters are the characters that people use to fill an empty cell.
+const fillerCharacters = "-‐‑‒–—―−ー_/\\.…?~·"
 
 // trimBrackets removes one pair of brackets or quotation marks around a text.
 func trimBrackets(text string) string {

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NonIdentifyingReason is the reason why an identifier does not identify a single party. A listing
-// of such a value would affect all parties that have the value, such as all customers without a
+// NonIdentifyingReason is the reason why an identifier does not identify a single party.
+// Blacklisting such a value would affect everybody who shares it, such as all customers without a
 // device id, or all companies with a domain under com.cn.
 type NonIdentifyingReason uint8
 
@@ -21,10 +21,10 @@ const (
 	Unrouted                                 // a private address: 10.0.0.6, 127.0.0.1
 	PublicSuffix                             // anybody registers names below it: com.cn, github.io
 	MailProvider                             // anybody can open a mailbox there: qq.com
-	nobodyCount
+	numReasons
 )
 
-var nobodyTexts = [nobodyCount]struct{ description, zh, cure string }{
+var reasonTexts = [numReasons]struct{ description, zh, suggestion string }{
 	Identifying:  {"names somebody", "指向特定主体", ""},
 	Placeholder:  {"is a placeholder for a missing value", "是缺失值的占位符", "take it out of the list"},
 	Unrouted:     {"is an address inside a private network", "是内部网络地址", "list the address that the internet sees"},
@@ -32,16 +32,18 @@ var nobodyTexts = [nobodyCount]struct{ description, zh, cure string }{
 	MailProvider: {"is a public mail provider", "是公共邮箱服务商", "list the mailboxes one by one"},
 }
 
-func (n NonIdentifyingReason) String() string { return nobodyTexts[min(n, nobodyCount-1)].description }
+func (n NonIdentifyingReason) String() string { return reasonTexts[min(n, numReasons-1)].description }
 
 // Chinese returns the reason in Chinese.
-func (n NonIdentifyingReason) Chinese() string { return nobodyTexts[min(n, nobodyCount-1)].zh }
+func (n NonIdentifyingReason) Chinese() string { return reasonTexts[min(n, numReasons-1)].zh }
 
-// Suggestion returns advice on what to do instead of listing the value.
-func (n NonIdentifyingReason) Suggestion() string { return nobodyTexts[min(n, nobodyCount-1)].cure }
+// Suggestion returns advice on what to do instead of blacklisting the value.
+func (n NonIdentifyingReason) Suggestion() string {
+	return reasonTexts[min(n, numReasons-1)].suggestion
+}
 
-// WhyNonIdentifying returns the reason why an identifier should not be listed, or Identifying if it can be
-// listed.
+// WhyNonIdentifying returns the reason why an identifier should not be blacklisted, or Identifying
+// if it may be.
 func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 	switch s.Kind {
 	case risk.KindIP:
@@ -96,10 +98,10 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 	return Identifying
 }
 
-// WhyLookupIgnored is like [WhyNonIdentifying] for one of the tokens that a check of s looks up. It returns the
-// reason to ignore a listing of that token, or Identifying if the listing applies. For example, a
-// listing of a mail provider does not apply to the provider's mailboxes, and a listing of a public
-// suffix does not apply to its subdomains.
+// WhyLookupIgnored is like [WhyNonIdentifying], but for one of the lookups that a check of s
+// performs. It returns the reason to ignore a blacklist entry found by that lookup, or Identifying
+// if the entry applies. For example, an entry for a mail provider does not apply to the provider's
+// mailboxes, and an entry for a public suffix does not apply to its subdomains.
 func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 	if lookup.Kind != risk.KindDomain {
 		return WhyNonIdentifying(s)
@@ -124,8 +126,8 @@ func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 }
 
 // HasNumber reports whether the part of raw after the last slash contains two different digits and
-// is not masked. It is a fast way to rule out most placeholders. A few placeholders pass this test.
-// Their tokens are in [Keyring.NonIdentifyingTokens].
+// is not masked. It is a fast way to rule out most placeholders. It also returns true for some
+// placeholders, whose tokens are in [Keyring.NonIdentifyingTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestNobodyOf(t *testing.T) {
+func TestWhyNonIdentifying(t *testing.T) {
 	for _, test := range []struct {
 		kind   risk.Kind
 		values []string
@@ -57,9 +57,8 @@ func TestNobodyOf(t *testing.T) {
 	}
 }
 
-// A listing of a mail provider does not apply to its mailboxes, but it applies to the provider's
-// web pages.
-func TestNobodyAsked(t *testing.T) {
+// Blacklisting a mail provider's domain affects its web pages, but not its mailboxes.
+func TestWhyLookupIgnored(t *testing.T) {
 	ring := newTestKeyring(t, 1)
 	for _, test := range []struct {
 		kind   risk.Kind
@@ -94,7 +93,7 @@ func TestNobodyAsked(t *testing.T) {
 	}
 }
 
-func TestNobodyTokens(t *testing.T) {
+func TestNonIdentifyingTokens(t *testing.T) {
 	ring := newTestKeyring(t, 1, 2)
 	tokens := ring.NonIdentifyingTokens()
 	for _, test := range []struct {
@@ -140,7 +139,7 @@ func TestSubstitutesHaveKnownTokens(t *testing.T) {
 	}
 }
 
-func BenchmarkNobodyTokens(b *testing.B) {
+func BenchmarkNonIdentifyingTokens(b *testing.B) {
 	ring := newTestKeyring(b, 1)
 	for b.Loop() {
 		b.ReportMetric(float64(len(ring.NonIdentifyingTokens())), "tokens")

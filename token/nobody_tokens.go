@@ -14,10 +14,10 @@ import (
 // party, such as "null", under every key in use. A node needs them to recognise these values in a
 // check that contains only tokens. The map cannot be complete; see [SubstituteNonIdentifying].
 //
-// A MailProvider token has the kind domain. A listing of that token must be ignored only in checks
-// of an e-mail address.
+// The token of a MailProvider is a domain token. Callers must ignore a blacklist entry for it only
+// when they check an e-mail address.
 func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReason {
-	values := nobodyValues()
+	values := nonIdentifyingValues()
 	tokens := make(map[risk.TokenLookup]NonIdentifyingReason, len(values))
 	for i := range values {
 		for _, lookup := range r.ExactTokens(values[i].subject) {
@@ -27,23 +27,22 @@ func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReas
 	return tokens
 }
 
-// nobodyValue is a normalised value that does not identify a single party, and so stands for
-// "nobody".
-type nobodyValue struct {
+// nonIdentifyingValue is a normalised value that does not identify a single party.
+type nonIdentifyingValue struct {
 	subject Subject
 	reason  NonIdentifyingReason
 }
 
-// nobodyValues returns all values for NonIdentifyingTokens. They do not depend on the key, so they are
+// nonIdentifyingValues returns all values for NonIdentifyingTokens. They do not depend on the key, so they are
 // computed only once in a process.
-var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
+var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) {
 	add := func(kind risk.Kind, raw string) {
 		s, err := Normalise(kind, raw)
 		if err != nil {
 			return // this kind cannot have such a value
 		}
 		if reason := WhyNonIdentifying(s); reason != Identifying {
-			values = append(values, nobodyValue{s, reason})
+			values = append(values, nonIdentifyingValue{s, reason})
 		}
 	}
 	for _, value := range placeholderValues() {
@@ -85,9 +84,9 @@ var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 // SubstituteNonIdentifying returns the subject whose tokens a client should send in place of s.
 //
 // There are too many private addresses, masked numbers and acquirer/placeholder pairs to include in
-// [Keyring.NonIdentifyingTokens]. SubstituteNonIdentifying replaces each such value with a substitute that is included, so
-// the node can still recognise it. The substitute for a masked mailbox is included only if the
-// domain is a public mail provider.
+// [Keyring.NonIdentifyingTokens]. SubstituteNonIdentifying replaces each such value with one that
+// is in that map, so that the node can still recognise it. For a masked mailbox, this works only at
+// a public mail provider.
 func SubstituteNonIdentifying(s Subject) Subject {
 	switch s.Kind {
 	case risk.KindDevice, risk.KindMiniProgram:

@@ -98,7 +98,7 @@ For every kind, white space around the value does not count, nor do quotation ma
 		}
 	}
 	writeCodes(page)
-	writeNobody(page)
+	writeNonIdentifying(page)
 	docs.Check(t, "../docs/identifiers.md", page.String())
 }
 
@@ -156,7 +156,7 @@ New listings are then made under the first code, and checks find listings under 
 `)
 }
 
-func writeNobody(page *strings.Builder) {
+func writeNonIdentifying(page *strings.Builder) {
 	page.WriteString(`
 ## Values that name nobody in particular
 
@@ -174,7 +174,7 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 			}
 		}
 	}
-	for reason := Placeholder; reason < nobodyCount; reason++ {
+	for reason := Placeholder; reason < numReasons; reason++ {
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
 	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(missingNames), codeList(placeholderWords), minRepeated, codeList(nullMailboxes))
@@ -186,7 +186,7 @@ func codeList(words map[string]bool) string {
 	return "`" + strings.Join(slices.Sorted(maps.Keys(words)), "` `") + "`"
 }
 
-func TestSpellingsOfTheIdentifiersPageAreRight(t *testing.T) {
+func TestIdentifiersPageExamples(t *testing.T) {
 	documentedKinds := map[risk.Kind]bool{}
 	for _, doc := range kindDocs {
 		documentedKinds[doc.kind] = true
@@ -203,7 +203,7 @@ func TestSpellingsOfTheIdentifiersPageAreRight(t *testing.T) {
 	}
 	for _, kind := range risk.AllKinds() {
 		if !documentedKinds[kind] {
-			t.Errorf("the page does not have kind %s", kind)
+			t.Errorf("the page does not document kind %s", kind)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package token
 
 import "github.com/risknet/risknet/risk"
 
-// pairBytes maps each character that appendPairTokens accepts in a pair to its normal form, and all
-// other characters to zero. A pair is an identifier of the form CODE/number.
+// A pair is an identifier of the form CODE/number. pairBytes maps each character that
+// appendPairTokens accepts to its upper-case form, and all other characters to zero.
 var pairBytes = func() (upper [256]byte) {
 	for c := byte('0'); c <= '9'; c++ {
 		upper[c] = c

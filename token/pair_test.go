@@ -35,7 +35,7 @@ func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool)
 			}
 			isPair = true
 			if want, err := ring.askText(nil, kind, raw, &ScopesInUse{}); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("%s %q: appendPairTokens returns %v, askText %v, %v", kind, raw, got, want, err)
+				t.Fatalf("%s %q: got %v from appendPairTokens, want %v from askText (error: %v)", kind, raw, got, want, err)
 			}
 		}
 	}
@@ -43,20 +43,20 @@ func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool)
 }
 
 func TestPairFastPathAgreesWithAskText(t *testing.T) {
-	rings, pairs := newPairRings(t), 0
+	rings, pairCount := newPairRings(t), 0
 	parts := []string{"102", "icbkcnbj", "ICBKCNBJXXX", "102100099996", "AB", "x", "E+", "1e+18", "6222020000000000000", "4111111111111111", "z9", "0", "-", "_", ".", "/", "/", "/", " ", "'", "é", "none", "NULL"}
-	r := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	for range 20_000 {
 		raw := ""
-		for range 1 + r.IntN(5) {
-			raw += parts[r.IntN(len(parts))]
+		for range 1 + rng.IntN(5) {
+			raw += parts[rng.IntN(len(parts))]
 		}
 		if comparePairTokens(t, rings, raw) {
-			pairs++
+			pairCount++
 		}
 	}
-	if pairs < 500 {
-		t.Errorf("only %d of the values were pairs", pairs)
+	if pairCount < 500 {
+		t.Errorf("got %d pairs among the values, want at least 500", pairCount)
 	}
 }
 

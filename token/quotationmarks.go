@@ -48,8 +48,8 @@ func trimMark(raw string) string {
 	return raw
 }
 
-// respellNumber refuses quotation marks and otherwise returns raw unchanged. It handles identifiers
-// with only one spelling, such as merchant numbers.
+// respellNumber is the respelling function for identifiers that have only one spelling, such as
+// merchant numbers. It refuses double quotes and backticks, and otherwise returns raw unchanged.
 func respellNumber(raw string) (string, error) {
 	if strings.IndexByte(raw, '"') >= 0 || strings.IndexByte(raw, '`') >= 0 {
 		return "", errQuotationMark

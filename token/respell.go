@@ -13,9 +13,9 @@ import (
 // Normalisation reduces them to one normal form, which is then hashed to a token.
 //
 // The normalisers of the first release treat some spellings as different values. They cannot
-// change, because existing listings must still be found. So the functions in this file run before
-// them and unify the spelling. As a result, old and new programs compute the same token for a value
-// that is already in normal form.
+// change, because existing blacklist entries must still be found. So the functions in this file run
+// before them and unify the spelling. As a result, old and new programs compute the same token for
+// a value that is already in normal form.
 
 // respellings contains the function that unifies the spelling of each kind.
 var respellings = [risk.Kinds]func(raw string) (string, error){
@@ -48,20 +48,20 @@ func respell(kind risk.Kind, raw string) (string, error) {
 	if trimmed := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // keep the quotes of an e-mail address such as "a"@b
 		raw = trimmed
 	}
-	if change := respellings[kind]; change != nil {
-		return change(raw)
+	if respellKind := respellings[kind]; respellKind != nil {
+		return respellKind(raw)
 	}
 	return raw, nil
 }
 
 var (
-	errShortened = &fault{"is a number that a spreadsheet has shortened", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
-	errQuoted    = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
+	errScientificNotation = &fault{"is a number that a spreadsheet has shortened", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
+	errQuoted             = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
 )
 
-// isShortened reports whether value, or its part after the last slash, is in scientific notation,
+// isScientificNotation reports whether value, or its part after the last slash, is in scientific notation,
 // such as 6.22202E+18.
-func isShortened(value string) bool {
+func isScientificNotation(value string) bool {
 	n := len(value)
 	if n < 4 || value[n-3] != '+' && value[n-2] != '+' {
 		return false
@@ -156,7 +156,7 @@ func respellDevice(raw string) (string, error) {
 		}
 	}
 	if len(raw) > 15 && len(raw) <= 20 && isDigit(raw[0]) {
-		if digits := strings.Map(dropGap, raw); len(digits) == 15 && isDigits(digits) {
+		if digits := strings.Map(dropSeparator, raw); len(digits) == 15 && isDigits(digits) {
 			return digits, nil
 		}
 	}
@@ -181,8 +181,8 @@ func isHexWith(s, separator string, separatorIndexes ...int) bool {
 	return len(separatorIndexes) == 0
 }
 
-// dropGap is a mapping for strings.Map that removes slashes, spaces and other digit separators.
-func dropGap(r rune) rune {
+// dropSeparator is a mapping for strings.Map that removes slashes, spaces and other digit separators.
+func dropSeparator(r rune) rune {
 	if r == '/' || r < utf8.RuneSelf && isGap(r) {
 		return -1
 	}

@@ -151,9 +151,9 @@ func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 	return kind, rapid.StringMatching(shapes[kind]).Draw(t, "raw")
 }
 
-// Old and new programs share a network. If the first release finds a listing under some spelling, a
-// new program must find it too. Under protocol version 2 or older, both programs must find the
-// listings that either creates.
+// Old and new releases run in the same network. If the first release finds a blacklist entry under
+// some spelling, the current release must find it too. Up to protocol version 2, each must also
+// find the entries that the other creates.
 func TestOlderListingsAreFound(t *testing.T) {
 	keyring := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
@@ -163,11 +163,11 @@ func TestOlderListingsAreFound(t *testing.T) {
 			return
 		}
 		listing := risk.TokenLookup{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
-		lookups, askErr := keyring.Ask(nil, kind, raw, token.AllScopes())
+		lookups, lookupErr := keyring.Ask(nil, kind, raw, token.AllScopes())
 		if !slices.Contains(lookups, listing) {
 			t.Fatalf("%s %q: a check does not look up %q", kind, raw, oldForm.Value)
 		}
-		if askErr != nil {
+		if lookupErr != nil {
 			return
 		}
 		s, err := token.Normalise(kind, raw)
@@ -180,15 +180,15 @@ func TestOlderListingsAreFound(t *testing.T) {
 		if listed := keyring.ListingTokens(s); !slices.Contains(listed, listing) {
 			t.Fatalf("%s %q: a node of the first release would not find it as %q", kind, raw, oldForm.Value)
 		}
-		if firstForm, err := token.NormaliseLegacy(kind, s.Value); (err != nil || firstForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
-			t.Fatalf("%s %q: the first release computes %q from the normal form %q", kind, raw, firstForm.Value, s.Value)
+		if firstReleaseForm, err := token.NormaliseLegacy(kind, s.Value); (err != nil || firstReleaseForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
+			t.Fatalf("%s %q: the first release computes %q from the normal form %q", kind, raw, firstReleaseForm.Value, s.Value)
 		}
 	})
 }
 
 // From protocol version 3 on, all spellings share one token. A new listing replaces listings under
 // the first release's normal forms.
-func TestAllSpellingsHaveOneListing(t *testing.T) {
+func TestAllSpellingsShareOneToken(t *testing.T) {
 	ring := ringOf(t, 1).ForProtocol(3)
 	for kind, spellings := range map[risk.Kind][]string{
 		risk.KindEmail:   {"john.smith@example.org", "John.Smith@example.org"},

@@ -17,9 +17,9 @@ var (
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.
 func respellPerson(raw string) (string, error) {
 	if name, ok := named(raw); ok {
-		folded, err := fullName(nameMarks.Replace(name))
+		folded, err := fullName(namePunctuation.Replace(name))
 		if err != nil {
-			return raw, nil // leave it to firstForm to refuse the value
+			return raw, nil // leave it to firstReleaseForm to refuse the value
 		}
 		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(folded[len(namePrefix):], " ·", "·"), "· ", "·"))
 		slices.Sort(words)
@@ -41,7 +41,7 @@ func respellCompany(raw string) (string, error) {
 	if !ok {
 		return respellDocument(raw), nil
 	}
-	folded, err := fullName(nameMarks.Replace(name))
+	folded, err := fullName(namePunctuation.Replace(name))
 	if err != nil {
 		return raw, nil
 	}
@@ -64,9 +64,9 @@ func joinInitials(words []string) []string {
 	return out
 }
 
-// nameMarks unifies the variants of middle dots and apostrophes, and replaces commas and full stops
+// namePunctuation unifies the variants of middle dots and apostrophes, and replaces commas and full stops
 // with spaces.
-var nameMarks = strings.NewReplacer(
+var namePunctuation = strings.NewReplacer(
 	"•", "·", "‧", "·", "・", "·", "･", "·", "∙", "·", "⋅", "·", "●", "·",
 	"’", "'", "‘", "'", "‛", "'", "ʼ", "'", "ʻ", "'", "`", "'", "´", "'", "′", "'", "＇", "'",
 	",", " ", "，", " ", "、", " ", ".", " ", "．", " ",
@@ -86,7 +86,7 @@ func respellDocument(raw string) string {
 }
 
 // validateDocument refuses a document with an unknown country, a date of birth in the future, or a
-// wrong Hong Kong check digit. It accepts all names and credit codes.
+// wrong Hong Kong check digit. It accepts all names and all Chinese company (credit) codes.
 func validateDocument(value string) error {
 	if len(value) < 3 || value[2] != '/' {
 		return validateBirth(value)
@@ -94,13 +94,13 @@ func validateDocument(value string) error {
 	if !risk.Countries.Has(value[:2]) {
 		return errNoCountry
 	}
-	if number, ok := strings.CutPrefix(value, hongKongID); ok && !isHongKongID(number) {
+	if number, ok := strings.CutPrefix(value, hongKongIDPrefix); ok && !isHongKongID(number) {
 		return errHongKong
 	}
 	return nil
 }
 
-const hongKongID = "HK/ID/"
+const hongKongIDPrefix = "HK/ID/"
 
 // isHongKongID verifies a Hong Kong identity number: one or two letters, six digits and a check
 // digit, which is A for ten. For the sum, A counts as 10, B as 11 and so on, and a missing first

@@ -70,9 +70,8 @@ func isChineseLandline(digits string) bool {
 // omit most of them.
 const minPlanLength = 9
 
-// validatePhone refuses a number that is invalid in its country's numbering plan but would be valid
-// with one digit more or less. It accepts other invalid numbers, because they may be newer than the
-// plan.
+// validatePhone refuses a number that has one digit too many or too few for its country's numbering
+// plan. It accepts other invalid numbers, because they may be newer than the plan.
 func validatePhone(value string) error {
 	if isChineseMobile(value) {
 		return nil

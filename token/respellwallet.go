@@ -54,8 +54,8 @@ func respellWallet(raw string) (string, error) {
 	return chain + ":" + respelled, nil
 }
 
-// addressNormalisers verify and normalise addresses on the chains that the basic normaliser,
-// firstForm, does not fully handle.
+// addressNormalisers verify and normalise addresses on the chains that the first release's
+// normaliser does not fully handle.
 var addressNormalisers = map[string]func(addr string) (string, error){
 	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
@@ -95,7 +95,7 @@ func solanaAddress(addr string) (string, error) {
 }
 
 // tronAddress converts an address of 21 bytes in hex to base 58. It leaves other forms for
-// firstForm to verify.
+// firstReleaseForm to verify.
 func tronAddress(addr string) (string, error) {
 	if len(addr) == 42 && addr[:2] == "41" {
 		if payload, err := hex.DecodeString(addr); err == nil {
@@ -105,7 +105,7 @@ func tronAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// rippleDigits are the digits of base 58 in the order of the XRP Ledger.
+// rippleDigits are the digits of base 58 in the order that the XRP Ledger uses.
 const rippleDigits = "rpshnaf39wBUDNEGHJKLM4PQRST7VWXYZ2bcdeCg65jkm8oFqi1tuvAxyz"
 
 // rippleAddress verifies a classic address, or an address with a tag. The tag identifies one
@@ -123,7 +123,7 @@ func rippleAddress(addr string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if classic := len(payload) == 21 && payload[0] == 0; !classic && !strings.HasPrefix(payload, "\x05\x44") {
+	if isClassic := len(payload) == 21 && payload[0] == 0; !isClassic && !strings.HasPrefix(payload, "\x05\x44") {
 		return "", errWalletForm
 	}
 	return addr, nil

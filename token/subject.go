@@ -115,14 +115,14 @@ func (s *Subject) normalise(raw string, exists func(value string) error) error {
 		s.recordFormer(raw)
 		return nil
 	}
-	if s.Value, s.Scope, err = firstForm(s.Kind, respelled); err != nil {
-		if isShortened(respelled) {
-			return errShortened
+	if s.Value, s.Scope, err = firstReleaseForm(s.Kind, respelled); err != nil {
+		if isScientificNotation(respelled) {
+			return errScientificNotation
 		}
 		return err
 	}
-	if isShortened(s.Value) {
-		return errShortened
+	if isScientificNotation(s.Value) {
+		return errScientificNotation
 	}
 	if exists != nil {
 		if err := exists(s.Value); err != nil {
@@ -149,7 +149,7 @@ func laterForm(kind risk.Kind, respelled string) (string, bool) {
 
 // recordFormer records the value that the first release made of the same spelling.
 func (s *Subject) recordFormer(raw string) {
-	if first, _, err := firstForm(s.Kind, raw); err == nil && first != s.Value {
+	if first, _, err := firstReleaseForm(s.Kind, raw); err == nil && first != s.Value {
 		s.Former = first
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 // The monthly report needs a display name for each wallet operator. Otherwise it would show the
 // normalised name, such as kplus.
-func TestEachOperatorHasANameInTheReport(t *testing.T) {
+func TestEachWalletOperatorHasDisplayName(t *testing.T) {
 	for _, operator := range walletOperators {
 		name := operator.names[0]
 		month := figures.Month{ForeignWallets: []figures.Line{{Of: name}}, AllForeignWallets: []figures.Line{{}}}

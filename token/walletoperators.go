@@ -96,8 +96,8 @@ func parseOperator(name string) (string, *walletOperator) {
 	if builtin != nil {
 		return builtin.names[0], builtin
 	}
-	if open := strings.IndexAny(name, "(（"); open >= 0 { // such as Touch 'n Go (Malaysia)
-		for _, part := range []string{name[:open], name[open:]} {
+	if bracket := strings.IndexAny(name, "(（"); bracket >= 0 { // such as Touch 'n Go (Malaysia)
+		for _, part := range []string{name[:bracket], name[bracket:]} {
 			if _, builtin = lookupOperator(part); builtin != nil {
 				return builtin.names[0], builtin
 			}
@@ -140,8 +140,8 @@ var genericNames = newSet("wallet", "ewallet", "id", "no", "number", "account", 
 	"钱包", "錢包", "电子钱包", "钱包编号", "钱包账号", "钱包号", "钱包地址", "地址", "编号", "手机", "电话", "用户", "用户号", "数字钱包", "境外钱包")
 
 // normaliseOperatorWallet returns operator:number. An operator that is not built in is accepted,
-// because it may be in the directory of institution codes. In that case the number must consist
-// mainly of digits, so that an address with a misspelt chain is not mistaken for a wallet number.
+// because it may be in the directory of institution codes. Its number must then consist mainly of
+// digits. Otherwise a blockchain address with a misspelt chain name would pass as a wallet number.
 func normaliseOperatorWallet(raw, name, number string) (string, error) {
 	operator, builtin := parseOperator(name)
 	if name == "" {
@@ -157,8 +157,8 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 	compact := walletBrackets.Replace(joined(number))
 	if isDigits(strings.TrimPrefix(compact, "+")) {
 		number = builtin.nationalNumber(compact)
-	} else if isShortened(number) {
-		return "", errShortened
+	} else if isScientificNotation(number) {
+		return "", errScientificNotation
 	}
 	if builtin == nil && !isWalletNumber(number) {
 		return "", errChainUnknown
@@ -179,8 +179,8 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 
 var walletBrackets = strings.NewReplacer("(", "", ")", "")
 
-// minWalletDigits is the minimum length of a wallet number. It rules out years and most ports and
-// row numbers.
+// minWalletDigits is the minimum length of a wallet number. It rules out years, and most port
+// numbers and row numbers.
 const minWalletDigits = 5
 
 // isWalletNumber reports whether number is plausible for an operator that is not built in. It must
@@ -232,8 +232,8 @@ func (r *Keyring) appendCallingCodeTokens(dst []risk.TokenLookup, value string) 
 		return dst
 	}
 	var buffer [risk.MaxInstitutionNameBytes]byte
-	for _, calling := range []string{operator.callingCode, operator.callingCode[1:]} {
-		dst = ask(r, dst, risk.KindWallet, risk.Scope{}, append(append(append(append(buffer[:0], name...), ':'), calling...), number...))
+	for _, callingCode := range []string{operator.callingCode, operator.callingCode[1:]} {
+		dst = ask(r, dst, risk.KindWallet, risk.Scope{}, append(append(append(append(buffer[:0], name...), ':'), callingCode...), number...))
 	}
 	return dst
 }
@@ -282,7 +282,7 @@ func (c *Codes) addOperator(entry *risk.InstitutionCode, now int64) {
 	}
 	inst, retired := &institution{}, entry.Names[0].RetiredAt != 0
 	add := func(name string, retired bool) {
-		if _, taken := c.names[risk.KindWallet][name]; !taken && len(inst.names) < maxLookupNames {
+		if _, exists := c.names[risk.KindWallet][name]; !exists && len(inst.names) < maxLookupNames {
 			inst.names = append(inst.names, name)
 			c.names[risk.KindWallet][name] = institutionName{inst, retired}
 		}
@@ -298,8 +298,8 @@ func (c *Codes) addOperator(entry *risk.InstitutionCode, now int64) {
 			for _, alias := range builtin.names {
 				add(alias, false)
 			}
-		} else if hyphened := strings.ReplaceAll(lowerName, " ", "-"); isChainName(hyphened) {
-			add(hyphened, false) // the first release's spelling of the name
+		} else if hyphenated := strings.ReplaceAll(lowerName, " ", "-"); isChainName(hyphenated) {
+			add(hyphenated, false) // the first release's spelling of the name
 		}
 	}
 }

@@ -41,8 +41,8 @@ func TestPlaceholderWallets(t *testing.T) {
 	}
 }
 
-// A wallet listed by the first release is found under every spelling of its operator.
-func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
+// A wallet blacklisted by the first release is found under every spelling of its operator.
+func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 	directory := &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
@@ -59,9 +59,9 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 			"my-new-pay:0812345678": {"my-new-pay:0812345678"},
 			"ecny:0022000012345678": {"数字人民币:0022000012345678"},
 		} {
-			first, err := token.NormaliseLegacy(risk.KindWallet, listed)
-			if err != nil || first.Value != listed {
-				t.Fatalf("the first release computed %q from %q, %v", first.Value, listed, err)
+			legacyForm, err := token.NormaliseLegacy(risk.KindWallet, listed)
+			if err != nil || legacyForm.Value != listed {
+				t.Fatalf("the first release computed %q from %q, %v", legacyForm.Value, listed, err)
 			}
 			for _, raw := range checkedSpellings {
 				got, err := ring.Ask(nil, risk.KindWallet, raw, token.ScopesInUse{})
@@ -73,7 +73,7 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 	}
 }
 
-func TestDirectoryNamesWalletOperators(t *testing.T) {
+func TestDirectoryDefinesWalletOperators(t *testing.T) {
 	codes := token.NewCodes(&risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
@@ -108,6 +108,6 @@ func TestNormalWalletNeedsOneAllocation(t *testing.T) {
 	}
 	ring, dst := ringOf(t, 1).ForProtocol(3), make([]risk.TokenLookup, 0, 16)
 	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.Ask(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
-		t.Errorf("%v allocations; only the normal value needs one", allocs)
+		t.Errorf("got %v allocations, want at most 1", allocs)
 	}
 }

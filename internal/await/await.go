@@ -15,13 +15,13 @@ import (
 // Condition fits, for example as the deadline of a connection.
 const Patience = 5 * time.Minute
 
-const checkInterval = 10 * time.Millisecond
+const pollInterval = 10 * time.Millisecond
 
 var errTimeLimit = errors.New("the test has waited for too long")
 
-// Context returns a context for a call that may hang. The context expires after [Patience], or
-// shortly before `go test` times out if that is sooner, so that the test can still report a useful
-// error.
+// Context returns a context for a call that may hang. The context expires after [Patience]. If `go
+// test` would time out sooner, the context expires shortly before that, so that the test can still
+// report a useful error.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := withTimeLimit(t)
 	t.Cleanup(cancel)
@@ -33,7 +33,7 @@ func Condition(t testing.TB, description string, isTrue func() bool) {
 	t.Helper()
 	ctx, cancel := withTimeLimit(t)
 	defer cancel()
-	ticker := time.NewTicker(checkInterval)
+	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for !isTrue() {
 		select {
@@ -45,14 +45,14 @@ func Condition(t testing.TB, description string, isTrue func() bool) {
 }
 
 func withTimeLimit(t testing.TB) (context.Context, context.CancelFunc) {
-	end := time.Now().Add(Patience)
+	deadline := time.Now().Add(Patience)
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
-		if testEnd, hasDeadline := test.Deadline(); hasDeadline {
-			testEnd = testEnd.Add(-time.Until(testEnd) / 10)
-			if testEnd.Before(end) {
-				end = testEnd
+		if testDeadline, hasDeadline := test.Deadline(); hasDeadline {
+			testDeadline = testDeadline.Add(-time.Until(testDeadline) / 10)
+			if testDeadline.Before(deadline) {
+				deadline = testDeadline
 			}
 		}
 	}
-	return context.WithDeadlineCause(t.Context(), end, errTimeLimit)
+	return context.WithDeadlineCause(t.Context(), deadline, errTimeLimit)
 }

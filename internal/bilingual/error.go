@@ -24,7 +24,8 @@ func (e *bilingual) Unwrap() error { return e.error }
 
 // Errorf is like [fmt.Errorf], but takes a Chinese format as well as the English one. Both formats
 // receive the same arguments. The Chinese format may omit trailing arguments or use indexes such as
-// %[2]s, and must use %v instead of %w. Arguments that have a Chinese text appear with that text.
+// %[2]s, and must use %v instead of %w. In the Chinese text, an argument that has a Chinese text of
+// its own is replaced by that text.
 func Errorf(chinese, english string, args ...any) error {
 	return &bilingual{fmt.Errorf(english, args...), formatChinese(chinese, args)}
 }

@@ -14,21 +14,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PlaceCode is the risk type for a place where many counterfeit cards are used without the
-// merchant's consent.
+// PlaceCode is the risk code (the category of a report) for a place where many counterfeit cards
+// are used without the merchant's consent.
 const PlaceCode uint16 = 44
 
 // Window is the time before and after a fraud within which the card's other payments are
 // considered, in milliseconds.
 const Window = int64(14 * 24 * time.Hour / time.Millisecond)
 
-// Fraud is a confirmed fraud at the place.
+// Fraud is a confirmed fraudulent payment at the place.
 type Fraud struct {
 	At int64 // time of the payment, in Unix milliseconds
 	// HasUnusualAmount is set if the amount was unusual for the payer; see [UnusualAmount] and [IsAmountRule].
 	HasUnusualAmount bool
-	// OtherFrauds holds the times of the payer's payments at other places that were fraudulent or
-	// had an unusual amount. It excludes payments that turned out to be legitimate.
+	// OtherFrauds holds the times of the payer's suspicious payments at other places. A payment is
+	// suspicious if it was fraudulent, or if it had an unusual amount and is not known to be
+	// legitimate.
 	OtherFrauds []int64
 	// LacksAnswers is set if some records of the payer's payments within [Window] have been deleted.
 	LacksAnswers bool
@@ -37,7 +38,7 @@ type Fraud struct {
 // Finding is the content of a report about a place, with the reason for it.
 type Finding struct {
 	Reason Reason
-	// Code is the risk type. It is zero if every fraud had an unusual amount, because such a fraud
+	// Code is the risk code. It is zero if every fraud had an unusual amount, because such a fraud
 	// points to a stolen card and says nothing about the place.
 	Code uint16
 	Tier risk.Tier
@@ -53,10 +54,10 @@ type Finding struct {
 //
 // The result may change as more becomes known about the cards, so call Find again for places
 // already reported.
-func Find(frauds []Fraud, isReportedByOthers bool, caseLife int64) Finding {
+func Find(frauds []Fraud, isReportedByOthers bool, caseLifetime int64) Finding {
 	frauds = slices.SortedFunc(slices.Values(frauds), func(a, b Fraud) int { return cmp.Compare(a.At, b.At) })
 	newest := frauds[len(frauds)-1].At
-	isOver := func(began int64) bool { return caseLife != 0 && newest >= began+caseLife }
+	isOver := func(start int64) bool { return caseLifetime != 0 && newest >= start+caseLifetime }
 	placeFinding := Finding{}
 	cardFinding := Finding{Reason: AmountUnusual, From: newest, To: newest}
 	for _, f := range frauds {
@@ -67,7 +68,7 @@ func Find(frauds []Fraud, isReportedByOthers bool, caseLife int64) Finding {
 			if !isOver(f.At) {
 				cardFinding = Finding{Reason: reason, Code: PlaceCode, From: f.At, To: f.At}
 			}
-		case placeFinding.From == 0 || caseLife != 0 && f.At >= placeFinding.From+caseLife:
+		case placeFinding.From == 0 || caseLifetime != 0 && f.At >= placeFinding.From+caseLifetime:
 			placeFinding = Finding{Reason: reason, Code: PlaceCode, Tier: reason.tier(), From: f.At, To: f.At}
 		default:
 			placeFinding.To = f.At
@@ -109,6 +110,6 @@ func CaseLifetime(p *risk.Policy) int64 {
 	return 0
 }
 
-// IsPlaceCode reports whether a risk type means that cards are copied at a place, or that copied
+// IsPlaceCode reports whether a risk code means that cards are copied at a place, or that copied
 // cards are used there.
 func IsPlaceCode(code uint16) bool { return code == 6 || code == 7 || code == 28 || code == PlaceCode }

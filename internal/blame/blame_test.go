@@ -39,8 +39,8 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		"the card was misused elsewhere":                              {[]Fraud{fraudOn(3, 10)}, false, MisusedElsewhere, 44, 0, 3, 3},
 		"the card was misused elsewhere, and others report the place": {[]Fraud{fraudOn(3, 10)}, true, ReportedByOthers, 44, 2, 3, 3},
 		"the card was misused elsewhere long before":                  {[]Fraud{fraudOn(20, 1)}, false, MisusedOnlyHere, 44, 2, 20, 20},
-		"some answers about the card are missing":                     {[]Fraud{incompleteFraudOn(1)}, false, AnswersMissing, 44, 1, 1, 1},
-		"some answers are missing for the first card only":            {[]Fraud{incompleteFraudOn(1), fraudOn(2)}, false, MisusedOnlyHere, 44, 2, 1, 2},
+		"some records of the card are missing":                        {[]Fraud{incompleteFraudOn(1)}, false, AnswersMissing, 44, 1, 1, 1},
+		"records are missing for the first card only":                 {[]Fraud{incompleteFraudOn(1), fraudOn(2)}, false, MisusedOnlyHere, 44, 2, 1, 2},
 		"one fraud blames the card, and two blame the place":          {[]Fraud{fraudOn(1, 2), fraudOn(5), unusualFraudOn(6), fraudOn(8)}, false, MisusedOnlyHere, 44, 2, 5, 8},
 		"a fraud after the case has ended":                            {[]Fraud{fraudOn(1), fraudOn(5), fraudOn(31)}, false, MisusedOnlyHere, 44, 2, 31, 31},
 		"a stolen card after the case has ended":                      {[]Fraud{fraudOn(1), fraudOn(31, 30)}, false, MisusedElsewhere, 44, 0, 31, 31},
@@ -59,13 +59,13 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 func TestEachReasonHasTextsInBothLanguages(t *testing.T) {
 	for r := range ReportedByOthers + 1 {
 		if r.String() == "" || r.Chinese() == "" {
-			t.Errorf("reason %d has no text in a language", r)
+			t.Errorf("reason %d lacks its English or Chinese text", r)
 		}
 	}
 }
 
 // If a built-in rule about the amount stops a payment, the card is to blame and not the terminal.
-func TestIsAmountRuleForTheStarterRules(t *testing.T) {
+func TestIsAmountRuleOnBuiltinRules(t *testing.T) {
 	set, err := rules.Parse(industry.Source)
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestIsAmountRuleForTheStarterRules(t *testing.T) {
 	for rule, want := range map[string]bool{"unusual-amount": true, "night-large": true, "cross-border-large": true,
 		"payee-cash-out": false, "ecny-large-listed": false, "payee-corroborated": false, "betting-category": false} {
 		if got, exists := isAmountRule[rule]; !exists || got != want {
-			t.Errorf("IsAmountRule of rule %s = %v (the rule exists: %v)", rule, got, exists)
+			t.Errorf("rule %s: got IsAmountRule = %v, exists = %v; want the rule to exist with the opposite result", rule, got, exists)
 		}
 	}
 	if IsAmountRule("terminal.count_1h > 50 && payment.amount < 100") {

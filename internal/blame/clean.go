@@ -26,7 +26,7 @@ type StoppedPayment struct {
 
 // IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
 // and mean are the number and the mean amount of the cardholder's earlier payments. [IsClean]
-// counts only typical amounts as evidence, so that a thief cannot make a place look clean with tiny
+// counts only such amounts as evidence, so that a thief cannot make a place look clean with tiny
 // payments on stolen cards.
 func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 && 2*amount >= mean }
 
@@ -35,8 +35,8 @@ func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 &&
 // institution reported there.
 //
 // The place is clean once enough different payers have made good payments since lastFraudAt. The
-// rarer fraud was before that time, the less a good payment proves, so the more are needed: one if
-// all payments were frauds, two if half of them were, and so on.
+// number needed is the inverse of the fraud rate before that time: one if all payments were frauds,
+// two if half of them were, and so on.
 func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 	earlierPayments, frauds, goodPayers := 1, 1, map[string]bool{}
 	for _, p := range payments {
@@ -60,7 +60,7 @@ const minFrauds = 10
 
 // DisputeTime returns the 90th percentile of delays. Each delay is the time from a fraud until the
 // institution learned of it. ok is false if there are too few delays.
-func DisputeTime(delays []time.Duration) (within time.Duration, ok bool) {
+func DisputeTime(delays []time.Duration) (percentile time.Duration, ok bool) {
 	if len(delays) < minFrauds {
 		return 0, false
 	}

@@ -6,8 +6,8 @@ import (
 )
 
 func TestIsClean(t *testing.T) {
-	newPayment := func(at int64, payer string, end Outcome) StoppedPayment {
-		return StoppedPayment{At: at, Payer: payer, Usual: true, Outcome: end}
+	newPayment := func(at int64, payer string, outcome Outcome) StoppedPayment {
+		return StoppedPayment{At: at, Payer: payer, Usual: true, Outcome: outcome}
 	}
 	small := newPayment(11, "a", OutcomeGood)
 	small.Usual = false
@@ -27,7 +27,7 @@ func TestIsClean(t *testing.T) {
 		"a good payment before the last fraud only":        {[]StoppedPayment{newPayment(9, "a", OutcomeGood)}, false},
 	} {
 		if got := IsClean(c.payments, 10); got != c.want {
-			t.Errorf("%s: IsClean = %t", name, got)
+			t.Errorf("%s: got IsClean = %t, want the opposite", name, got)
 		}
 	}
 }

@@ -14,7 +14,8 @@ const (
 	// AnswersMissing blames the place, with less certainty, because some records of the card's other
 	// payments have been deleted.
 	AnswersMissing
-	// MisusedOnlyHere blames the place: the card had no fraud and no unusual amount at another place.
+	// MisusedOnlyHere blames the place: the card had no fraudulent or unusual payment anywhere
+	// else.
 	MisusedOnlyHere
 	// ReportedByOthers blames the place, because another institution reports it too.
 	ReportedByOthers

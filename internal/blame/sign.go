@@ -4,13 +4,14 @@ package blame
 // stopped for another reason.
 type Stop struct {
 	ForAmount bool // stopped by a rule about the amount; see [IsAmountRule]
-	ByListing bool
+	ByListing bool // stopped because of a blacklist entry (a listing)
 }
 
-// SuggestsStolenCard reports whether a payment suggests that the card was stolen. There are two such cases:
+// SuggestsStolenCard reports whether a payment suggests that the card was stolen. That is the case
+// if either of the following holds:
 //   - The payment was stopped for its amount and is not known to be legitimate.
 //   - The payment was a fraud and no listing stopped it. If a listing did, the listed place is to
 //     blame.
-func SuggestsStolenCard(stop Stop, end Outcome) bool {
-	return stop.ForAmount && end != OutcomeGood || end == OutcomeFraud && !stop.ByListing
+func SuggestsStolenCard(stop Stop, outcome Outcome) bool {
+	return stop.ForAmount && outcome != OutcomeGood || outcome == OutcomeFraud && !stop.ByListing
 }

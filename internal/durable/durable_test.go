@@ -29,18 +29,18 @@ func TestCrashLeavesOldOrNewFile(t *testing.T) {
 		OnWritten: func() {
 			written = true
 			if old, next := readFile(t, path), readFile(t, path+".next"); old != "old" || next != "new" {
-				t.Errorf("before the rename the file is %q and the next one %q", old, next)
+				t.Errorf("before the rename: got file %q and temporary file %q, want old and new", old, next)
 			}
 		},
 		OnRenamed: func() {
 			renamed = true
 			if got := readFile(t, path); got != "new" {
-				t.Errorf("after the rename the file is %q", got)
+				t.Errorf("after the rename: got %q, want new", got)
 			}
 		},
 	}.Write(path, []byte("new"))
 	if err != nil || !written || !renamed {
-		t.Errorf("%v; called: written %t, renamed %t", err, written, renamed)
+		t.Errorf("got error %v, OnWritten called: %t, OnRenamed called: %t; want no error and both called", err, written, renamed)
 	}
 	if leftovers, _ := filepath.Glob(path + ".*"); len(leftovers) > 0 {
 		t.Errorf("temporary files remain: %q", leftovers)
@@ -63,7 +63,7 @@ func TestFileModeIsPrivateByDefault(t *testing.T) {
 	}
 }
 
-func TestOnlyOneProcessHasLock(t *testing.T) {
+func TestLockIsExclusive(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		lock, err := Lock(dir, 0)

@@ -2,5 +2,5 @@
 
 package hugepages
 
-// advise does nothing, because only Linux takes such advice.
+// advise does nothing, because MADV_HUGEPAGE exists only on Linux.
 func advise([]byte) {}

@@ -54,8 +54,9 @@ func (r *connRegistry) trackDialled(conn net.Conn) net.Conn {
 }
 
 // register adds a connection to the registry. It returns an error if the peer certificate is
-// revoked, is no longer trusted, or has too many open connections. chains is non-nil only if the
-// institution's own CA issued the certificate.
+// revoked, is no longer trusted, or has too many open connections. chains holds the verified chains
+// if the certificate comes from the institution's own CA rather than the network's, and is nil
+// otherwise.
 //
 // Validation and registration happen under one lock, so a concurrent revocation cannot miss the
 // connection.
@@ -139,16 +140,16 @@ func (r *connRegistry) revoke(set map[Fingerprint]bool) int {
 }
 
 // setProgramCAs replaces the CAs that the institution uses for its client programs. It closes the
-// connections that the new CAs do not admit, and returns how many it closed.
+// connections whose certificates are no longer trusted, and returns how many it closed.
 func (r *connRegistry) setProgramCAs(next *programCAs) int {
 	return r.closeRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
 }
 
-// closeRefused calls change under the lock, then closes the connections for which isRefused is
+// closeRefused calls update under the lock, then closes the connections for which isRefused is
 // true. It returns the number of closed connections.
-func (r *connRegistry) closeRefused(isRefused func(*trackedConn) bool, change func()) int {
+func (r *connRegistry) closeRefused(isRefused func(*trackedConn) bool, update func()) int {
 	r.mu.Lock()
-	change()
+	update()
 	var refused []*trackedConn
 	for c := range r.open {
 		if isRefused(c) {

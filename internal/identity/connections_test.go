@@ -65,10 +65,10 @@ func TestDialRefusesRevokedCertificate(t *testing.T) {
 func TestClosedConnectionLeavesRegistry(t *testing.T) {
 	testNet := newNetwork(t)
 	r := &connRegistry{limit: 1}
-	a, b := net.Pipe()
-	defer b.Close()
+	conn1, conn2 := net.Pipe()
+	defer conn2.Close()
 	released := 0
-	conn := r.trackAccepted(a, func() { released++ })
+	conn := r.trackAccepted(conn1, func() { released++ })
 	_ = conn.Close()
 	if err := r.register(conn, testNet.credentials("n1").Leaf(), nil); err != nil || len(r.open) != 0 || len(r.inbound) != 0 {
 		t.Errorf("a closed connection was registered: %v, %d open, %d inbound", err, len(r.open), len(r.inbound))
@@ -103,10 +103,10 @@ func TestListenerRefusesOtherRoles(t *testing.T) {
 	for role, isAllowed := range map[string]bool{RoleNode: true, RoleHub: true, RoleMember: false, "inviter": false} {
 		err := validateRole(Identity{Institution: "acme", Role: role}, "the API", roles)
 		if isAllowed != (err == nil) {
-			t.Errorf("%s: %v", role, err)
+			t.Errorf("role %s: got error %v, want the opposite outcome", role, err)
 		}
 		if want := `role "` + role + `" of acme may not use the API; it is for hub, node`; err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %s", role, err, want)
+			t.Errorf("%s: got %v, want %s", role, err, want)
 		}
 	}
 }

@@ -25,8 +25,8 @@ type Credentials struct {
 
 	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
-	// RefusalError lists the peers that refuse this node's certificate, or whose certificate this
-	// node refuses. It is nil if there are none.
+	// RefusalError lists the peers with which a handshake fails because one side rejects the
+	// other's certificate. It is nil if there are none.
 	RefusalError atomic.Pointer[error]
 }
 
@@ -47,8 +47,8 @@ func Load(files Files, roles func(Listener) []string) (*Credentials, error) {
 }
 
 // ServerTLS returns the TLS configuration for a listener. A client must present a certificate with
-// a role that may use the listener. The issuer must be the network's CA, or the CA that this
-// institution uses for its own client programs.
+// a role that may use the listener. The issuer must be the network's CA. Listeners for members and
+// operators also accept the CA that this institution uses for its own client programs.
 //
 // Each handshake uses the most recently loaded files. Session resumption is disabled, because it
 // would skip verification against the current CAs.

@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// Files are the PEM files of a certificate, its key, and the CAs for the certificates of peers. They
+// Files holds the paths of the PEM files for a certificate, its key, and the trusted CAs. The files
 // may be replaced while a program uses them.
 type Files struct {
 	CA, Certificate, Key string
 	// Programs is the optional file with the CAs that the institution uses for its own client
 	// programs.
 	Programs string
-	// Prefix is prepended to the setting names "ca", "certificate" and "key" in errors.
+	// Prefix is prepended to setting names such as "ca" and "key" in errors.
 	Prefix string
 }
 

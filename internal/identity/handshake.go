@@ -19,9 +19,8 @@ import (
 func CheckNode(local, peer *x509.Certificate) error {
 	ownIdentity, _ := FromCertificate(local)
 	peerIdentity, _ := FromCertificate(peer)
-	// The local certificate has no network name if the institution's own CA issued it. In that case
-	// the networks cannot be compared, and it is enough that a trusted CA signed the peer's
-	// certificate.
+	// The local certificate has no network name if the institution's own CA issued it. The networks
+	// cannot be compared then, so only the role is tested.
 	if peerIdentity.Role != RoleNode || ownIdentity.Network != "" && peerIdentity.Network != ownIdentity.Network {
 		return bilingual.Errorf("该地址的证书属于网络 %[2]q 的 %[1]q，不是 %[3]q 的节点：请核对地址",
 			"endpoint: its certificate has the role %q in network %q, but a node of %q must answer here; correct the address", peerIdentity.Role, peerIdentity.Network, ownIdentity.Network)
@@ -40,8 +39,8 @@ func CheckInstitution(peer *x509.Certificate, names []string) error {
 }
 
 // ExplainHandshake turns a certificate-related connection error into an error with advice. It
-// returns other errors unchanged. config is the caller's TLS configuration, and file is the path of
-// the caller's certificate, if known.
+// returns other errors unchanged. config is the client's TLS configuration, and file is the path of
+// the client's certificate, if known.
 func ExplainHandshake(config *tls.Config, file, address string, err error) error {
 	if err == nil || config == nil || len(config.Certificates) == 0 || config.Certificates[0].Leaf == nil {
 		return err
@@ -86,7 +85,7 @@ const (
 	alertUnknownCA      = tls.AlertError(48)
 )
 
-// explainAlert explains why a node refused the caller's certificate, as far as the TLS alert
+// explainAlert explains why a node refused the client's certificate, as far as the TLS alert
 // reveals.
 func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) error {
 	leaf := config.Certificates[0].Leaf

@@ -50,7 +50,7 @@ func (id Identity) URI() *url.URL {
 	return &url.URL{Scheme: uriScheme, Host: id.Network, Path: "/" + id.Institution + "/" + id.Role + "/" + id.Name}
 }
 
-// String returns the URI without escapes, because people cannot read %E5%90%88… for 合利宝.
+// String returns the URI without escapes, so that non-ASCII names stay readable.
 func (id Identity) String() string {
 	uri := id.URI()
 	return uri.Scheme + "://" + uri.Host + uri.Path

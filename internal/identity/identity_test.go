@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestNamesInCertificates(t *testing.T) {
+func TestIsName(t *testing.T) {
 	for name, want := range map[string]bool{
 		"member-1": true, "acme_pay.2": true, "合利宝": true, "合利宝支付（北京）": true, "Société-Générale": true, ".": true,
 		"": false, "a/hub": false, "a b": false, "a\u200bb": false, "a\x1b[2A": false, "a\xff": false, "Socie\u0301te\u0301": false, "a%2fhub": false,
@@ -27,7 +27,7 @@ func TestCertificateHasASCIIHostName(t *testing.T) {
 	}
 	id := Identity{Network: "net", Institution: "合利宝", Role: RoleNode, Name: "n1"}
 	if got := id.String(); got != "risknet://net/合利宝/node/n1" {
-		t.Errorf("the text of the identity is %s", got)
+		t.Errorf("got String() = %s, want the unescaped URI", got)
 	}
 	text, _, err := ca.Issue(id, []string{"节点.中国", "hub_1.example"}, time.Now())
 	if err != nil {
@@ -54,7 +54,7 @@ func TestCertificateHasIdentity(t *testing.T) {
 }
 
 // During a CA rotation, the CA file contains both certificates.
-func TestAuthorityMatchesKey(t *testing.T) {
+func TestLoadAuthorityPicksCertificateForKey(t *testing.T) {
 	old, next, other := newNetwork(t).ca, newNetwork(t).ca, newNetwork(t).ca
 	bundle := append(old.CertificatePEM(), next.CertificatePEM()...)
 	for _, ca := range []*Authority{old, next} {
@@ -63,7 +63,7 @@ func TestAuthorityMatchesKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := LoadAuthority(bundle, key); err != nil || !got.cert.Equal(ca.cert) {
-			t.Errorf("%+v, %v", got, err)
+			t.Errorf("got %+v, %v; want the CA that matches the key", got, err)
 		}
 	}
 	key, err := other.KeyPEM()
@@ -71,6 +71,6 @@ func TestAuthorityMatchesKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := LoadAuthority(bundle, key); err == nil || !strings.Contains(err.Error(), "does not belong") {
-		t.Errorf("the key of another CA: %v", err)
+		t.Errorf("the key of another CA: got %v, want a mismatch error", err)
 	}
 }

@@ -12,16 +12,16 @@ import (
 const HandshakeTimeout = 5 * time.Second
 
 // limitListener limits the number of open connections. At the limit, it evicts the oldest
-// connection that has not presented a certificate yet (an unidentified connection). If there is
-// none, it closes the new connection. Only one goroutine may call Accept.
+// unidentified connection, meaning one that has not presented a certificate yet. If there is none,
+// it closes the new connection. Only one goroutine may call Accept.
 type limitListener struct {
 	net.Listener
 	registry *connRegistry
 	slots    chan struct{}
 
-	mu            sync.Mutex
-	unidentified  []*trackedConn // oldest first; may include identified and closed ones
-	cleanedLength int            // len(unidentified) after the last pruning
+	mu           sync.Mutex
+	unidentified []*trackedConn // oldest first; may include identified and closed ones
+	prunedLength int            // len(unidentified) after the last pruning
 }
 
 func newLimitListener(l net.Listener, r *connRegistry, limit int) net.Listener {
@@ -58,9 +58,9 @@ func (l *limitListener) takeSlot() bool {
 func (l *limitListener) addUnidentified(c *trackedConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.unidentified) > 2*l.cleanedLength+16 {
+	if len(l.unidentified) > 2*l.prunedLength+16 {
 		l.unidentified = slices.DeleteFunc(l.unidentified, func(c *trackedConn) bool { return !l.registry.isUnidentified(c) })
-		l.cleanedLength = len(l.unidentified)
+		l.prunedLength = len(l.unidentified)
 	}
 	l.unidentified = append(l.unidentified, c)
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// openSilent opens connections that send nothing.
-func openSilent(t *testing.T, address string, count int) []net.Conn {
+// openIdleConnections opens connections that send nothing.
+func openIdleConnections(t *testing.T, address string, count int) []net.Conn {
 	t.Helper()
 	var conns []net.Conn
 	for range count {
@@ -30,7 +30,7 @@ func TestUnidentifiedConnectionsAreEvicted(t *testing.T) {
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
 	echoServer := newEcho(t, server)
 	openConn, _, _ := echoServer.mustDial(client)
-	openSilent(t, echoServer.address, 200)
+	openIdleConnections(t, echoServer.address, 200)
 	echoServer.mustDial(client)
 	if err := ping(openConn); err != nil {
 		t.Errorf("an authenticated connection was evicted by unauthenticated ones: %v", err)

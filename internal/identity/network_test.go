@@ -42,7 +42,7 @@ func (n *network) credentials(name string) *Credentials {
 	return creds
 }
 
-// renew replaces the certificate and key of a node with new ones.
+// renew overwrites a node's certificate and key files with newly issued ones.
 func (n *network) renew(creds *Credentials, ca *Authority, id Identity, issuedAt time.Time) {
 	n.t.Helper()
 	cert, key, err := ca.Issue(id, []string{"127.0.0.1"}, issuedAt)
@@ -59,20 +59,20 @@ func reload(t *testing.T, c *Credentials) {
 	}
 }
 
-// echo is a TLS echo server for up to 64 connections. It records the certificates of its clients.
-type echo struct {
+// echoTestServer is a TLS echo server for up to 64 connections. It records the certificates of its clients.
+type echoTestServer struct {
 	t           *testing.T
 	address     string
 	clientCerts chan *x509.Certificate
 }
 
-func newEcho(t *testing.T, creds *Credentials) *echo {
+func newEcho(t *testing.T, creds *Credentials) *echoTestServer {
 	t.Helper()
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &echo{t: t, address: tcp.Addr().String(), clientCerts: make(chan *x509.Certificate, 16)}
+	e := &echoTestServer{t: t, address: tcp.Addr().String(), clientCerts: make(chan *x509.Certificate, 16)}
 	l := tls.NewListener(creds.Listen(tcp, 64), creds.ServerTLS("the API"))
 	done := make(chan struct{})
 	go func() {
@@ -89,7 +89,7 @@ func newEcho(t *testing.T, creds *Credentials) *echo {
 	return e
 }
 
-func (e *echo) serve(conn *tls.Conn) {
+func (e *echoTestServer) serve(conn *tls.Conn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(await.Patience))
 	if conn.Handshake() != nil {
@@ -100,7 +100,7 @@ func (e *echo) serve(conn *tls.Conn) {
 }
 
 // dial connects in the same way as a node.
-func (e *echo) dial(caller *Credentials) (*tls.Conn, error) {
+func (e *echoTestServer) dial(caller *Credentials) (*tls.Conn, error) {
 	raw, err := net.Dial("tcp", e.address)
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func ping(conn net.Conn) error {
 }
 
 // mustDial connects and returns the certificates that the server and the client presented.
-func (e *echo) mustDial(caller *Credentials) (conn *tls.Conn, server, client *x509.Certificate) {
+func (e *echoTestServer) mustDial(caller *Credentials) (conn *tls.Conn, server, client *x509.Certificate) {
 	e.t.Helper()
 	conn, err := e.dial(caller)
 	if err != nil {

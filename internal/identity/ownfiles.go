@@ -36,8 +36,8 @@ func (e *CertificateError) Chinese() string {
 	return "配置文件中的证书即将到期（" + e.EndsAt.UTC().Format(time.DateOnly) + "）：请向清算机构申请新证书"
 }
 
-// OwnFiles holds the certificate, key and CA of a long-running client, and reloads them when the
-// files change.
+// OwnFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them
+// when the files change.
 type OwnFiles struct {
 	Files
 

@@ -13,8 +13,9 @@ import (
 )
 
 // An institution can issue certificates to its client programs from its own CA. Only the
-// institution's own nodes accept these certificates, and they always treat the holder as a program
-// of that institution. Only the network's CA may issue certificates with risknet:// names.
+// institution's own nodes accept these certificates, and the holder always counts as a program of
+// that institution. Such a certificate must not contain a risknet:// identity, which only the
+// network's CA may issue.
 
 // operatorUnit is the organizational unit (OU) that gives a program the role operator. All other
 // programs have the role member.
@@ -57,8 +58,8 @@ func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, e
 	return p, p.readRevoked(file, text)
 }
 
-// readRevoked reads the revocation lists. It ignores their NextUpdate time, because an overdue list
-// would otherwise lock out all programs.
+// readRevoked reads the revocation lists. It ignores their NextUpdate time, so that an overdue list
+// does not lock out all programs.
 func (p *programCAs) readRevoked(file string, text []byte) error {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "X509 CRL" {
@@ -121,8 +122,8 @@ func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer
 }
 
 // Caller returns the identity of the peer of a connection accepted with [Credentials.ServerTLS]. If
-// the certificate has no risknet:// name, the handshake has already verified that it belongs to a
-// program of this institution.
+// the certificate has no risknet:// name, it belongs to a program of this institution, as the
+// handshake has already verified.
 func (c *Credentials) Caller(state tls.ConnectionState) Identity {
 	if len(state.PeerCertificates) == 0 {
 		return Identity{}

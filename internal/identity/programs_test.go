@@ -86,7 +86,7 @@ func (testNet *network) newNodeWithPrograms(file ...[]byte) *Credentials {
 	testNet.t.Helper()
 	files := testNet.credentials("n1").files
 	files.Programs = filepath.Join(testNet.t.TempDir(), "programs.pem")
-	writeAll(testNet.t, files.Programs, file...)
+	writeFile(testNet.t, files.Programs, file...)
 	creds, err := Load(files, func(listener Listener) []string {
 		if listener == "raft" {
 			return []string{RoleNode}
@@ -99,7 +99,7 @@ func (testNet *network) newNodeWithPrograms(file ...[]byte) *Credentials {
 	return creds
 }
 
-func writeAll(t testing.TB, file string, parts ...[]byte) {
+func writeFile(t testing.TB, file string, parts ...[]byte) {
 	t.Helper()
 	if err := os.WriteFile(file, slices.Concat(parts...), 0o600); err != nil {
 		t.Fatal(err)
@@ -156,11 +156,11 @@ func TestProgramsOfOwnCAAreAccepted(t *testing.T) {
 	}{
 		"a program":   {"the API", ca.issue(pkix.Name{CommonName: "till 7"}), member.withName("till-7")},
 		"an operator": {"the API", ca.issue(pkix.Name{CommonName: "prometheus", OrganizationalUnit: []string{"operator"}}), operator.withName("prometheus")},
-		"a program that claims to be the hub's": {"the API", ca.issue(pkix.Name{CommonName: "hub", Organization: []string{"hub"}, OrganizationalUnit: []string{"hub", "node", "auditor"}}),
+		"a program whose subject claims to be the hub": {"the API", ca.issue(pkix.Name{CommonName: "hub", Organization: []string{"hub"}, OrganizationalUnit: []string{"hub", "node", "auditor"}}),
 			member.withName("hub")},
 		"a program with the hub's risknet:// name":            {"the API", ca.issue(pkix.Name{CommonName: "hub"}, hub.URI()), Identity{}},
-		"a program with a part of a risknet:// name":          {"the API", ca.issue(pkix.Name{CommonName: "hub"}, &url.URL{Scheme: "risknet", Host: "net"}), Identity{}},
-		"a program at the port of raft":                       {"raft", ca.issue(pkix.Name{CommonName: "n2"}), Identity{}},
+		"a program with a partial risknet:// name":            {"the API", ca.issue(pkix.Name{CommonName: "hub"}, &url.URL{Scheme: "risknet", Host: "net"}), Identity{}},
+		"a program on the Raft port":                          {"raft", ca.issue(pkix.Name{CommonName: "n2"}), Identity{}},
 		"a program of another CA with the same name":          {"the API", newInstitutionCA(t, "acme programs").issue(pkix.Name{CommonName: "till"}), Identity{}},
 		"a program of a CA with the name of the network's CA": {"the API", newInstitutionCA(t, "net CA").issue(pkix.Name{CommonName: "till"}), Identity{}},
 		"a node of the network":                               {"raft", testNet.credentials("n2").current.Load().Certificate, Identity{"net", "member", RoleNode, "n2"}},
@@ -185,7 +185,7 @@ func (id Identity) withName(name string) Identity {
 // Revoking a program's certificate, or replacing the CA, must also close the program's open
 // connections.
 func TestRevokedProgramIsDisconnected(t *testing.T) {
-	for name, c := range map[string]func(testNet *network, ca *institutionCA, stolen tls.Certificate) [][]byte{
+	for name, newFileContent := range map[string]func(testNet *network, ca *institutionCA, stolen tls.Certificate) [][]byte{
 		"by a revocation list": func(_ *network, ca *institutionCA, stolen tls.Certificate) [][]byte {
 			return [][]byte{ca.pem(), ca.revocationList(stolen.Leaf.SerialNumber)}
 		},
@@ -201,7 +201,7 @@ func TestRevokedProgramIsDisconnected(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			writeAll(t, creds.files.Programs, c(testNet, ca, stolen)...)
+			writeFile(t, creds.files.Programs, newFileContent(testNet, ca, stolen)...)
 			reload(t, creds)
 			_ = openConn.SetReadDeadline(time.Now().Add(await.Patience))
 			if _, err := openConn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
@@ -211,7 +211,7 @@ func TestRevokedProgramIsDisconnected(t *testing.T) {
 				t.Error("the revoked program can connect again")
 			}
 			if _, _, err := creds.connectWithCertificate(t, "the API", other); (err == nil) != strings.Contains(name, "list") {
-				t.Errorf("another program: %v", err)
+				t.Errorf("a program that was not revoked: got error %v, want one only if the CA was replaced", err)
 			}
 		})
 	}
@@ -224,17 +224,17 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 		file []byte
 		want string
 	}{
-		"an empty file":            {nil, "does not contain a complete PEM certificate"},
-		"a program":                {pemBlock(pemCertificate, program.Leaf.Raw), "which is not a CA"},
-		"the network's CA":         {slices.Concat(ca.pem(), testNet.ca.CertificatePEM()), "holds the network's own CA"},
-		"another CA's revocations": {slices.Concat(ca.pem(), newInstitutionCA(t, "acme programs").revocationList()), "that none of its CAs has signed"},
-		"half a revocation list":   {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "revocation list that cannot be read"},
+		"an empty file":               {nil, "does not contain a complete PEM certificate"},
+		"a program":                   {pemBlock(pemCertificate, program.Leaf.Raw), "which is not a CA"},
+		"the network's CA":            {slices.Concat(ca.pem(), testNet.ca.CertificatePEM()), "holds the network's own CA"},
+		"another CA's revocations":    {slices.Concat(ca.pem(), newInstitutionCA(t, "acme programs").revocationList()), "that none of its CAs has signed"},
+		"a truncated revocation list": {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "revocation list that cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			creds := testNet.newNodeWithPrograms(ca.pem())
-			writeAll(t, creds.files.Programs, c.file)
+			writeFile(t, creds.files.Programs, c.file)
 			if changed, err := creds.Reload(); changed || err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "tls.programs: ") {
-				t.Errorf("changed: %v, %v; want %q", changed, err, c.want)
+				t.Errorf("Reload() = %v, %v; want %q", changed, err, c.want)
 			}
 			if _, _, err := creds.connectWithCertificate(t, "the API", program); err != nil {
 				t.Errorf("the previous CAs are no longer trusted after a failed reload: %v", err)
@@ -244,6 +244,6 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 	files := testNet.credentials("n1").files
 	files.Programs = filepath.Join(t.TempDir(), "none.pem")
 	if _, err := Load(files, nil); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("without the file: %v", err)
+		t.Errorf("missing file: got %v, want ErrNotExist", err)
 	}
 }

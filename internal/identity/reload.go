@@ -10,8 +10,8 @@ import (
 )
 
 // Reload rereads the files if they have changed, and uses them for new connections. Open
-// connections stay open, unless the CAs in the setting tls.programs no longer admit them. If the
-// new files are unusable, Reload keeps the old ones and returns an error.
+// connections stay open, unless they belong to client programs that the setting tls.programs no
+// longer trusts. If the new files are unusable, Reload keeps the old ones and returns an error.
 func (c *Credentials) Reload() (changed bool, err error) {
 	if !c.files.Changed(c.current.Load()) {
 		return false, nil
@@ -64,9 +64,9 @@ func (c *Credentials) CheckIssuer() error {
 // for one of these hosts, its replacement must be valid for that host too.
 func (c *Credentials) SetHosts(hosts []string) { c.hosts.Store(&hosts) }
 
-// lostHosts returns the node's hosts that the current certificate covers and the next certificate
-// does not. A host that neither certificate covers is left out, so that it does not block a
-// renewal. [Credentials.CheckHosts] reports such hosts.
+// lostHosts returns the node's hosts that the current certificate covers but next does not. Hosts
+// that neither covers are ignored, so that they do not block a renewal; [Credentials.CheckHosts]
+// reports them.
 func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	hosts := c.hosts.Load()
 	if hosts == nil {

@@ -21,9 +21,9 @@ func TestNextConnectionUsesReplacedFiles(t *testing.T) {
 	testNet.renew(client, testNet.ca, client.Identity, time.Now())
 	reload(t, server)
 	reload(t, client)
-	_, nextServer, nextClient := echoServer.mustDial(client)
-	if nextServer.Equal(serverCert) || nextClient.Equal(clientCert) {
-		t.Errorf("the old certificate is still in use: server %v, client %v", nextServer.Equal(serverCert), nextClient.Equal(clientCert))
+	_, newServerCert, newClientCert := echoServer.mustDial(client)
+	if newServerCert.Equal(serverCert) || newClientCert.Equal(clientCert) {
+		t.Errorf("the old certificate is still in use: server %v, client %v", newServerCert.Equal(serverCert), newClientCert.Equal(clientCert))
 	}
 	if err := ping(oldConn); err != nil {
 		t.Errorf("the open connection was closed: %v", err)

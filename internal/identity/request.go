@@ -39,7 +39,7 @@ const (
 var keyIdentifier = asn1.ObjectIdentifier{2, 5, 29, 14}
 
 // ParseRequest parses a request and verifies its signature. It refuses any extension other than
-// keyIdentifier, so that whoever approves the request cannot approve an extension unknowingly.
+// keyIdentifier, so that nobody approves an extension by accident.
 func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {

@@ -25,7 +25,7 @@ func newRequest(t testing.TB, template *x509.CertificateRequest) []byte {
 	return der
 }
 
-func TestRequestHasOnlyIdentity(t *testing.T) {
+func TestParseRequest(t *testing.T) {
 	subject := pkix.Name{CommonName: "till", Organization: []string{"acme"}, OrganizationalUnit: []string{RoleMember}}
 	validRequest := newRequest(t, &x509.CertificateRequest{Subject: subject})
 	twoInstitutions := subject

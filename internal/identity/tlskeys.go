@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// usableKeys is the advice in errors about unsupported keys. TLS 1.3 has no other key types (RFC
-// 8446, section 4.2.3), and Go does not verify larger RSA keys.
+// usableKeys is the hint that ends an error about an unsupported key. TLS 1.3 has no other key
+// types (RFC 8446, section 4.2.3), and Go does not verify larger RSA keys.
 const usableKeys = "use ECDSA with P-256, P-384 or P-521, Ed25519, or RSA with 2,048 to 8,192 bits"
 
 const minRSABits, maxRSABits = 2048, 8192

@@ -86,7 +86,8 @@ func (l *Ledger) Apply(author Author, p risk.Params, items []risk.Item, bodies [
 	return signed.ID()
 }
 
-// Report blacklists phone numbers for one day, and returns the id of the first listing.
+// Report blacklists hashed phone numbers for one day, and returns the id of the first listing
+// (blacklist entry).
 func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) risk.ListingID {
 	l.t.Helper()
 	var items []risk.Item
@@ -106,7 +107,7 @@ func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) r
 	return risk.ListingID{Leaf: l.Store.Head().Size - 1}
 }
 
-// Change lifts, suspends or resumes a listing.
+// Change lifts (withdraws), suspends or resumes a listing.
 func (l *Ledger) Change(author Author, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
 	l.t.Helper()
 	body := risk.NewBody(nil)

@@ -4,7 +4,7 @@ package prefetch
 
 import "unsafe"
 
-// line is one instruction in assembly.
+// line executes a prefetch instruction. It is implemented in assembly.
 //
 //go:noescape
 func line(address unsafe.Pointer)

@@ -22,12 +22,12 @@ const (
 	memoryDir    = "/dev/shm" // where Linux keeps files in memory
 	minFreeBytes = 4 << 30    // free bytes needed; each node reserves 64 MiB for its log
 
-	prefix = "rn" // short, because socket paths have a length limit
+	dirPrefix = "rn" // short, because socket paths have a length limit
 	// gcPercent is the default for GOGC. It is high, because most of a test's memory is short-lived.
 	gcPercent = 400
 )
 
-// Tests are the tests of a package.
+// Tests runs the tests of a package.
 type Tests struct{ m *testing.M }
 
 // New wraps the argument of TestMain.
@@ -63,7 +63,7 @@ func useMemoryDir() (dir string, err error) {
 	if err := removeLeftovers(); err != nil {
 		return "", err
 	}
-	dir = filepath.Join(memoryDir, prefix+strconv.Itoa(os.Getpid()))
+	dir = filepath.Join(memoryDir, dirPrefix+strconv.Itoa(os.Getpid()))
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return "", err
 	}
@@ -72,12 +72,12 @@ func useMemoryDir() (dir string, err error) {
 
 // removeLeftovers removes the directories of test processes that were killed.
 func removeLeftovers() error {
-	dirs, err := filepath.Glob(filepath.Join(memoryDir, prefix+"[0-9]*"))
+	dirs, err := filepath.Glob(filepath.Join(memoryDir, dirPrefix+"[0-9]*"))
 	if err != nil {
 		return err
 	}
 	for _, dir := range dirs {
-		pid, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), prefix))
+		pid, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), dirPrefix))
 		if err != nil {
 			continue
 		}

@@ -7,7 +7,8 @@
 //	u32 length | u32 CRC-32 of the data | data
 //
 // Read skips damaged bytes up to the next intact record. After a crash, the last record may be
-// truncated, or the file system may have left zeros at the end. Zeros look like empty records.
+// truncated, or the file system may have left zeros at the end. Zeros look like empty records, so
+// Read does not return empty records.
 //
 // [recordlog]: github.com/risknet/risknet/internal/recordlog
 package recordfile
@@ -28,7 +29,7 @@ import (
 )
 
 const (
-	frameBytes = 8
+	headerBytes = 8
 	// MaxRecord is the largest size of a record in bytes.
 	MaxRecord = 6 << 20
 )
@@ -65,11 +66,11 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 	if err != nil {
 		return CutShort, err
 	}
-	reader := bufio.NewReaderSize(file, int(min(info.Size(), frameBytes+MaxRecord)))
+	reader := bufio.NewReaderSize(file, int(min(info.Size(), headerBytes+MaxRecord)))
 	isDamaged, hasZeros := false, false // both describe the bytes since the last intact record
 	for damage := Undamaged; ; {
 		record, err := readRecord(reader)
-		skipBytes := frameBytes + len(record)
+		skipBytes := headerBytes + len(record)
 		switch {
 		case errors.Is(err, io.EOF):
 			if isDamaged || hasZeros {
@@ -101,26 +102,26 @@ var errDamaged = errors.New("damaged")
 // readRecord returns the record at the current position without consuming it. The result is valid
 // until the next read.
 func readRecord(reader *bufio.Reader) ([]byte, error) {
-	frame, err := reader.Peek(frameBytes)
-	if len(frame) < frameBytes {
-		if len(frame) > 0 && errors.Is(err, io.EOF) {
+	header, err := reader.Peek(headerBytes)
+	if len(header) < headerBytes {
+		if len(header) > 0 && errors.Is(err, io.EOF) {
 			return nil, errDamaged
 		}
 		return nil, err
 	}
-	n, sum := binary.BigEndian.Uint32(frame), binary.BigEndian.Uint32(frame[4:])
+	n, sum := binary.BigEndian.Uint32(header), binary.BigEndian.Uint32(header[4:])
 	if n > MaxRecord {
 		return nil, errDamaged
 	}
-	data, err := reader.Peek(frameBytes + int(n))
+	data, err := reader.Peek(headerBytes + int(n))
 	// A damaged length can exceed the buffer or the rest of the file.
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, bufio.ErrBufferFull) {
 		return nil, err
 	}
-	if err != nil || crc32.ChecksumIEEE(data[frameBytes:]) != sum {
+	if err != nil || crc32.ChecksumIEEE(data[headerBytes:]) != sum {
 		return nil, errDamaged
 	}
-	return data[frameBytes:], nil
+	return data[headerBytes:], nil
 }
 
 // Create atomically replaces the file at path with a new file that contains the records. If it
@@ -151,14 +152,14 @@ func (f *File) write(writer io.Writer, record []byte) error {
 	if len(record) > MaxRecord {
 		return fmt.Errorf("a record has %d bytes; at most %d are allowed", len(record), MaxRecord)
 	}
-	frame := make([]byte, frameBytes, frameBytes+len(record))
-	binary.BigEndian.PutUint32(frame, uint32(len(record)))
-	binary.BigEndian.PutUint32(frame[4:], crc32.ChecksumIEEE(record))
-	if _, err := writer.Write(append(frame, record...)); err != nil {
+	header := make([]byte, headerBytes, headerBytes+len(record))
+	binary.BigEndian.PutUint32(header, uint32(len(record)))
+	binary.BigEndian.PutUint32(header[4:], crc32.ChecksumIEEE(record))
+	if _, err := writer.Write(append(header, record...)); err != nil {
 		return err
 	}
 	f.RecordCount++
-	f.end += int64(frameBytes + len(record))
+	f.end += int64(headerBytes + len(record))
 	return nil
 }
 

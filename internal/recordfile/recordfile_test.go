@@ -47,9 +47,9 @@ func TestDamagedFilesAreRead(t *testing.T) {
 		"the last length is cut short": {func(b []byte) []byte { return b[:len(b)-11] }, "one two", CutShort},
 		"the middle is damaged":        {func(b []byte) []byte { b[20] ^= 1; return b }, "one three", DamagedInside},
 		"a length is damaged":          {func(b []byte) []byte { b[11] = 0xff; return b }, "one three", DamagedInside},
-		"a length is longer":           {func(b []byte) []byte { b[14]++; return b }, "one three", DamagedInside},
+		"a length is too large":        {func(b []byte) []byte { b[14]++; return b }, "one three", DamagedInside},
 		"zeros are in the middle":      {func(b []byte) []byte { clear(b[11:22]); return b }, "one three", DamagedInside},
-		"zeros follow":                 {func(b []byte) []byte { return append(b, make([]byte, 4096)...) }, "one two three", CutShort},
+		"trailing zeros":               {func(b []byte) []byte { return append(b, make([]byte, 4096)...) }, "one two three", CutShort},
 		"the end became zeros":         {func(b []byte) []byte { clear(b[22:]); return b }, "one two", CutShort},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,9 +69,9 @@ func TestDamagedFilesAreRead(t *testing.T) {
 	}
 }
 
-// The node's inbox wrote files in this format before this package existed. Their first record is
+// Earlier releases wrote files in this format without using this package. Their first record is
 // often empty.
-func TestFormatOfOldInboxesIsRead(t *testing.T) {
+func TestOldFileFormatIsRead(t *testing.T) {
 	const old = "0000000000000000" + "000000037a6c86f1" + "6f6e65"
 	data, err := hex.DecodeString(old)
 	if err != nil {
@@ -82,11 +82,11 @@ func TestFormatOfOldInboxesIsRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, damage := readAll(t, path); !slices.Equal(got, []string{"one"}) || damage != Undamaged {
-		t.Errorf("read %q, damage %v", got, damage)
+		t.Errorf("got unexpected records %q or damage %v", got, damage)
 	}
 	create(t, path, "", "one")
 	if written, err := os.ReadFile(path); err != nil || !bytes.Equal(written, data) {
-		t.Errorf("the same records are now %x (%v), want %s", written, err, old)
+		t.Errorf("writing the same records: got %x (%v), want %s", written, err, old)
 	}
 }
 
@@ -118,11 +118,11 @@ func TestUnfinishedNewFileIsIgnored(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, damage := readAll(t, path); len(got) != 2 || damage != Undamaged {
-		t.Errorf("read %q, damage %v", got, damage)
+		t.Errorf("got unexpected records %q or damage %v", got, damage)
 	}
 	create(t, path, "three")
 	if got, damage := readAll(t, path); !slices.Equal(got, []string{"three"}) || damage != Undamaged {
-		t.Errorf("read %q, damage %v", got, damage)
+		t.Errorf("got unexpected records %q or damage %v", got, damage)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestIncompleteRecordIsOverwritten(t *testing.T) {
 		}
 	}
 	if got, damage := readAll(t, path); !slices.Equal(got, []string{"one", "two", "three"}) || damage != Undamaged {
-		t.Errorf("read %q, damage %v", got, damage)
+		t.Errorf("got unexpected records %q or damage %v", got, damage)
 	}
 }
 
@@ -148,7 +148,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("\x00\x00\x00\x03\x7a\x6c\x86\xf1one"))
 	f.Add([]byte("\x00\x00\x00\x03\x7a\x6c\x86\xf1one\xff\xff\xff\xff"))
-	f.Add(make([]byte, 3*frameBytes))
+	f.Add(make([]byte, 3*headerBytes))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		path := filepath.Join(t.TempDir(), "file")
 		if err := os.WriteFile(path, data, 0o600); err != nil {

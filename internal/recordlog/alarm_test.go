@@ -11,7 +11,7 @@ import (
 
 // Alarms about a disk that stays full become less frequent. A different error still raises an alarm
 // within about a minute.
-func TestFullDiskRaisesFewAlarms(t *testing.T) {
+func TestFullDiskAlarmsBackOff(t *testing.T) {
 	var out bytes.Buffer
 	now := time.UnixMilli(1_790_000_000_000)
 	free, reason := 0, "the disk is nearly full"
@@ -35,6 +35,6 @@ func TestFullDiskRaisesFewAlarms(t *testing.T) {
 	}
 	reason = "input/output error"
 	if n := loseRecords(time.Minute + 10*time.Second); n == 0 {
-		t.Error("another reason did not raise an alarm")
+		t.Error("a different error did not raise an alarm")
 	}
 }

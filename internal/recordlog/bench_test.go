@@ -24,7 +24,7 @@ func BenchmarkAppend(b *testing.B) {
 			appendAll(b, callers, func(i int64, data []byte) {
 				for !q.add(i, [2]uint64{hash(i), hash(-i)}, data) {
 					refused.Add(1)
-					for _, chunk := range q.takeFull(nil) {
+					for _, chunk := range q.takeChunks(nil) {
 						q.returnChunk(chunk)
 					}
 				}
@@ -107,7 +107,7 @@ func BenchmarkScan(b *testing.B) {
 func filledLog(b *testing.B) (l *Log, n int64) {
 	l = open(b, b.TempDir(), Options{})
 	data := make([]byte, benchRecordBytes)
-	for n*(headBytes+benchRecordBytes) < *benchBytes {
+	for n*(headerBytes+benchRecordBytes) < *benchBytes {
 		n++
 		for !l.Append(n, [2]uint64{hash(n)}, data) {
 			if err := l.Flush(); err != nil {

@@ -22,7 +22,7 @@ const childDirEnv = "RISKNET_TEST_KILLED"
 // in order, and no damage may be reported.
 func TestKilledProcessLosesOnlyUnflushedRecords(t *testing.T) {
 	if dir := os.Getenv(childDirEnv); dir != "" {
-		appendForEver(t, dir)
+		appendForever(t, dir)
 	}
 	dir, lastFlushed := t.TempDir(), int64(0)
 	for round := range 5 {
@@ -47,12 +47,12 @@ func TestKilledProcessLosesOnlyUnflushedRecords(t *testing.T) {
 		var log strings.Builder
 		l := open(t, dir, Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		records := scan(t, l, 0, math.MaxInt64)
-		if len(records) == 0 || records[0].at < lastFlushed || log.Len() > 0 {
+		if len(records) == 0 || records[0].timeMillis < lastFlushed || log.Len() > 0 {
 			t.Fatalf("after %d records were flushed, %d are found; the log says %q", lastFlushed, len(records), log.String())
 		}
 		for i, r := range records {
-			if r.at != int64(len(records)-i) || r.data != recordText(r.at) {
-				t.Fatalf("record %d is %d, %.20q…", len(records)-i, r.at, r.data)
+			if r.timeMillis != int64(len(records)-i) || r.data != recordText(r.timeMillis) {
+				t.Fatalf("record %d is %d, %.20q…", len(records)-i, r.timeMillis, r.data)
 			}
 		}
 		if err := l.Close(); err != nil {
@@ -66,7 +66,7 @@ func TestKilledProcessLosesOnlyUnflushedRecords(t *testing.T) {
 
 func recordText(n int64) string { return strings.Repeat("x", int(n*97%900)) }
 
-func appendForEver(t *testing.T, dir string) {
+func appendForever(t *testing.T, dir string) {
 	l := open(t, dir, Options{})
 	go func() { _ = l.Run(t.Context()) }()
 	for n := l.Stats().Records + 1; ; n++ {
@@ -84,12 +84,12 @@ func appendForEver(t *testing.T, dir string) {
 
 func TestMissingIndexIsRebuilt(t *testing.T) {
 	for name, damage := range map[string]func(path string) error{
-		"missing":                os.Remove,
-		"empty":                  func(path string) error { return os.Truncate(path, 0) },
-		"cut short":              func(path string) error { return os.Truncate(path, 700) },
-		"with one byte changed":  func(path string) error { return changeByte(path, 400) },
-		"of another segment":     func(path string) error { return os.WriteFile(path, (&index{}).encode(99), 0o600) },
-		"damaged among the keys": func(path string) error { return changeByte(path, -9) },
+		"missing":               os.Remove,
+		"empty":                 func(path string) error { return os.Truncate(path, 0) },
+		"cut short":             func(path string) error { return os.Truncate(path, 700) },
+		"with one byte changed": func(path string) error { return changeByte(path, 400) },
+		"from another segment":  func(path string) error { return os.WriteFile(path, (&index{}).encode(99), 0o600) },
+		"with a damaged key":    func(path string) error { return changeByte(path, -9) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20})
@@ -107,8 +107,8 @@ func TestMissingIndexIsRebuilt(t *testing.T) {
 				if restart == 1 {
 					l = reopen(t, l)
 				}
-				for _, at := range []int64{1, 130, 300, 599} {
-					requireRecords(t, fmt.Sprintf("record %d", at), find(t, l, uint64(at)), foundRecord{at, fmt.Sprintf("%01000d", at)})
+				for _, timeMillis := range []int64{1, 130, 300, 599} {
+					requireRecords(t, fmt.Sprintf("record %d", timeMillis), find(t, l, uint64(timeMillis)), foundRecord{timeMillis, fmt.Sprintf("%01000d", timeMillis)})
 				}
 				if n := len(scan(t, l, 0, 1000)); n != 599 {
 					t.Errorf("Scan found %d records, want 599", n)
@@ -136,13 +136,13 @@ func TestDamageLosesOnlyDamagedRecords(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	fill(t, l, 1, 600)
 	first := l.path(1, recordsSuffix)
-	size := headBytes + 1000
-	if err := errors.Join(changeByte(first, segmentHeadBytes+3*size+500), changeByte(first, segmentHeadBytes+7*size+5), changeByte(first, 3)); err != nil {
+	size := headerBytes + 1000
+	if err := errors.Join(changeByte(first, segmentHeaderBytes+3*size+500), changeByte(first, segmentHeaderBytes+7*size+5), changeByte(first, 3)); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
 		records := scan(t, l, 0, 1000)
-		if slices.ContainsFunc(records, func(s foundRecord) bool { return s.at == 4 || s.at == 8 }) || len(records) != 597 {
+		if slices.ContainsFunc(records, func(s foundRecord) bool { return s.timeMillis == 4 || s.timeMillis == 8 }) || len(records) != 597 {
 			t.Errorf("Scan found %d records, want 597", len(records))
 		}
 		requireRecords(t, "a damaged record", find(t, l, 4))
@@ -159,7 +159,7 @@ func TestTruncatedSegmentRaisesAlarm(t *testing.T) {
 	var log strings.Builder
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	fill(t, l, 1, 600)
-	if err := os.Truncate(l.path(1, recordsSuffix), segmentHeadBytes+10*(headBytes+1000)); err != nil {
+	if err := os.Truncate(l.path(1, recordsSuffix), segmentHeaderBytes+10*(headerBytes+1000)); err != nil {
 		t.Fatal(err)
 	}
 	l = reopen(t, l)
@@ -179,7 +179,7 @@ func FuzzDamagedSegment(f *testing.F) {
 		data := append(bytes.Repeat([]byte{byte(i), 0, frameMark}, int(i*i%20)), embedded...)
 		l.Append(i, [2]uint64{hash(i), uint64(i)}, data)
 		if i%8 == 0 {
-			embedded = make([]byte, headBytes+len(data))
+			embedded = make([]byte, headerBytes+len(data))
 			encodeFrame(embedded, i, [2]uint64{}, data)
 			setChecksums(embedded, newPosition(1, 100))
 			embedded = embedded[:min(len(embedded), 200)]
@@ -210,7 +210,7 @@ func FuzzDamagedSegment(f *testing.F) {
 			if r.end > int64(len(damaged)) || !bytes.Equal(damaged[r.start:r.end], intactSegment[r.start:r.end]) {
 				continue
 			}
-			if len(found) == 0 || found[0].start != r.start || found[0].at != r.at || found[0].keys != r.keys || !bytes.Equal(found[0].data, r.data) {
+			if len(found) == 0 || found[0].start != r.start || found[0].timeMillis != r.timeMillis || found[0].keys != r.keys || !bytes.Equal(found[0].data, r.data) {
 				t.Fatalf("the record at %d is not found", r.start)
 			}
 			found = found[1:]
@@ -222,8 +222,8 @@ func FuzzDamagedSegment(f *testing.F) {
 }
 
 func parseSegment(segment []byte) (records []record) {
-	r := &reader{from: bytes.NewReader(segment), number: 1, size: int64(len(segment)), ahead: 100}
-	for next := int64(segmentHeadBytes); ; {
+	r := &reader{from: bytes.NewReader(segment), number: 1, size: int64(len(segment)), readAhead: 100}
+	for next := int64(segmentHeaderBytes); ; {
 		found, ok := r.next(next)
 		if !ok {
 			return records

@@ -6,9 +6,9 @@ import (
 )
 
 const (
-	// headBytes is the length of the header that precedes a record's data. A frame is a header plus
+	// headerBytes is the length of the header that precedes a record's data. A frame is a header plus
 	// data.
-	headBytes = 36
+	headerBytes = 36
 	// frameMark is stored in the highest byte of a record's length field. It distinguishes a record
 	// from the zeros that a file system may leave after a power failure.
 	frameMark = 0xb7
@@ -23,8 +23,8 @@ var (
 // have higher positions. Positions stay valid when the log is reopened.
 type Position uint64
 
-func newPosition(number uint32, offset int64) Position {
-	return Position(number)<<32 | Position(offset)
+func newPosition(segmentNumber uint32, offset int64) Position {
+	return Position(segmentNumber)<<32 | Position(offset)
 }
 
 func (p Position) segment() uint32 { return uint32(p >> 32) }
@@ -35,42 +35,42 @@ func (p Position) seed() uint32 { return p.segment()*0x9e3779b1 + uint32(p) }
 
 // encodeFrame encodes a record except for its checksums, which depend on its position.
 func encodeFrame(frame []byte, timestamp int64, keys [2]uint64, data []byte) {
-	head := frame[:headBytes]
-	byteOrder.PutUint32(head[4:], uint32(len(data))|frameMark<<24)
-	byteOrder.PutUint64(head[8:], uint64(timestamp))
-	byteOrder.PutUint64(head[16:], keys[0])
-	byteOrder.PutUint64(head[24:], keys[1])
-	copy(frame[headBytes:], data)
+	header := frame[:headerBytes]
+	byteOrder.PutUint32(header[4:], uint32(len(data))|frameMark<<24)
+	byteOrder.PutUint64(header[8:], uint64(timestamp))
+	byteOrder.PutUint64(header[16:], keys[0])
+	byteOrder.PutUint64(header[24:], keys[1])
+	copy(frame[headerBytes:], data)
 }
 
 // setChecksums fills in the checksums of a frame that will be written at p.
 func setChecksums(frame []byte, p Position) {
-	byteOrder.PutUint32(frame[32:], crc32.Checksum(frame[headBytes:], castagnoli))
-	byteOrder.PutUint32(frame, crc32.Update(p.seed(), castagnoli, frame[4:headBytes]))
+	byteOrder.PutUint32(frame[32:], crc32.Checksum(frame[headerBytes:], castagnoli))
+	byteOrder.PutUint32(frame, crc32.Update(p.seed(), castagnoli, frame[4:headerBytes]))
 }
 
 // frameBytes returns the length of the first frame in the slice. It trusts the header, so data from
 // disk must be verified first.
-func frameBytes(frame []byte) int { return headBytes + int(byteOrder.Uint32(frame[4:])&0xffffff) }
+func frameBytes(frame []byte) int { return headerBytes + int(byteOrder.Uint32(frame[4:])&0xffffff) }
 
-// head is the decoded header of a record.
-type head struct {
-	at     int64
-	keys   [2]uint64
-	length int
-	sum    uint32
+// header is the decoded header of a record.
+type header struct {
+	timeMillis int64
+	keys       [2]uint64
+	length     int
+	sum        uint32
 }
 
-func readHead(b []byte) head {
-	return head{
-		at:     int64(byteOrder.Uint64(b[8:])),
-		keys:   [2]uint64{byteOrder.Uint64(b[16:]), byteOrder.Uint64(b[24:])},
-		length: frameBytes(b) - headBytes,
-		sum:    byteOrder.Uint32(b[32:]),
+func readHeader(b []byte) header {
+	return header{
+		timeMillis: int64(byteOrder.Uint64(b[8:])),
+		keys:       [2]uint64{byteOrder.Uint64(b[16:]), byteOrder.Uint64(b[24:])},
+		length:     frameBytes(b) - headerBytes,
+		sum:        byteOrder.Uint32(b[32:]),
 	}
 }
 
-// isValidHead reports whether b begins with the undamaged header of a record at position p.
-func isValidHead(b []byte, p Position) bool {
-	return b[7] == frameMark && byteOrder.Uint32(b) == crc32.Update(p.seed(), castagnoli, b[4:headBytes])
+// isValidHeader reports whether b begins with the undamaged header of a record at position p.
+func isValidHeader(b []byte, p Position) bool {
+	return b[7] == frameMark && byteOrder.Uint32(b) == crc32.Update(p.seed(), castagnoli, b[4:headerBytes])
 }

@@ -20,10 +20,10 @@ type block struct {
 // snapshot taken under the log's lock can be read without the lock.
 type index struct {
 	summary
-	keys   []uint64
-	starts []uint32 // starts[i] is the offset of the record with keys[i]
-	blocks []block
-	links  *links // hash table; nil until the first snapshot
+	keys     []uint64
+	starts   []uint32 // starts[i] is the offset of the record with keys[i]
+	blocks   []block
+	keyTable *keyTable // nil until the first snapshot
 }
 
 // summary holds the number and the time range of a segment's records.
@@ -58,8 +58,8 @@ func (x *index) add(start, end int64, timestamp int64, keys [2]uint64) {
 
 // snapshot returns a copy that can be read while records are added.
 func (x *index) snapshot() *index {
-	if x.links == nil {
-		x.links = &links{}
+	if x.keyTable == nil {
+		x.keyTable = &keyTable{}
 	}
 	copied := *x
 	copied.blocks = slices.Clone(x.blocks)
@@ -70,8 +70,8 @@ func (x *index) snapshot() *index {
 func (x *index) find(key uint64) ([]uint32, error) {
 	var offsets []uint32
 	hashedCount := 0
-	if x.links != nil {
-		offsets, hashedCount = x.links.find(x.keys, key)
+	if x.keyTable != nil {
+		offsets, hashedCount = x.keyTable.find(x.keys, key)
 		for i, entryIndex := range offsets {
 			offsets[i] = x.starts[entryIndex]
 		}

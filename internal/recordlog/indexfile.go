@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	indexMagic     = "rnrecidx"
-	indexVersion   = 1
-	indexHeadBytes = 52
-	blockRowBytes  = 24
-	entryBytes     = 12
-	pageBytes      = 4096
-	pageEntries    = (pageBytes - sumBytes) / entryBytes
-	sumBytes       = 4
+	indexMagic       = "rnrecidx"
+	indexVersion     = 1
+	indexHeaderBytes = 52
+	blockEntryBytes  = 24
+	entryBytes       = 12
+	pageBytes        = 4096
+	pageEntries      = (pageBytes - sumBytes) / entryBytes
+	sumBytes         = 4
 )
 
 var (
@@ -31,7 +31,7 @@ func (x *index) bytes() int64 { return indexFileBytes(len(x.keys), len(x.blocks)
 
 func indexFileBytes(entries, blocks int) int64 {
 	pages := (entries + pageEntries - 1) / pageEntries
-	return int64(indexHeadBytes + blocks*blockRowBytes + sumBytes + entries*entryBytes + pages*sumBytes)
+	return int64(indexHeaderBytes + blocks*blockEntryBytes + sumBytes + entries*entryBytes + pages*sumBytes)
 }
 
 // encode returns the content of the index file for a segment of this size.
@@ -47,11 +47,11 @@ func (x *index) encode(size int64) []byte {
 	b = byteOrder.AppendUint64(b, uint64(x.newest))
 	b = appendChecksum(b, 0)
 	begin := len(b)
-	for _, item := range x.blocks {
-		b = byteOrder.AppendUint32(b, item.start)
-		b = byteOrder.AppendUint32(b, item.end)
-		b = byteOrder.AppendUint64(b, uint64(item.oldest))
-		b = byteOrder.AppendUint64(b, uint64(item.newest))
+	for _, blk := range x.blocks {
+		b = byteOrder.AppendUint32(b, blk.start)
+		b = byteOrder.AppendUint32(b, blk.end)
+		b = byteOrder.AppendUint64(b, uint64(blk.oldest))
+		b = byteOrder.AppendUint64(b, uint64(blk.newest))
 	}
 	b = appendChecksum(b, begin)
 	for remaining := x.sorted(); len(remaining) > 0; {
@@ -96,7 +96,7 @@ type indexFile struct {
 // openIndex reads the header of an index and verifies that it matches a segment of this size.
 func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 	f := &indexFile{from: r}
-	b, err := readWithChecksum(r, 0, f.page[:indexHeadBytes])
+	b, err := readWithChecksum(r, 0, f.page[:indexHeaderBytes])
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +112,13 @@ func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 }
 
 func (f *indexFile) allBlocks() ([]block, error) {
-	b, err := readWithChecksum(f.from, indexHeadBytes, make([]byte, f.blocks*blockRowBytes+sumBytes))
+	b, err := readWithChecksum(f.from, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+sumBytes))
 	if err != nil {
 		return nil, err
 	}
 	blocks := make([]block, f.blocks)
 	for i := range blocks {
-		row := b[i*blockRowBytes:]
+		row := b[i*blockEntryBytes:]
 		blocks[i] = block{start: byteOrder.Uint32(row), end: byteOrder.Uint32(row[4:]),
 			oldest: int64(byteOrder.Uint64(row[8:])), newest: int64(byteOrder.Uint64(row[16:]))}
 	}
@@ -127,7 +127,7 @@ func (f *indexFile) allBlocks() ([]block, error) {
 
 func (f *indexFile) read(page int) (entries, error) {
 	n := min(pageEntries, f.entries-page*pageEntries)
-	offset := int64(indexHeadBytes+f.blocks*blockRowBytes+sumBytes) + int64(page)*pageBytes
+	offset := int64(indexHeaderBytes+f.blocks*blockEntryBytes+sumBytes) + int64(page)*pageBytes
 	return readWithChecksum(f.from, offset, f.page[:n*entryBytes+sumBytes])
 }
 
@@ -146,7 +146,8 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 		return nil, nil
 	}
 	rank, _ := bits.Mul64(key, uint64(f.entries))
-	// The target is the first page whose last key is >= key. If it exists, it is in low..high.
+	// The target is the first page whose last key is >= key. If it exists, it lies between the
+	// pages low and high, inclusive.
 	low, high := 0, (f.entries-1)/pageEntries
 	for pageIndex, reads := int(rank)/pageEntries, 1; ; reads++ {
 		page, err := f.read(pageIndex)

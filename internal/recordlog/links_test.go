@@ -17,18 +17,18 @@ func TestLookupCostIsLinear(t *testing.T) {
 			}
 			fill(t, l, records+i-1, records+i)
 		}
-		return l.index.links.work
+		return l.index.keyTable.work
 	}
 	if smallWork, largeWork := measureWork(500), measureWork(4000); largeWork > 2*8*smallWork {
 		t.Errorf("500 lookups cost %d, and 4,000 cost %d; want linear growth", smallWork, largeWork)
 	}
 }
 
-func TestLinksFindEntriesOfEachKey(t *testing.T) {
+func TestKeyTableFindsAllEntries(t *testing.T) {
 	keyFuncs := map[string]func(i int) uint64{
-		"hashes":  func(i int) uint64 { return hash(int64(i)) },
-		"numbers": func(i int) uint64 { return uint64(i) },
-		"few":     func(i int) uint64 { return uint64(i%3) << 62 },
+		"hashes":     func(i int) uint64 { return hash(int64(i)) },
+		"numbers":    func(i int) uint64 { return uint64(i) },
+		"three keys": func(i int) uint64 { return uint64(i%3) << 62 },
 	}
 	for name, keyFunc := range keyFuncs {
 		x := &index{}
@@ -39,7 +39,7 @@ func TestLinksFindEntriesOfEachKey(t *testing.T) {
 			return x.snapshot()
 		}
 		older, newer := grow(100), grow(300)
-		for range 3 * linkCost { // the first lookups do not use the hash table
+		for range 3 * insertCost { // the first lookups do not use the hash table
 			for _, x := range []*index{newer, older} {
 				for i := range 300 {
 					key, want := keyFunc(i+1), []uint32(nil)
@@ -54,8 +54,8 @@ func TestLinksFindEntriesOfEachKey(t *testing.T) {
 				}
 			}
 		}
-		if len(x.links.previous) != len(x.keys) {
-			t.Errorf("%s: %d of %d entries have links", name, len(x.links.previous), len(x.keys))
+		if len(x.keyTable.previous) != len(x.keys) {
+			t.Errorf("%s: %d of %d entries are in the hash table", name, len(x.keyTable.previous), len(x.keys))
 		}
 	}
 }

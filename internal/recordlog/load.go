@@ -43,7 +43,7 @@ func (l *Log) path(number uint32, suffix string) string {
 	return filepath.Join(l.dir, fmt.Sprintf("%010d%s", number, suffix))
 }
 
-func segmentHead() []byte {
+func segmentHeader() []byte {
 	b := byteOrder.AppendUint32([]byte(segmentMagic), segmentVersion)
 	return byteOrder.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
@@ -115,7 +115,7 @@ func (l *Log) validateFormatVersion(number uint32) error {
 		return nil // reported when the segment is read
 	}
 	defer file.Close()
-	b := make([]byte, segmentHeadBytes)
+	b := make([]byte, segmentHeaderBytes)
 	if _, err := io.ReadFull(file, b); err != nil || string(b[:8]) != segmentMagic || byteOrder.Uint32(b[12:]) != crc32.Checksum(b[:12], castagnoli) {
 		return nil
 	}
@@ -146,16 +146,16 @@ func (l *Log) addSealed(number uint32) error {
 		s.summary, s.indexBytes = x.summary, x.bytes()
 	}
 	if s.records == 0 {
-		// The file may become readable again, so keep it. Its modification time decides when it
-		// expires.
+		// No record is readable, but that may be temporary, so keep the file. Its modification time
+		// decides when it expires.
 		s.oldest, s.newest = info.ModTime().UnixMilli(), info.ModTime().UnixMilli()
 	}
 	l.sealed = append(l.sealed, s)
 	return nil
 }
 
-// openNewest opens the newest segment for appending. Bytes after the last intact record are an
-// interrupted write, which prepareFile truncates.
+// openNewest opens the newest segment for appending. Bytes after the last intact record come from
+// an interrupted write, and prepareFile truncates them.
 func (l *Log) openNewest() error {
 	file, err := os.OpenFile(l.path(l.number, recordsSuffix), os.O_RDWR, 0)
 	if err != nil {
@@ -170,12 +170,12 @@ func (l *Log) openNewest() error {
 	content := readSegment(file, l.number, info.Size())
 	l.file, l.index, l.size, l.needsTruncate = file, content.index, content.end, content.end < info.Size()
 	l.firstRecordAt = time.UnixMilli(l.index.oldest)
-	if info.Size() < segmentHeadBytes {
+	if info.Size() < segmentHeaderBytes {
 		l.file = nil
 		return file.Close() // prepareFile recreates the file
 	}
 	if content.lost > 0 {
-		l.reportDamage(l.segmentFlags, l.number, lostBytes(content.lost))
+		l.reportDamage(l.segmentFlags, l.number, lostBytesError(content.lost))
 	}
 	if content.failed && l.needsTruncate {
 		// The end of the file is unreadable and may hold records, so seal the segment instead of
@@ -197,15 +197,15 @@ type segmentContent struct {
 
 // readSegment reads a whole segment and builds its index.
 func readSegment(file io.ReaderAt, number uint32, size int64) segmentContent {
-	r := &reader{from: file, number: number, size: size, ahead: 1 << 20}
-	s := segmentContent{end: segmentHeadBytes}
+	r := &reader{from: file, number: number, size: size, readAhead: 1 << 20}
+	s := segmentContent{end: segmentHeaderBytes}
 	for {
 		rec, ok := r.next(s.end)
 		if !ok {
-			s.failed = r.gap > 0
+			s.failed = r.skipBytes > 0
 			return s
 		}
-		s.add(rec.start, rec.end, rec.at, rec.keys)
+		s.add(rec.start, rec.end, rec.timeMillis, rec.keys)
 		s.lost += rec.start - s.end
 		s.end = rec.end
 	}
@@ -220,7 +220,7 @@ func (l *Log) reindex(s *segment) (*index, error) {
 	defer file.Close()
 	content := readSegment(file, s.number, s.size)
 	if lost := content.lost + s.size - content.end; lost > 0 {
-		l.reportDamage(s.segmentFlags, s.number, lostBytes(lost))
+		l.reportDamage(s.segmentFlags, s.number, lostBytesError(lost))
 	}
 	if l.opts.CheckDiskSpace == nil || l.opts.CheckDiskSpace() == nil {
 		// If this fails, the next read rebuilds the index.
@@ -239,7 +239,7 @@ func (l *Log) reportDamage(flags *segmentFlags, number uint32, cause error) {
 	}
 }
 
-func lostBytes(n int64) error { return fmt.Errorf("%d bytes of records are lost", n) }
+func lostBytesError(n int64) error { return fmt.Errorf("%d bytes of records are lost", n) }
 
 func (l *Log) reportUnreadable(number uint32, err error) {
 	l.opts.Logger.Error("alarm", "error", fmt.Errorf("the records in %s cannot be found until the program is restarted and can read the file: %w", l.path(number, recordsSuffix), err))

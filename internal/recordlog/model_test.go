@@ -21,18 +21,18 @@ type model struct {
 	now     time.Time
 	appends int
 
-	records []modelRecord // on disk, oldest first
-	waiting []modelRecord
+	records   []modelRecord // on disk, oldest first
+	unflushed []modelRecord
 }
 
 type modelRecord struct {
-	p    Position
-	at   int64
-	keys [2]uint64
-	data string
+	p          Position
+	timeMillis int64
+	keys       [2]uint64
+	data       string
 }
 
-func (k modelRecord) end() int64 { return k.p.offset() + headBytes + int64(len(k.data)) }
+func (r modelRecord) end() int64 { return r.p.offset() + headerBytes + int64(len(r.data)) }
 
 func (m *model) open(t *rapid.T, dir string) {
 	var err error
@@ -45,14 +45,14 @@ func (m *model) append(t *rapid.T) {
 	for range rapid.IntRange(1, 20).Draw(t, "records") {
 		m.appends++
 		r := modelRecord{
-			at:   m.now.UnixMilli() - int64(rapid.IntRange(0, 300).Draw(t, "late")),
-			keys: [2]uint64{rapid.Uint64Range(0, 3).Draw(t, "key"), rapid.Uint64().Draw(t, "hash") | 1<<40},
-			data: fmt.Sprintf("%d %s", m.appends, rapid.StringN(0, 100, 400).Draw(t, "data")),
+			timeMillis: m.now.UnixMilli() - int64(rapid.IntRange(0, 300).Draw(t, "late")),
+			keys:       [2]uint64{rapid.Uint64Range(0, 3).Draw(t, "key"), rapid.Uint64().Draw(t, "hash") | 1<<40},
+			data:       fmt.Sprintf("%d %s", m.appends, rapid.StringN(0, 100, 400).Draw(t, "data")),
 		}
-		if !m.log.Append(r.at, r.keys, []byte(r.data)) {
+		if !m.log.Append(r.timeMillis, r.keys, []byte(r.data)) {
 			t.Fatal("a record was refused")
 		}
-		m.waiting = append(m.waiting, r)
+		m.unflushed = append(m.unflushed, r)
 	}
 }
 
@@ -61,19 +61,19 @@ func (m *model) flush(t *rapid.T) {
 	if err := m.log.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	i := len(m.waiting)
+	i := len(m.unflushed)
 	if i == 0 {
 		return
 	}
 	err := m.log.Scan(t.Context(), 0, m.now.UnixMilli()+1, 0, func(p Position, _ int64, _ []byte) bool {
 		i--
-		m.waiting[i].p = p
+		m.unflushed[i].p = p
 		return i > 0
 	})
 	if err != nil || i > 0 {
-		t.Fatalf("%d records of %d are missing after a flush, %v", i, len(m.waiting), err)
+		t.Fatalf("%d records of %d are missing after a flush, %v", i, len(m.unflushed), err)
 	}
-	m.records, m.waiting = append(m.records, m.waiting...), nil
+	m.records, m.unflushed = append(m.records, m.unflushed...), nil
 }
 
 // dropRemovedRecords removes the records of deleted segments from the model. The test fails if a
@@ -85,13 +85,13 @@ func (m *model) dropRemovedRecords(t *rapid.T) {
 	}
 	newest := map[uint32]int64{}
 	for _, r := range m.records {
-		newest[r.p.segment()] = max(newest[r.p.segment()], r.at)
+		newest[r.p.segment()] = max(newest[r.p.segment()], r.timeMillis)
 	}
-	for number, at := range newest {
+	for number, timeMillis := range newest {
 		if _, err := os.Stat(m.log.path(number, recordsSuffix)); err == nil {
 			continue
 		}
-		if at >= m.log.oldestReadable() && bytes < m.options.MaxBytes/2 {
+		if timeMillis >= m.log.oldestReadable() && bytes < m.options.MaxBytes/2 {
 			t.Fatalf("segment %d was removed while the log uses %d bytes with a limit of %d", number, bytes, m.options.MaxBytes)
 		}
 		m.records = slices.DeleteFunc(m.records, func(r modelRecord) bool { return r.p.segment() == number })
@@ -101,7 +101,7 @@ func (m *model) dropRemovedRecords(t *rapid.T) {
 // expected returns the records that a read must return, newest first.
 func (m *model) expected(matches func(modelRecord) bool) (matching []modelRecord) {
 	for _, r := range slices.Backward(m.records) {
-		if r.at >= m.log.oldestReadable() && matches(r) {
+		if r.timeMillis >= m.log.oldestReadable() && matches(r) {
 			matching = append(matching, r)
 		}
 	}
@@ -132,39 +132,41 @@ func (m *model) scan(t *rapid.T) {
 	if len(m.records) > 0 && rapid.Bool().Draw(t, "a later page") {
 		before = rapid.SampledFrom(m.records).Draw(t, "before").p
 	}
-	want := m.expected(func(r modelRecord) bool { return from <= r.at && r.at < to && (before == 0 || r.p < before) })
-	page := rapid.IntRange(1, 50).Draw(t, "page")
-	rest := max(0, len(want)-page)
-	err := m.log.Scan(t.Context(), from, to, before, m.compare(t, &want, page))
-	if err != nil || len(want) != rest {
-		t.Fatalf("%d records are not found, %v", len(want)-rest, err)
+	want := m.expected(func(r modelRecord) bool {
+		return from <= r.timeMillis && r.timeMillis < to && (before == 0 || r.p < before)
+	})
+	pageSize := rapid.IntRange(1, 50).Draw(t, "page")
+	wantRemaining := max(0, len(want)-pageSize)
+	err := m.log.Scan(t.Context(), from, to, before, m.compare(t, &want, pageSize))
+	if err != nil || len(want) != wantRemaining {
+		t.Fatalf("%d records are not found, %v", len(want)-wantRemaining, err)
 	}
 }
 
 // compare returns a callback for Find or Scan that compares each record with the next one in want.
-func (m *model) compare(t *rapid.T, want *[]modelRecord, page int) func(Position, int64, []byte) bool {
-	return func(p Position, at int64, data []byte) bool {
+func (m *model) compare(t *rapid.T, want *[]modelRecord, pageSize int) func(Position, int64, []byte) bool {
+	return func(p Position, timeMillis int64, data []byte) bool {
 		if len(*want) == 0 {
 			t.Fatalf("unexpected record %.20q", data)
 		}
-		if r := (*want)[0]; r.p != p || r.at != at || r.data != string(data) {
-			t.Fatalf("got %.20q (time %d, position %d), want %.20q (time %d, position %d)", data, at, p, r.data, r.at, r.p)
+		if r := (*want)[0]; r.p != p || r.timeMillis != timeMillis || r.data != string(data) {
+			t.Fatalf("got %.20q (time %d, position %d), want %.20q (time %d, position %d)", data, timeMillis, p, r.data, r.timeMillis, r.p)
 		}
 		*want = (*want)[1:]
-		page--
-		return page != 0
+		pageSize--
+		return pageSize != 0
 	}
 }
 
 // crash simulates a crash by continuing with a copy of the current files.
 func (m *model) crash(t *rapid.T) {
-	next := m.log.dir + "+"
-	if err := os.CopyFS(next, os.DirFS(m.log.dir)); err != nil {
+	newDir := m.log.dir + "+"
+	if err := os.CopyFS(newDir, os.DirFS(m.log.dir)); err != nil {
 		t.Fatal(err)
 	}
-	m.waiting = nil
+	m.unflushed = nil
 	old := m.log
-	m.open(t, next)
+	m.open(t, newDir)
 	if err := old.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +200,7 @@ func (m *model) damage(t *rapid.T, change func(path string, offset int64) error,
 	m.open(t, m.log.dir)
 }
 
-func TestLogBehavesLikeSlice(t *testing.T) {
+func TestLogMatchesModel(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp(root, "")
@@ -229,7 +231,7 @@ func TestLogBehavesLikeSlice(t *testing.T) {
 					os.Remove(rapid.SampledFrom(indexes).Draw(t, "index"))
 				}
 			},
-			"a segment is cut": func(t *rapid.T) {
+			"a segment is truncated": func(t *rapid.T) {
 				m.damage(t, os.Truncate, func(r modelRecord, offset int64) bool { return r.end() > offset })
 			},
 			"a byte changes": func(t *rapid.T) {
@@ -246,7 +248,7 @@ func TestIndexFileFindsEachKey(t *testing.T) {
 		"hashes":         func(i int) uint64 { return uint64(i) * 0x9e3779b97f4a7c15 },
 		"numbers":        func(i int) uint64 { return uint64(i) },
 		"high numbers":   func(i int) uint64 { return math.MaxUint64 - uint64(i) },
-		"few":            func(i int) uint64 { return uint64(i%3) << 62 },
+		"three keys":     func(i int) uint64 { return uint64(i%3) << 62 },
 		"mostly one key": func(i int) uint64 { return uint64(max(0, i%1000-990)+5) << 60 },
 	}
 	for name, keyFunc := range keyFuncs {

@@ -7,7 +7,7 @@ import "sync"
 const chunkBytes = 256 << 10
 
 // MaxData is the largest size of a record's data, unless [Options.QueueBytes] is smaller.
-const MaxData = chunkBytes - headBytes
+const MaxData = chunkBytes - headerBytes
 
 // queue buffers records in reusable chunks until they are written. Its lock is never held during
 // disk I/O.
@@ -33,7 +33,7 @@ func newQueue(bytes int) *queue {
 
 func (q *queue) add(timestamp int64, keys [2]uint64, data []byte) bool {
 	q.mu.Lock()
-	begin, frameLength := len(q.chunk), headBytes+len(data)
+	begin, frameLength := len(q.chunk), headerBytes+len(data)
 	if q.closed || begin+frameLength > cap(q.chunk) {
 		if q.closed || !q.nextChunk(frameLength) {
 			q.lost++
@@ -79,9 +79,9 @@ func (q *queue) freeChunk() []byte {
 	return chunk
 }
 
-// takeFull removes all non-empty chunks and appends them to dst, oldest first. The caller must pass
+// takeChunks removes all non-empty chunks and appends them to dst, oldest first. The caller must pass
 // each one to returnChunk.
-func (q *queue) takeFull(dst [][]byte) [][]byte {
+func (q *queue) takeChunks(dst [][]byte) [][]byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	dst = append(dst, q.full...)

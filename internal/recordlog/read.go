@@ -8,11 +8,11 @@ import (
 	"slices"
 )
 
-// recordAhead is the read-ahead for a single record, in bytes. Most records are shorter.
-const recordAhead = 2 << 10
+// recordReadAhead is the read-ahead for a single record, in bytes. Most records are shorter.
+const recordReadAhead = 2 << 10
 
-// lookup is the index of a segment, either in memory or in a file.
-type lookup interface {
+// segmentIndex is the index of a segment, either in memory or in a file.
+type segmentIndex interface {
 	find(key uint64) ([]uint32, error)
 	allBlocks() ([]block, error)
 }
@@ -21,20 +21,20 @@ type lookup interface {
 // false. The data is valid only until yield returns. Find sees all records appended before it was
 // called. If a file cannot be opened, Find continues with the other files and returns the error at
 // the end.
-func (l *Log) Find(ctx context.Context, key uint64, yield func(p Position, at int64, data []byte) bool) error {
+func (l *Log) Find(ctx context.Context, key uint64, yield func(p Position, timeMillis int64, data []byte) bool) error {
 	return l.FindBetween(ctx, key, math.MinInt64, math.MaxInt64, yield)
 }
 
-// FindBetween is like [Log.Find], but only for records with from <= at < to. It is faster, because
-// it skips segments outside that range.
-func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield func(p Position, at int64, data []byte) bool) error {
+// FindBetween is like [Log.Find], but only for records with from <= timeMillis < to. It is faster,
+// because it skips segments outside that range.
+func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield func(p Position, timeMillis int64, data []byte) bool) error {
 	if key == 0 {
 		return nil
 	}
 	from = max(from, l.oldestReadable())
 	return l.eachSegment(ctx, from, to, func(s *segment) (bool, error) {
 		var starts []uint32
-		err := l.withIndex(s, func(x lookup) (err error) {
+		err := l.withIndex(s, func(x segmentIndex) (err error) {
 			starts, err = x.find(key)
 			return err
 		})
@@ -46,14 +46,14 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 			return true, err
 		}
 		defer r.file.Close()
-		r.ahead = recordAhead
+		r.readAhead = recordReadAhead
 		for _, start := range slices.Backward(starts) {
 			rec, ok := r.record(int64(start))
 			if !ok || !slices.Contains(rec.keys[:], key) {
-				l.reportDamage(s.segmentFlags, s.number, lostBytes(max(headBytes, rec.end-int64(start))))
+				l.reportDamage(s.segmentFlags, s.number, lostBytesError(max(headerBytes, rec.end-int64(start))))
 				continue
 			}
-			if from <= rec.at && rec.at < to && !yield(newPosition(s.number, rec.start), rec.at, rec.data) {
+			if from <= rec.timeMillis && rec.timeMillis < to && !yield(newPosition(s.number, rec.start), rec.timeMillis, rec.data) {
 				return false, nil
 			}
 			if err := ctx.Err(); err != nil {
@@ -64,9 +64,9 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 	})
 }
 
-// Scan is like [Log.Find], but selects records by time instead of by key: from <= at < to. If
-// before is not zero, Scan yields only records before that position, which allows paging.
-func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield func(p Position, at int64, data []byte) bool) error {
+// Scan is like [Log.Find], but selects records by time instead of by key: from <= timeMillis < to.
+// If before is not zero, Scan yields only records before that position, which allows paging.
+func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield func(p Position, timeMillis int64, data []byte) bool) error {
 	if before == 0 {
 		before = math.MaxUint64
 	}
@@ -76,7 +76,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 			return true, nil
 		}
 		var blocks []block
-		err := l.withIndex(s, func(x lookup) (err error) {
+		err := l.withIndex(s, func(x segmentIndex) (err error) {
 			blocks, err = x.allBlocks()
 			return err
 		})
@@ -97,7 +97,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 			}
 			for _, rec := range slices.Backward(l.readBlock(s, r, b)) {
 				p := newPosition(s.number, rec.start)
-				if p < before && from <= rec.at && rec.at < to && !yield(p, rec.at, rec.data) {
+				if p < before && from <= rec.timeMillis && rec.timeMillis < to && !yield(p, rec.timeMillis, rec.data) {
 					return false, nil
 				}
 			}
@@ -124,7 +124,7 @@ func (l *Log) readBlock(s *segment, r *segmentReader, b block) []record {
 		r.found = append(r.found, rec)
 	}
 	if lost > 0 {
-		l.reportDamage(s.segmentFlags, s.number, lostBytes(lost))
+		l.reportDamage(s.segmentFlags, s.number, lostBytesError(lost))
 	}
 	return r.found
 }
@@ -163,7 +163,7 @@ func (l *Log) allSegments() []*segment {
 }
 
 // withIndex calls fn with the index of a segment. It rebuilds a missing or damaged index first.
-func (l *Log) withIndex(s *segment, fn func(lookup) error) error {
+func (l *Log) withIndex(s *segment, fn func(segmentIndex) error) error {
 	if s.index != nil {
 		return fn(s.index)
 	}

@@ -6,26 +6,26 @@ import (
 	"slices"
 )
 
-// segmentHeadBytes is the length of a segment's header.
-const segmentHeadBytes = 16
+// segmentHeaderBytes is the length of a segment's header.
+const segmentHeaderBytes = 16
 
 // reader reads the records of a segment. It reads ahead, so the data of a record is valid only until
 // the next read.
 type reader struct {
-	from   io.ReaderAt
-	number uint32
-	size   int64 // bytes after this offset are not read
-	ahead  int   // minimum size of a read, in bytes
+	from      io.ReaderAt
+	number    uint32
+	size      int64 // bytes after this offset are not read
+	readAhead int   // minimum size of a read, in bytes
 
-	data  []byte
-	begin int64 // offset of data in the segment
-	gap   int   // bytes skipped after the last read error; 0 if there was none
+	data      []byte
+	begin     int64 // offset of data in the segment
+	skipBytes int   // bytes skipped after the last read error; 0 if there was none
 }
 
 // record is an intact record and its byte range in the segment.
 type record struct {
 	start, end int64
-	at         int64 // time of the record
+	timeMillis int64 // time of the record
 	keys       [2]uint64
 	data       []byte
 }
@@ -33,22 +33,22 @@ type record struct {
 // record returns the record at an offset. If only its data is damaged, ok is false but rec.end is
 // set, so that the caller can skip it. If its header is damaged, rec.end is 0.
 func (r *reader) record(start int64) (rec record, ok bool) {
-	b := r.bytes(start, headBytes)
-	if b == nil || !isValidHead(b, newPosition(r.number, start)) {
+	b := r.bytes(start, headerBytes)
+	if b == nil || !isValidHeader(b, newPosition(r.number, start)) {
 		return record{}, false
 	}
-	h := readHead(b)
-	rec = record{start: start, end: start + headBytes + int64(h.length), at: h.at, keys: h.keys}
-	if b = r.bytes(start, headBytes+h.length); b == nil || crc32.Checksum(b[headBytes:], castagnoli) != h.sum {
+	h := readHeader(b)
+	rec = record{start: start, end: start + headerBytes + int64(h.length), timeMillis: h.timeMillis, keys: h.keys}
+	if b = r.bytes(start, headerBytes+h.length); b == nil || crc32.Checksum(b[headerBytes:], castagnoli) != h.sum {
 		return rec, false
 	}
-	rec.data = b[headBytes:]
+	rec.data = b[headerBytes:]
 	return rec, true
 }
 
 // next returns the first intact record at or after an offset.
 func (r *reader) next(start int64) (record, bool) {
-	for start+headBytes <= r.size {
+	for start+headerBytes <= r.size {
 		rec, ok := r.record(start)
 		if ok {
 			return rec, true
@@ -64,7 +64,7 @@ func (r *reader) bytes(start int64, n int) []byte {
 		return nil
 	}
 	if start < r.begin || start+int64(n) > r.begin+int64(len(r.data)) {
-		r.read(start, int(min(int64(max(n, r.ahead)), r.size-start)))
+		r.read(start, int(min(int64(max(n, r.readAhead)), r.size-start)))
 	}
 	return r.data[start-r.begin:][:n]
 }
@@ -82,10 +82,10 @@ func (r *reader) read(start int64, n int) {
 			return
 		}
 		if err != nil {
-			r.gap = min(max(4096, 2*r.gap), 1<<30)
-			gap := min(r.gap, len(rest))
-			clear(rest[:gap])
-			rest = rest[gap:]
+			r.skipBytes = min(max(4096, 2*r.skipBytes), 1<<30)
+			skipBytes := min(r.skipBytes, len(rest))
+			clear(rest[:skipBytes])
+			rest = rest[skipBytes:]
 		}
 	}
 }

@@ -44,10 +44,10 @@ const (
 	batchDelay = 5 * time.Millisecond
 	// lockTimeout is how long Open waits for a previous process to exit.
 	lockTimeout = time.Second
-	// shortestAlarmPause is the minimum time between two alarms. While the same error persists, the
-	// pause doubles with each alarm, up to longestAlarmPause.
-	shortestAlarmPause = time.Minute
-	longestAlarmPause  = time.Hour
+	// minAlarmInterval is the minimum time between two alarms. While the same error persists, the
+	// interval doubles with each alarm, up to maxAlarmInterval.
+	minAlarmInterval = time.Minute
+	maxAlarmInterval = time.Hour
 )
 
 // Log is an append-only log of records. It is safe for concurrent use.
@@ -65,9 +65,9 @@ type Log struct {
 	firstRecordAt time.Time // when the open segment got its first record
 	reportedLost  uint64    // lost records already reported in alarms
 	lastAlarmAt   time.Time
-	alarmPause    time.Duration // time until the same alarm is raised again
+	alarmInterval time.Duration // time until the same alarm is raised again
 	lastAlarm     string        // text of the last alarm, without digits
-	nextError     error         // error for the next alarm
+	pendingError  error         // error for the next alarm
 	closed        bool
 
 	reindexMu sync.Mutex // held while a read rebuilds an index
@@ -91,8 +91,8 @@ type Stats struct {
 	HasRemoved bool   // some records have expired or were removed
 }
 
-// Open opens or creates the log in a directory. It reads the newest segment and every segment
-// without an index, and removes a record left incomplete by a crash.
+// Open opens or creates the log in a directory. It reads the newest segment (file) and every
+// segment without an index, and removes a record left incomplete by a crash.
 func Open(dir string, o Options) (*Log, error) {
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueue)
@@ -118,10 +118,10 @@ func Open(dir string, o Options) (*Log, error) {
 }
 
 // Append queues a copy of a record and never blocks on the disk. If the queue is full, it returns
-// false and counts the record as lost. The argument at is the record's time in Unix milliseconds
-// and need not increase strictly. A key of 0 means no key.
-func (l *Log) Append(at int64, keys [2]uint64, data []byte) bool {
-	return l.queue.add(at, keys, data)
+// false and counts the record as lost. timeMillis is the record's Unix time, and need not increase
+// from record to record. A key of 0 means no key.
+func (l *Log) Append(timeMillis int64, keys [2]uint64, data []byte) bool {
+	return l.queue.add(timeMillis, keys, data)
 }
 
 // Run writes queued records and removes old segments until ctx is done. It flushes before it
@@ -172,7 +172,7 @@ func (l *Log) Flush() error {
 func (l *Log) Stats() Stats {
 	s := Stats{Lost: l.queue.lostRecords()}
 	if limit := l.maxBytes(); limit > 0 {
-		s.FullBytes = limit - l.segmentBytes() // a full log is a segment below the limit after each removal
+		s.FullBytes = limit - l.segmentBytes() // each removal frees a whole segment
 	}
 	cutoff := l.oldestReadable()
 	add := func(x summary, bytes int64) {

@@ -18,8 +18,8 @@ import (
 )
 
 type foundRecord struct {
-	at   int64
-	data string
+	timeMillis int64
+	data       string
 }
 
 func open(t testing.TB, dir string, o Options) *Log {
@@ -49,8 +49,8 @@ func reopen(t testing.TB, l *Log) *Log {
 
 func find(t testing.TB, l *Log, key uint64) (records []foundRecord) {
 	t.Helper()
-	err := l.Find(t.Context(), key, func(_ Position, at int64, data []byte) bool {
-		records = append(records, foundRecord{at, string(data)})
+	err := l.Find(t.Context(), key, func(_ Position, timeMillis int64, data []byte) bool {
+		records = append(records, foundRecord{timeMillis, string(data)})
 		return true
 	})
 	if err != nil {
@@ -61,8 +61,8 @@ func find(t testing.TB, l *Log, key uint64) (records []foundRecord) {
 
 func scan(t testing.TB, l *Log, from, to int64) (records []foundRecord) {
 	t.Helper()
-	err := l.Scan(t.Context(), from, to, 0, func(_ Position, at int64, data []byte) bool {
-		records = append(records, foundRecord{at, string(data)})
+	err := l.Scan(t.Context(), from, to, 0, func(_ Position, timeMillis int64, data []byte) bool {
+		records = append(records, foundRecord{timeMillis, string(data)})
 		return true
 	})
 	if err != nil {
@@ -82,11 +82,11 @@ func requireRecords(t testing.TB, label string, got []foundRecord, want ...found
 // its first key.
 func fill(t testing.TB, l *Log, from, to int64) {
 	t.Helper()
-	for at := from; at < to; at++ {
-		if !l.Append(at, [2]uint64{uint64(at)}, fmt.Appendf(nil, "%01000d", at)) {
-			t.Fatalf("record %d was refused", at)
+	for timeMillis := from; timeMillis < to; timeMillis++ {
+		if !l.Append(timeMillis, [2]uint64{uint64(timeMillis)}, fmt.Appendf(nil, "%01000d", timeMillis)) {
+			t.Fatalf("record %d was refused", timeMillis)
 		}
-		if at%16 == 0 {
+		if timeMillis%16 == 0 {
 			if err := l.Flush(); err != nil {
 				t.Fatal(err)
 			}
@@ -106,10 +106,10 @@ func TestRecordIsFoundByKeyAndTime(t *testing.T) {
 		requireRecords(t, "by a key that two records share", find(t, l, 1), foundRecord{12, "second"}, foundRecord{10, "first"})
 		requireRecords(t, "by a second key", find(t, l, 2), foundRecord{10, "first"})
 		requireRecords(t, "by a key that one record has twice", find(t, l, 3), foundRecord{11, ""})
-		requireRecords(t, "by no key", find(t, l, 0))
+		requireRecords(t, "by key 0", find(t, l, 0))
 		var between []foundRecord
-		err := l.FindBetween(t.Context(), 1, 10, 12, func(_ Position, at int64, data []byte) bool {
-			between = append(between, foundRecord{at, string(data)})
+		err := l.FindBetween(t.Context(), 1, 10, 12, func(_ Position, timeMillis int64, data []byte) bool {
+			between = append(between, foundRecord{timeMillis, string(data)})
 			return true
 		})
 		requireRecords(t, "by a key and time", between, foundRecord{10, "first"})
@@ -127,9 +127,9 @@ func TestScanContinuesAfterPage(t *testing.T) {
 	var before Position
 	for want := int64(499); want > 0; {
 		last := before
-		err := l.Scan(t.Context(), 0, 1000, before, func(p Position, at int64, _ []byte) bool {
-			if at != want || before != 0 && p >= before {
-				t.Fatalf("unexpected record %d at position %d, after position %d", at, p, before)
+		err := l.Scan(t.Context(), 0, 1000, before, func(p Position, timeMillis int64, _ []byte) bool {
+			if timeMillis != want || before != 0 && p >= before {
+				t.Fatalf("unexpected record %d at position %d, after position %d", timeMillis, p, before)
 			}
 			want, before = want-1, p
 			return want%7 != 0
@@ -148,14 +148,14 @@ func TestOldestSegmentsAreRemovedAtLimit(t *testing.T) {
 		if size := diskBytes(t, l.dir); size > maxBytes || size < maxBytes*3/4 {
 			t.Errorf("the log uses %d bytes with a limit of %d", size, maxBytes)
 		}
-		if records := scan(t, l, 0, 1000); len(records) < 150 || records[0].at != 999 || records[len(records)-1].at != int64(1000-len(records)) {
-			t.Errorf("%d records are left, from %d on", len(records), records[len(records)-1].at)
+		if records := scan(t, l, 0, 1000); len(records) < 150 || records[0].timeMillis != 999 || records[len(records)-1].timeMillis != int64(1000-len(records)) {
+			t.Errorf("got %d records starting at %d, want the newest 150 or more", len(records), records[len(records)-1].timeMillis)
 		}
 		l = reopen(t, l)
 	}
 	l.opts.MaxBytes = maxBytes / 2
 	if l = reopen(t, l); diskBytes(t, l.dir) > maxBytes/2 {
-		t.Errorf("with a lower bound the log uses %d bytes with a limit of %d", diskBytes(t, l.dir), maxBytes/2)
+		t.Errorf("after lowering MaxBytes, the log uses %d bytes with a limit of %d", diskBytes(t, l.dir), maxBytes/2)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestOldRecordsAreRemovedWithoutAppends(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		runErr := make(chan error)
 		go func() { runErr <- l.Run(ctx) }()
-		began := time.Now()
+		start := time.Now()
 		for range 24 {
 			l.Append(time.Now().UnixMilli(), [2]uint64{7}, []byte("hourly"))
 			time.Sleep(time.Hour)
@@ -193,11 +193,11 @@ func TestOldRecordsAreRemovedWithoutAppends(t *testing.T) {
 		if n := len(find(t, l, 7)); n != 12 {
 			t.Errorf("found %d records half a day later, want 12", n)
 		}
-		if oldest := time.UnixMilli(l.Stats().Oldest); oldest.Before(began.Add(12 * time.Hour)) {
+		if oldest := time.UnixMilli(l.Stats().Oldest); oldest.Before(start.Add(12 * time.Hour)) {
 			t.Errorf("the oldest record, from %s, should have expired", oldest)
 		}
 		time.Sleep(16 * time.Hour)
-		if s := l.Stats(); s.Records != 0 || diskBytes(t, dir) > segmentHeadBytes {
+		if s := l.Stats(); s.Records != 0 || diskBytes(t, dir) > segmentHeaderBytes {
 			t.Errorf("two days later there are %d records in %d bytes", s.Records, diskBytes(t, dir))
 		}
 		stop()
@@ -207,9 +207,9 @@ func TestOldRecordsAreRemovedWithoutAppends(t *testing.T) {
 	})
 }
 
-// Positions must keep rising. Otherwise a caller that pages through the log would resume at the
+// Positions must keep increasing. Otherwise a caller that pages through the log would resume at the
 // wrong record after a restart.
-func TestPositionsRiseAfterRemovalOfAllRecords(t *testing.T) {
+func TestPositionsIncreaseAfterAllRecordsExpire(t *testing.T) {
 	now := time.UnixMilli(1000)
 	l := open(t, t.TempDir(), Options{Retention: time.Second, Now: func() time.Time { return now }})
 	var last Position
@@ -241,7 +241,7 @@ func TestRunWritesWithinBatchDelay(t *testing.T) {
 		l.Append(1, [2]uint64{}, nil)
 		time.Sleep(10 * time.Millisecond)
 		if n := l.Stats().Records; n != 1 {
-			t.Errorf("%d records are written after 10 ms", n)
+			t.Errorf("got %d written records after 10 ms, want 1", n)
 		}
 		l.Append(2, [2]uint64{}, nil)
 		stop()
@@ -251,7 +251,7 @@ func TestRunWritesWithinBatchDelay(t *testing.T) {
 	})
 }
 
-func TestRecordsBeyondQueueAreCountedAsLost(t *testing.T) {
+func TestQueueOverflowIsCountedAsLost(t *testing.T) {
 	l := open(t, t.TempDir(), Options{QueueBytes: 16 << 10})
 	accepted := 0
 	for range 100 {
@@ -260,7 +260,7 @@ func TestRecordsBeyondQueueAreCountedAsLost(t *testing.T) {
 		}
 	}
 	if lost := l.Stats().Lost; accepted < 10 || accepted > 16 || lost != uint64(100-accepted) {
-		t.Errorf("%d records wait in 16 KiB, and %d are lost", accepted, lost)
+		t.Errorf("got %d accepted and %d lost records, want 10 to 16 accepted and the rest lost", accepted, lost)
 	}
 	if n := len(find(t, l, 1)); n != accepted {
 		t.Errorf("found %d records, want %d", n, accepted)
@@ -278,7 +278,7 @@ func TestRecordsAreCountedAsLostWhileDiskIsFull(t *testing.T) {
 	var log strings.Builder
 	l := open(t, t.TempDir(), Options{CheckDiskSpace: func() error { return diskErr }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	l.Append(1, [2]uint64{1}, []byte("before"))
-	diskErr = errors.Join(l.Flush(), errors.New("the disk is short of room"))
+	diskErr = errors.Join(l.Flush(), errors.New("the disk is nearly full"))
 	l.Append(2, [2]uint64{1}, []byte("meanwhile"))
 	if err := l.Flush(); !errors.Is(err, diskErr) {
 		t.Errorf("Flush returned %v, want the disk space error", err)
@@ -286,7 +286,7 @@ func TestRecordsAreCountedAsLostWhileDiskIsFull(t *testing.T) {
 	diskErr = nil
 	l.Append(3, [2]uint64{1}, []byte("after"))
 	requireRecords(t, "after a shortage", find(t, l, 1), foundRecord{3, "after"}, foundRecord{1, "before"})
-	if lost := l.Stats().Lost; lost != 1 || !strings.Contains(log.String(), "short of room") {
+	if lost := l.Stats().Lost; lost != 1 || !strings.Contains(log.String(), "nearly full") {
 		t.Errorf("%d records are counted as lost; the log says %q", lost, log.String())
 	}
 }
@@ -301,10 +301,10 @@ func TestWritingResumesAfterDiskError(t *testing.T) {
 	// read-only handle.
 	writableFile := l.file
 	l.file, _ = os.Open(writableFile.Name())
-	partialWrite := make([]byte, 3*headBytes)
+	partialWrite := make([]byte, 3*headerBytes)
 	for i := range 3 {
-		encodeFrame(partialWrite[i*headBytes:], 2, [2]uint64{1}, nil)
-		setChecksums(partialWrite[i*headBytes:][:headBytes], newPosition(l.number, l.size+int64(i*headBytes)))
+		encodeFrame(partialWrite[i*headerBytes:], 2, [2]uint64{1}, nil)
+		setChecksums(partialWrite[i*headerBytes:][:headerBytes], newPosition(l.number, l.size+int64(i*headerBytes)))
 	}
 	if _, err := writableFile.WriteAt(partialWrite, l.size); err != nil {
 		t.Fatal(err)
@@ -364,9 +364,9 @@ func TestReadSurvivesRemovalOfSegment(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 2 << 20})
 	fill(t, l, 1, 200)
 	next := int64(199)
-	err := l.Scan(t.Context(), 0, 10_000, 0, func(p Position, at int64, data []byte) bool {
-		if at != next || string(data) != fmt.Sprintf("%01000d", at) {
-			t.Fatalf("record %d is %.20s…, and %d should be next", at, data, next)
+	err := l.Scan(t.Context(), 0, 10_000, 0, func(p Position, timeMillis int64, data []byte) bool {
+		if timeMillis != next || string(data) != fmt.Sprintf("%01000d", timeMillis) {
+			t.Fatalf("record %d is %.20s…, and %d should be next", timeMillis, data, next)
 		}
 		if next--; next == 190 {
 			fill(t, l, 200, 4000)
@@ -399,9 +399,9 @@ func TestConcurrentReadsReturnWholeRecords(t *testing.T) {
 		reading.Go(func() error {
 			for key := uint64(1); ctx.Err() == nil; key = key%99 + 1 {
 				var last Position
-				verifyRecord := func(p Position, at int64, data []byte) bool {
-					if string(data) != recordText(at) || last != 0 && p >= last {
-						t.Errorf("record %d at %d, after %d, is %.20q…", at, p, last, data)
+				verifyRecord := func(p Position, timeMillis int64, data []byte) bool {
+					if string(data) != recordText(timeMillis) || last != 0 && p >= last {
+						t.Errorf("record %d at %d, after %d, is %.20q…", timeMillis, p, last, data)
 					}
 					last = p
 					return true
@@ -434,7 +434,7 @@ func TestReadReportsMissingSegment(t *testing.T) {
 	readCount := 0
 	err := l.Scan(t.Context(), 0, 1000, 0, func(Position, int64, []byte) bool { readCount++; return true })
 	if !errors.Is(err, os.ErrNotExist) || readCount < 400 {
-		t.Errorf("%d records are read without one segment, %v", readCount, err)
+		t.Errorf("with a segment missing: got %d records, %v; want at least 400 and ErrNotExist", readCount, err)
 	}
 }
 
@@ -449,6 +449,6 @@ func TestReadStopsWithContext(t *testing.T) {
 		return true
 	})
 	if !errors.Is(err, context.Canceled) || readCount > 100 {
-		t.Errorf("%d records were read after the end of the context, %v", readCount, err)
+		t.Errorf("%d records were read after the context was canceled, %v", readCount, err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // flush writes the queued records. If writing a chunk fails, its records are lost and flush
 // continues with the next chunk.
 func (l *Log) flush() error {
-	l.chunks = l.queue.takeFull(l.chunks[:0])
+	l.chunks = l.queue.takeChunks(l.chunks[:0])
 	if len(l.chunks) == 0 {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (l *Log) writeRecords(frames []byte) error {
 	defer l.mu.Unlock()
 	for len(frames) > 0 {
 		frameLength := frameBytes(frames)
-		h := readHead(frames)
-		l.index.add(l.size, l.size+int64(frameLength), h.at, h.keys)
+		h := readHeader(frames)
+		l.index.add(l.size, l.size+int64(frameLength), h.timeMillis, h.keys)
 		l.size += int64(frameLength)
 		frames = frames[frameLength:]
 	}
@@ -121,7 +121,7 @@ func (l *Log) prepareFile() error {
 		}
 		l.file = file
 		l.mu.Lock()
-		l.size = segmentHeadBytes
+		l.size = segmentHeaderBytes
 		l.mu.Unlock()
 	}
 	if l.needsTruncate {
@@ -138,7 +138,7 @@ func createSegment(path string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := file.Write(segmentHead()); err != nil {
+	if _, err := file.Write(segmentHeader()); err != nil {
 		return nil, errors.Join(err, file.Close(), os.Remove(path))
 	}
 	return file, nil
@@ -237,8 +237,8 @@ func (l *Log) freeSpace(n int64) error {
 }
 
 // canRemove reports whether a segment may be removed. While the open segment has no file, the
-// newest sealed segment must stay. Otherwise the next Open would number segments from 1 again, but
-// positions must never decrease.
+// newest sealed segment must stay. Otherwise the next Open would restart the segment numbers at 1,
+// and positions would decrease.
 func (l *Log) canRemove(s *segment) bool { return l.file != nil || s != l.sealed[len(l.sealed)-1] }
 
 // remove deletes a segment and then its index. A crash in between is harmless, because Open cleans
@@ -267,7 +267,7 @@ func removeDigits(text string) string {
 }
 
 // saveError saves an error for the next report.
-func (l *Log) saveError(err error) { l.nextError = err }
+func (l *Log) saveError(err error) { l.pendingError = err }
 
 // report logs an alarm about lost records and file errors, at most once a minute. While the cause
 // stays the same, the alarms become less frequent.
@@ -277,26 +277,26 @@ func (l *Log) report(err error) {
 	}
 	lost, now := l.queue.lostRecords(), l.opts.Now()
 	sinceAlarm := now.Sub(l.lastAlarmAt)
-	if lost == l.reportedLost && l.nextError == nil || sinceAlarm >= 0 && sinceAlarm < shortestAlarmPause {
+	if lost == l.reportedLost && l.pendingError == nil || sinceAlarm >= 0 && sinceAlarm < minAlarmInterval {
 		return
 	}
-	cause := l.nextError
+	cause := l.pendingError
 	if cause == nil {
 		cause = errors.New("they came faster than the disk could write them, or were too long")
 	}
 	reason := removeDigits(cause.Error())
 	switch isSameReason := reason == l.lastAlarm && sinceAlarm >= 0; {
-	case isSameReason && sinceAlarm < l.alarmPause:
+	case isSameReason && sinceAlarm < l.alarmInterval:
 		return
-	case isSameReason && sinceAlarm < 2*l.alarmPause:
-		l.alarmPause = min(2*l.alarmPause, longestAlarmPause)
+	case isSameReason && sinceAlarm < 2*l.alarmInterval:
+		l.alarmInterval = min(2*l.alarmInterval, maxAlarmInterval)
 	default:
-		l.alarmPause = shortestAlarmPause
+		l.alarmInterval = minAlarmInterval
 	}
 	l.lastAlarm = reason
 	if lost > l.reportedLost {
 		cause = fmt.Errorf("%d records were lost: %w", lost-l.reportedLost, cause)
 	}
 	l.opts.Logger.Error("alarm", "error", fmt.Errorf("the log in %s: %w", l.dir, cause))
-	l.reportedLost, l.lastAlarmAt, l.nextError = lost, now, nil
+	l.reportedLost, l.lastAlarmAt, l.pendingError = lost, now, nil
 }

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 )
 
-// AllFormats returns the table in many formats, keyed by the name of the format. Each element of
-// table is a row of comma-separated cells. The first row is the header. The last column must be one
-// that the program under test ignores.
+// AllFormats returns the table in many file formats, keyed by the name of the format. Each element
+// of table is a row of comma-separated cells. The first row is the header, and at least two rows
+// must follow it. The last column must be one that the program under test ignores.
 func AllFormats(t testing.TB, table []string) map[string]string {
 	text := strings.Join(table, "\n") + "\n"
 	emptyCells := strings.Repeat(",", strings.Count(table[0], ","))

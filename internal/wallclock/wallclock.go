@@ -24,8 +24,8 @@ func At(t time.Time) time.Time { return t.Add(time.Duration(offset.Load())) }
 // Until returns the time that is left until t.
 func Until(t time.Time) time.Duration { return t.Sub(Now()) }
 
-// offsetFile stores a test network's clock offset, in the directory of its profiles (client
-// configuration files).
+// offsetFile is the name of the file that stores a test network's clock offset. It is in the same
+// directory as the network's profiles (client configuration files).
 const offsetFile = "clock.ahead"
 
 // ReadOffset returns the clock offset stored in a profile directory, or zero if there is none.
@@ -46,12 +46,12 @@ func ReadOffset(profileDir string) (time.Duration, error) {
 }
 
 // Advance increases the clock offset stored in a profile directory.
-func Advance(profileDir string, by time.Duration) error {
+func Advance(profileDir string, d time.Duration) error {
 	ahead, err := ReadOffset(profileDir)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(profileDir, offsetFile), []byte((ahead+by).String()+"\n"), 0o600)
+	return os.WriteFile(filepath.Join(profileDir, offsetFile), []byte((ahead+d).String()+"\n"), 0o600)
 }
 
 // Follow applies the clock offset stored in a profile directory to this process.

@@ -144,7 +144,7 @@ var guards = map[string]bug{
 	"a program that is taken back is cut off": {"internal/identity/connections.go",
 		"return c.chains != nil &&", "return false && c.chains != nil &&", "internal/identity", "TestRevokedProgram"},
 	"who requests a certificate has its key": {"internal/identity/request.go",
-		"if err := csr.CheckSignature(); err != nil {", "if err := error(nil); err != nil {", "internal/identity", "TestRequestHasOnlyIdentity"},
+		"if err := csr.CheckSignature(); err != nil {", "if err := error(nil); err != nil {", "internal/identity", "TestParseRequest"},
 	"a revocation is put in force when it is applied": {"node/view.go",
 		"if cut.RevocationsChanged {", "if false {", "testnet", "Revoked"},
 
