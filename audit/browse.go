@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxStride is the maximum number of leaves (ledger entries) that [Log.ReadBackwards] fetches in one step.
+// maxStride is the maximum number of leaves (ledger entries) that [Log.ReadBackwards] fetches in
+// one step. ahead is the number of bundles that are fetched concurrently.
 const maxStride = ahead * ledger.TileWidth
 
 // Span is a range of leaves.
@@ -24,10 +25,10 @@ type Span struct {
 // part of the span.
 func (l *Log) ReadBackwards(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
-	end := rest.Until - min(rest.Until, uint64(maxLeaves))
+	lowest := rest.Until - min(rest.Until, uint64(maxLeaves))
 	stride := uint64(ledger.TileWidth) // start small: one bundle of leaves can be 16 MiB
-	for ; rest.Until > max(rest.From, end) && len(lines) < limit; stride = min(2*stride, maxStride) {
-		first := max(rest.From, end, (rest.Until-1)/stride*stride)
+	for ; rest.Until > max(rest.From, lowest) && len(lines) < limit; stride = min(2*stride, maxStride) {
+		first := max(rest.From, lowest, (rest.Until-1)/stride*stride)
 		newLines, err := l.readLines(ctx, signed, Span{first, rest.Until}, filter, limit-len(lines))
 		if err != nil {
 			return nil, rest, err
@@ -73,13 +74,13 @@ func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter F
 		return nil, err
 	}
 	lines := make([]*Line, 0, len(matches))
-	for _, entry := range slices.Backward(matches) {
-		if entry.leaf != nil {
-			if err := l.addNote(ctx, entry.line, entry.leaf, entry.command); err != nil {
+	for _, match := range slices.Backward(matches) {
+		if match.leaf != nil {
+			if err := l.addNote(ctx, match.line, match.leaf, match.command); err != nil {
 				return nil, err
 			}
 		}
-		lines = append(lines, entry.line)
+		lines = append(lines, match.line)
 	}
 	return lines, nil
 }

@@ -51,11 +51,11 @@ func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error
 	if !r.isStateOnly() {
 		return nil
 	}
-	lastLeaf, err := proveHash(0, signed.Size, r.Head().Size-1, r.tree(ctx))
+	lastLeafProof, err := proveHash(0, signed.Size, r.Head().Size-1, r.tree(ctx))
 	if err != nil {
 		return err
 	}
-	data, err := json.Marshal(lastLeaf)
+	data, err := json.Marshal(lastLeafProof)
 	if err != nil {
 		return err
 	}
@@ -135,12 +135,12 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 // errChainComplete makes readChain stop early.
 var errChainComplete = errors.New("the chain is complete")
 
-// readChain collects the commands that prove the accused node's key: the founding of the network,
-// the commands that added keys of the hub (the network's administrator), and the node's
+// readChain collects the commands that prove that a key belongs to the accused node. They are the
+// network's founding, the additions of the administrator's (hub's) keys, and the node's
 // registration. These are usually near the start of the ledger, so readChain stops as soon as it
 // has them all.
 func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) error {
-	keyCount := 0
+	chainLength := 0
 	err := m.Log.Leaves(ctx, 0, signed.Size, func(first uint64, leaves [][]byte) error {
 		for i, data := range leaves {
 			leaf, command, err := readLeaf(first+uint64(i), data)
@@ -151,8 +151,8 @@ func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) er
 				m.chain.take(command, SignedHeader{leaf.Header, leaf.Signatures})
 			}
 		}
-		if count := len(m.chain.keys) + len(m.chain.records); count > keyCount {
-			keyCount = count
+		if count := len(m.chain.keys) + len(m.chain.records); count > chainLength {
+			chainLength = count
 			attempt := *e
 			attempt.Heads = slices.Clone(e.Heads)
 			if m.chain.complete(&attempt, m.Network, nil) == nil {

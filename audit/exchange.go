@@ -17,9 +17,9 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// Exchange contains the messages between institutions, as read from their nodes. Each message
-// concerns a hold or a warning. A hold is a request not to pay out an order yet, and a warning is
-// about suspicious orders.
+// Exchange contains the messages between institutions, as read from their nodes. The messages form
+// threads, each about one hold or warning. A hold is a request to delay the payout for a purchase
+// order. A warning reports suspicious purchase orders.
 //
 // Signatures prove that the messages and receipts are genuine. Nothing proves that they are
 // complete, so a reader must trust whoever created the Exchange.
@@ -39,20 +39,20 @@ type NodeMessages struct {
 	Messages    []*apiv1.KeptMessage `json:"messages"`
 }
 
-// MessageReader reads messages from the node at an address and calls visit for each. threadID is the id of a
-// hold or warning, or "" for all messages.
-type MessageReader func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error
+// MessageReader reads messages from the node at an address and calls yield for each. threadID is
+// the id of a hold or warning, or "" for all messages.
+type MessageReader func(ctx context.Context, address, threadID string, yield func(*apiv1.KeptMessage)) error
 
-// NewMessageReader returns a MessageReader that uses the credentials of a profile. It treats an unknown hold or warning
-// as having no messages.
+// NewMessageReader returns a MessageReader that uses the credentials of a profile. It treats an
+// unknown hold or warning as having no messages.
 func NewMessageReader(profile *client.Profile) MessageReader {
-	return func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error {
+	return func(ctx context.Context, address, threadID string, yield func(*apiv1.KeptMessage)) error {
 		c, err := client.Dial(profile, address)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		err = c.PartnerMessages(ctx, threadID, func(msg *apiv1.KeptMessage) error { visit(msg); return nil })
+		err = c.PartnerMessages(ctx, threadID, func(msg *apiv1.KeptMessage) error { yield(msg); return nil })
 		if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Status.Code().String() == "NotFound" {
 			return nil
 		}
@@ -65,7 +65,7 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 // node may lack some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
-// in their readings.
+// in [NodeMessages.Error].
 func (s *Signers) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
 	first := NodeMessages{Node: address}
 	if err := read(ctx, address, threadID, func(msg *apiv1.KeptMessage) { first.Messages = append(first.Messages, msg) }); err != nil {
@@ -118,7 +118,7 @@ func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Sig
 	var mu sync.Mutex
 	for institution, nodes := range institutions {
 		group.Go(func() {
-			list := make([]NodeMessages, 0, len(nodes))
+			readings := make([]NodeMessages, 0, len(nodes))
 			for _, n := range nodes {
 				r := NodeMessages{Node: n.Name, Institution: institution}
 				err := read(ctx, n.API, threadID, func(msg *apiv1.KeptMessage) {
@@ -129,11 +129,11 @@ func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Sig
 				if err != nil {
 					r.Error, r.Messages = strings.ToValidUTF8(err.Error(), "?"), nil
 				}
-				list = append(list, r)
+				readings = append(readings, r)
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			e.Readings = append(e.Readings, list...)
+			e.Readings = append(e.Readings, readings...)
 		})
 	}
 	group.Wait()
@@ -151,14 +151,14 @@ func (e *Exchange) answeredInstitutions() map[string]bool {
 	return answered
 }
 
-// unreadInstitutions returns the institutions with at least one node that failed. That node may
-// hold messages that the others lack.
+// unreadInstitutions returns the institutions with at least one node that could not be read. Such a
+// node may have messages that the other nodes lack.
 func (e *Exchange) unreadInstitutions() map[string]bool {
-	unreadInstitutions := map[string]bool{}
+	unread := map[string]bool{}
 	for _, r := range e.Readings {
-		unreadInstitutions[r.Institution] = unreadInstitutions[r.Institution] || r.Error != ""
+		unread[r.Institution] = unread[r.Institution] || r.Error != ""
 	}
-	return unreadInstitutions
+	return unread
 }
 
 // DescribeReadErrors describes why none of an institution's nodes could be read.

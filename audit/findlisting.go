@@ -36,13 +36,13 @@ func FindListing(ctx context.Context, log bodyReader, node listingReader, id ris
 		return nil, nil //nolint:nilerr // there is no such listing
 	}
 	token := []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
-	for _, kind := range risk.AllKinds() { // reading the kind from the ledger could fetch 16 MiB
-		list, err := node.ListingsOf(ctx, kind.String(), token)
+	for _, kind := range risk.AllKinds() { // trying each kind avoids a ledger read of up to 16 MiB
+		listings, err := node.ListingsOf(ctx, kind.String(), token)
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(list, func(l *apiv1.Listing) bool { return l.Id == id.String() }); i >= 0 {
-			return list[i], nil
+		if i := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == id.String() }); i >= 0 {
+			return listings[i], nil
 		}
 	}
 	return nil, nil

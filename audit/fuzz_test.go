@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// FuzzEvidence mutates evidence against the first of three nodes, which signed contradictory data.
-// Mutated evidence must never accuse another node.
+// FuzzEvidence mutates evidence that node-0, one of three nodes, signed contradictory data. Mutated
+// evidence must never accuse another node.
 func FuzzEvidence(f *testing.F) {
-	court := newTestCourt(f, 3)
+	fixture := newTestCourt(f, 3)
 	lateTime := time.UnixMilli(120_000)
-	for _, e := range []*Evidence{court.brokenPromise(), court.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
-		if err := court.chain.complete(e, court.id, nil); err != nil {
+	for _, e := range []*Evidence{fixture.brokenPromise(), fixture.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
+		if err := fixture.chain.complete(e, fixture.id, nil); err != nil {
 			f.Fatal(err)
 		}
 		data, err := e.Encode()
@@ -29,7 +29,7 @@ func FuzzEvidence(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data, leaf []byte) {
-		finding, err := VerifyEvidence(data, court.id, leaf)
+		finding, err := VerifyEvidence(data, fixture.id, leaf)
 		if err == nil && !slices.Equal(finding.Accused, []string{"node-0"}) {
 			t.Fatalf("accuses %q: %s", finding.Accused, finding.Text)
 		}
@@ -39,10 +39,10 @@ func FuzzEvidence(f *testing.F) {
 // FuzzProof mutates ledger proofs. A proof that still verifies must not claim a leaf that is not in
 // the ledger, or a ledger that shrank.
 func FuzzProof(f *testing.F) {
-	court := newTestCourt(f, 3)
-	first := court.backdatedHead(nil).Leaves[0].Data
+	fixture := newTestCourt(f, 3)
+	first := fixture.backdatedHead(nil).Leaves[0].Data
 	leaves := [][]byte{first, append(bytes.Clone(first[:len(first)-1]), first[len(first)-1]^1)}
-	signer, key := court.signer(0), firstNodeVerifier(f, court)
+	signer, key := fixture.signer(0), firstNodeVerifier(f, fixture)
 	var edge ledger.Edge
 	var notes [][]byte
 	for _, leaf := range leaves {
@@ -74,7 +74,7 @@ func FuzzProof(f *testing.F) {
 			return
 		}
 		if proven.Leaf != nil && (proven.Index >= proven.Checkpoint.Size || !bytes.Equal(proven.Leaf.Encode(), leaves[proven.Index])) {
-			t.Fatalf("proves a leaf %d that is not there: %+v", proven.Index, proven.Leaf)
+			t.Fatalf("proof accepted for leaf %d, which is not in the ledger: %+v", proven.Index, proven.Leaf)
 		}
 		if proven.Since != nil && proven.Since.Size > proven.Checkpoint.Size {
 			t.Fatalf("a ledger of %d leaves grew to %d", proven.Since.Size, proven.Checkpoint.Size)
@@ -82,9 +82,9 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-func firstNodeVerifier(f *testing.F, court *testCourt) ledger.Verifier {
+func firstNodeVerifier(f *testing.F, fixture *testCourt) ledger.Verifier {
 	f.Helper()
-	text, err := ledger.VerifierKey(bigOrigin, court.record(0).LogKey.Bytes[:])
+	text, err := ledger.VerifierKey(bigOrigin, fixture.record(0).LogKey.Bytes[:])
 	if err != nil {
 		f.Fatal(err)
 	}

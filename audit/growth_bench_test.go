@@ -22,20 +22,20 @@ func BenchmarkGrowth(b *testing.B) {
 			log, keepDir := l.log(), b.TempDir()
 			_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // reset the peak memory
 			verify := func() time.Duration {
-				began := time.Now()
+				start := time.Now()
 				r, _, err := Verify(b.Context(), log, Options{Network: l.id, Keep: keepDir})
 				l.must(err)
 				l.must(r.Close())
-				return time.Since(began)
+				return time.Since(start)
 			}
-			firstTime := verify()
+			firstDuration := verify()
 			for b.Loop() {
 				b.StopTimer()
 				l.reportMany(1_000, 1)
 				b.StartTimer()
 				verify()
 			}
-			b.ReportMetric(float64(firstTime.Microseconds())/float64(c.commands), "first-µs/command")
+			b.ReportMetric(float64(firstDuration.Microseconds())/float64(c.commands), "first-µs/command")
 			b.ReportMetric(float64(b.Elapsed().Milliseconds())/float64(b.N), "next-day-ms")
 			b.ReportMetric(peakMiB(), "peak-MiB")
 		})

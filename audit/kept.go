@@ -16,7 +16,7 @@ import (
 )
 
 // An audit rebuilds the network's state by applying the ledger's entries (leaves) to a replica. If
-// the replica is kept, the next audit reads only new leaves. Its directory contains:
+// the replica is kept on disk, the next audit reads only new leaves. The directory contains:
 //
 //	state/      the state after the last leaf, and the Merkle tree's right edge
 //	seal        the hash of the state when it was closed; see Store.Fingerprint
@@ -73,13 +73,13 @@ func openKept(log *Log, o Options) (r *Replica, err error) {
 }
 
 func (r *Replica) openState() (err error) {
-	state := filepath.Join(r.dir, keptState)
+	stateDir := filepath.Join(r.dir, keptState)
 	if r.options.Anew {
-		if err := errors.Join(os.RemoveAll(state), removeIfExists(filepath.Join(r.dir, keptSeal))); err != nil {
+		if err := errors.Join(os.RemoveAll(stateDir), removeIfExists(filepath.Join(r.dir, keptSeal))); err != nil {
 			return err
 		}
 	}
-	r.store, err = store.Open(state, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.isStateOnly()})
+	r.store, err = store.Open(stateDir, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.isStateOnly()})
 	if errors.Is(err, store.ErrDamaged) {
 		return &SavedStateError{r.dir, "is damaged"}
 	}
@@ -140,7 +140,8 @@ func (r *Replica) saveCheckpoint(signed *Signed) error {
 }
 
 // resume verifies that the replica matches a new checkpoint. The ledger must begin with the leaves
-// already applied, and the last of them must contain the digest of the replica's state.
+// that the replica has applied, and the last of those leaves must contain the digest of the
+// replica's state.
 func (r *Replica) resume(ctx context.Context, signed *Signed, size uint64) error {
 	head := r.Head()
 	if head.Size == 0 {

@@ -83,11 +83,11 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 	}
 	other.reportMany(200, 1)
 	if _, err := other.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "203 leaves, and 303 were verified before") {
-		t.Errorf("the audit of a shorter ledger returns %v", err)
+		t.Errorf("shorter ledger: got %v, want an error about its size", err)
 	}
 	other.reportMany(200, 1)
 	if _, err := other.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "its history was changed") {
-		t.Errorf("the audit of another ledger returns %v", err)
+		t.Errorf("different ledger: got %v, want an error about changed history", err)
 	}
 	var sizes []uint64
 	for _, name := range []string{keptCheckpoint, keptContradiction} {
@@ -98,14 +98,14 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 		sizes = append(sizes, signed.Size)
 	}
 	if sizes[0] != 303 || sizes[1] != 403 {
-		t.Errorf("the contradicting checkpoints have the sizes %d", sizes)
+		t.Errorf("got checkpoint sizes %d, want [303 403]", sizes)
 	}
 	if _, err := l.verifyOnce(Options{Keep: keepDir}); err != nil {
 		t.Errorf("the audit of the unchanged ledger fails: %v", err)
 	}
 }
 
-func TestAuditNoticesChangesInItsDirectory(t *testing.T) {
+func TestAuditDetectsTamperedState(t *testing.T) {
 	forgedKey := publicOf(keyOf(1))
 	changes := map[string]struct {
 		change func(t *testing.T, keepDir string)
@@ -127,9 +127,9 @@ func TestAuditNoticesChangesInItsDirectory(t *testing.T) {
 			c.change(t, keepDir)
 			l.reportMany(10, 1)
 			_, err = l.verifyOnce(Options{Keep: keepDir})
-			_, isNoticed := errors.AsType[*SavedStateError](err)
-			if c.passes && err != nil || !c.passes && !isNoticed {
-				t.Errorf("the next run returns %v", err)
+			_, isStateError := errors.AsType[*SavedStateError](err)
+			if c.passes && err != nil || !c.passes && !isStateError {
+				t.Errorf("audit after the change: unexpected result %v", err)
 			}
 			report, err := l.verifyOnce(Options{Keep: keepDir, Anew: true})
 			if err != nil || report.Entries != 113 {
@@ -144,7 +144,7 @@ func TestTwoAuditsCannotShareDirectory(t *testing.T) {
 	r, _, err := Verify(t.Context(), l.log(), Options{Keep: keepDir})
 	l.must(err)
 	if _, err := l.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "in use by another audit") {
-		t.Errorf("the second audit returns %v", err)
+		t.Errorf("second audit: got %v, want an error that the directory is in use", err)
 	}
 	l.must(r.Close())
 }

@@ -12,10 +12,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// An auditor can apply a prefix of the ledger to a replica, to repeat a past payment check. But the
-// ledger holds only a hash of each listing's body, which contains the token (the hashed identifier)
-// and the note. Bodies may have been destroyed since, for example when a listing was lifted as an
-// error. The replica cannot find such a lost listing, so the repeated check could be wrong.
+// An auditor can repeat a past payment check by applying a prefix of the ledger to a replica.
+// However, the ledger holds only a hash of each listing's body. The body contains the token (the
+// hashed identifier), and may have been destroyed since, for example because the report was false.
+// A listing without its body is "lost": the replica cannot find it, so the repeated check could be
+// wrong.
 //
 // A command that destroys a body leaves a [risk.Mark] in the ledger, which is a hash of the token.
 // This file uses the marks to determine whether a lost listing concerned the payment.
@@ -31,7 +32,7 @@ type lostEntry struct {
 	members        []risk.CaseMember // the listings reported together with it (its case)
 	hasChangedCase bool              // the case may have different members now
 
-	hasToken   bool        // its token or its mark is known
+	hasToken   bool        // true if the token or its mark is known
 	revision   risk.ItemID // the last revision after the check, or zero
 	commitment risk.Hash   // hash of that revision's body
 }
@@ -42,7 +43,7 @@ type subjectKind struct {
 	scope risk.Scope
 }
 
-// source is a reporter and the origin of a report. Both are inputs to a mark.
+// source is the reporter and origin of a listing. A mark is computed from the token and the source.
 type source struct {
 	reporter risk.ID
 	origin   risk.Origin
@@ -158,9 +159,9 @@ func (lost *lostListings) readLeaves(first uint64, leaves [][]byte) error {
 // its case.
 //
 // The ledger does not say which mark belongs to which listing, so each of these listings is indexed
-// under all the marks. This is safe because a case has one identifier per kind and find compares
-// kinds. If the case has changed, the marks may belong to new members, so only target is indexed
-// under them.
+// under all the marks. This is safe, because the listings of a case differ in kind, and
+// lostListings.find filters by kind. If the case has changed, the marks may belong to new members,
+// so only target is indexed under them.
 func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outcome, params risk.Params, loss LostListing) {
 	undo, _ := params.(*risk.Undo)
 	marks := outcome.Marks()
@@ -214,7 +215,7 @@ func (lost *lostListings) recordRevision(id risk.ListingID, revision risk.ItemID
 	}
 	l.revision, l.commitment = revision, item.Commitment
 	if item.Op == risk.ItemPublish {
-		l.origin = item.Origin // up to protocol 2 a revision could have another origin
+		l.origin = item.Origin // up to protocol 2, a revision could change the origin
 	}
 	for _, m := range append([]risk.CaseMember{{Listing: id}}, l.members...) {
 		if entry := lost.all[m.Listing]; entry != nil {
@@ -229,23 +230,23 @@ func (lost *lostListings) recordRevision(id risk.ListingID, revision risk.ItemID
 // readRevisions reads the tokens of revised listings from the bodies of their revisions, if those
 // still exist.
 func (lost *lostListings) readRevisions(ctx context.Context, readBodies func(ctx context.Context, leaf uint64) ([]risk.Body, error)) error {
-	leaves := map[uint64][]*lostEntry{}
+	byLeaf := map[uint64][]*lostEntry{}
 	for _, l := range lost.all {
 		if !l.hasToken && l.revision != (risk.ItemID{}) {
-			leaves[l.revision.Leaf] = append(leaves[l.revision.Leaf], l)
+			byLeaf[l.revision.Leaf] = append(byLeaf[l.revision.Leaf], l)
 		}
 	}
-	var mutex sync.Mutex
+	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(ahead)
-	for leaf, revised := range leaves {
+	for leaf, revised := range byLeaf {
 		group.Go(func() error {
 			bodies, err := readBodies(ctx, leaf)
 			if err != nil {
 				return err
 			}
-			mutex.Lock()
-			defer mutex.Unlock()
+			mu.Lock()
+			defer mu.Unlock()
 			return lost.addRevisions(revised, bodies)
 		})
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An auditor can repeat a past payment check. The check may depend on a listing whose body (its
-// token and note) has since been lost. However the body was lost, the answer must be reported as
-// unknown. Checks of other payments must still work.
-func TestAnswerIsNotKnownWithoutItsListing(t *testing.T) {
+// A repeated past check may depend on a listing whose body (its token and note) has since been
+// lost. Whatever caused the loss, the result must be reported as unknown. Checks of other payments
+// must still work.
+func TestPastCheckReportsLostListings(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	const file = "merchant,phone,note\nacq/error,,a\nacq/erased,,a\nacq/revised,,a\nacq/current,,a\nacq/shop,13800138000,a\n"
 	reportLeaf := network.reportFile(file)
@@ -54,12 +54,12 @@ func TestAnswerIsNotKnownWithoutItsListing(t *testing.T) {
 		}
 	}
 	if got := network.checkPast(network.newPastState(network.log(), pastSize), "merchant", "acq/revised"); got != "step_up" {
-		t.Errorf("right after the revision: %s", got)
+		t.Errorf("previous body still stored: got %s, want step_up", got)
 	}
 
-	// Simulate a node with no bodies at all. Listings that were lifted as errors or erased can still
-	// be identified by their marks in the ledger. Any other listing of the same kind might concern
-	// the payment.
+	// Simulate a node with no bodies at all. Erasing a listing or lifting it as a false report
+	// leaves a hash of its token in the ledger, so those listings can still be identified. The
+	// other two merchant listings cannot, so they might concern any merchant.
 	stateWithoutBodies := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf >= reportLeaf }), pastSize)
 	for _, check := range checks {
 		want := check.want
@@ -97,26 +97,26 @@ func (network *testNetwork) logWithoutBodies(isLost func(risk.ItemID) bool) *Log
 // of the other identifiers.
 func TestBodiesOfCaseAreLostTogether(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
-	shop := network.reportFile("merchant,phone,note\nacq/shop,13800138000,a\n")
-	second := network.reportFile("merchant,note\nacq/shop,b\n")
+	firstLeaf := network.reportFile("merchant,phone,note\nacq/shop,13800138000,a\n")
+	secondLeaf := network.reportFile("merchant,note\nacq/shop,b\n")
 	pastSize := network.signedSize()
 	network.reportFile("merchant,note\nacq/shop,c\n")
-	pastState := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf == second }), pastSize)
+	pastState := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf == secondLeaf }), pastSize)
 	for item, subject := range [][2]string{{"merchant", "acq/shop"}, {"phone", "13800138000"}} {
-		want := "revised " + risk.ListingID{Leaf: shop, Item: uint16(item)}.String()
+		want := "revised " + risk.ListingID{Leaf: firstLeaf, Item: uint16(item)}.String()
 		if got := network.checkPast(pastState, subject[0], subject[1]); got != want {
 			t.Errorf("%s: got %s, want %s", subject[0], got, want)
 		}
 	}
 	if got := network.checkPast(pastState, "phone", "13900139000"); got != "allow" {
-		t.Errorf("a phone without a listing: %s", got)
+		t.Errorf("unlisted phone: got %s, want allow", got)
 	}
 }
 
 // An undo destroys the bodies of an import, so answers from the time when the import was in force
 // become unknown. Earlier answers stay known, even for listings that the import revised. If a
 // listing was erased before the undo, the error must give the erasure as the cause.
-func TestAnswersFromBeforeUndo(t *testing.T) {
+func TestPastChecksAfterUndo(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	oldImport := network.reportFile("merchant,note\nacq/old,a\n")
 	sizeBefore := network.signedSize()
@@ -250,7 +250,7 @@ func (network *testNetwork) checkPast(pastState *PastState, kind, value string) 
 	var parts []string
 	for _, l := range unknown.Listings {
 		if l.At.IsZero() || l.Leaf == 0 || !strings.Contains(unknown.Error(), l.Listing.String()) {
-			network.t.Errorf("%+v says %q", l, unknown)
+			network.t.Errorf("lost listing %+v is incomplete or missing from error %q", l, unknown)
 		}
 		parts = append(parts, string(l.Cause)+" "+l.Listing.String())
 	}

@@ -101,10 +101,10 @@ func (history *randomLedger) compareReplays(kind risk.Kind, token risk.Token, at
 
 // listingsInForce returns the encoded bodies of all listings of a token that are in force.
 func listingsInForce(st *store.Store, kind risk.Kind, token risk.Token, at int64) (map[risk.ListingID][]byte, error) {
-	list, _, err := st.Reader().StandingAt(st.Version(), kind, token, at)
+	listings, _, err := st.Reader().StandingAt(st.Version(), kind, token, at)
 	bodies := map[risk.ListingID][]byte{}
-	for i := range list {
-		if l := &list[i]; l.Listing.ActiveAt(at) {
+	for i := range listings {
+		if l := &listings[i]; l.Listing.ActiveAt(at) {
 			body, encodeErr := l.Body.Encode()
 			bodies[l.Listing.ID], err = body, errors.Join(err, encodeErr)
 		}
@@ -172,7 +172,7 @@ func (history *randomLedger) applyRandom() {
 	}
 }
 
-// report lists a phone, a merchant, or both as one case.
+// report publishes a listing for a phone, for a merchant, or for both together.
 func (history *randomLedger) report(author ledgertest.Author) {
 	kinds := rapid.SampledFrom([][]risk.Kind{{risk.KindPhone}, {risk.KindMerchant}, {risk.KindMerchant, risk.KindPhone}, {risk.KindPhone, risk.KindMerchant}}).Draw(history.T, "kinds")
 	note := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(history.T, "note")

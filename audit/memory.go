@@ -17,9 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A monitor is a continuous audit. keptMonitor is the monitor's subdirectory of the audit
-// directory. keptMemory is the file in that subdirectory that holds a checksum and the
-// [savedState].
+// keptMonitor is the subdirectory of the audit directory that belongs to the monitor, which audits
+// continuously. keptMemory is the file there that holds a checksum and the [savedState].
 const keptMonitor, keptMemory = "monitor", "memory"
 
 // saveInterval is the number of ledger entries (leaves) between two saves. After a crash, the

@@ -30,9 +30,9 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 	l, keepDir := newTestLedger(t), t.TempDir()
 	log := l.log()
 	l.reportMany(700, 1)
-	first, alarms := l.pollOnce(log, keepDir)
-	if len(alarms) > 0 || len(first.ownCommands) != 700 {
-		t.Fatalf("got %d commands of the member and alarms %v, want 700 and none", len(first.ownCommands), alarms)
+	previous, alarms := l.pollOnce(log, keepDir)
+	if len(alarms) > 0 || len(previous.ownCommands) != 700 {
+		t.Fatalf("got %d commands of the member and alarms %v, want 700 and none", len(previous.ownCommands), alarms)
 	}
 	for _, c := range []struct {
 		name   string
@@ -46,17 +46,17 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.change()
-			before := first.Size()
+			before := previous.Size()
 			l.reportMany(10, 1)
 			clear(l.requestCounts)
 			next, alarms := l.pollOnce(l.log(), keepDir)
 			if len(alarms) > 0 || l.requestCounts["entries"] > 1 {
 				t.Errorf("for 10 new leaves, the monitor requested %d bundles: %v", l.requestCounts["entries"], alarms)
 			}
-			if next.Size() != before+10 || len(next.ownCommands) != len(first.ownCommands)+10 || len(next.chain.records) != 1 || len(next.chain.keys) != 1 {
+			if next.Size() != before+10 || len(next.ownCommands) != len(previous.ownCommands)+10 || len(next.chain.records) != 1 || len(next.chain.keys) != 1 {
 				t.Errorf("the monitor knows %d leaves, %d commands of the member, %d nodes and %d changes of keys", next.Size(), len(next.ownCommands), len(next.chain.records), len(next.chain.keys))
 			}
-			first = next
+			previous = next
 		})
 	}
 }
@@ -107,7 +107,7 @@ func TestRunningMonitorFindsChangedHistory(t *testing.T) {
 	l.must(m.Close())
 }
 
-func TestAuditGivesEvidenceOfChangedHistory(t *testing.T) {
+func TestAuditProvesChangedHistory(t *testing.T) {
 	for name, c := range map[string]struct {
 		leaves int
 		kind   EvidenceKind
@@ -136,7 +136,7 @@ func TestAuditGivesEvidenceOfChangedHistory(t *testing.T) {
 	}
 }
 
-func TestLedgerIsReadBackwards(t *testing.T) {
+func TestReadBackwards(t *testing.T) {
 	l := newTestLedger(t)
 	l.reportMany(2500, 1)
 	log := l.log()
@@ -146,17 +146,17 @@ func TestLedgerIsReadBackwards(t *testing.T) {
 	lines, rest, err := log.ReadBackwards(t.Context(), signed, Span{0, signed.Size}, Filter{}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 50 || lines[0].Leaf != 2502 || lines[49].Leaf != 2453 || rest != (Span{0, 2453}) || l.requestCounts["entries"] > 2 {
-		t.Errorf("%d lines from %d on, rest %v, after %d bundles", len(lines), lines[0].Leaf, rest, l.requestCounts["entries"])
+		t.Errorf("got %d lines from leaf %d, rest %v, %d bundles; want 50 lines from leaf 2502, rest {0 2453}, at most 2 bundles", len(lines), lines[0].Leaf, rest, l.requestCounts["entries"])
 	}
 	lines, rest, err = log.ReadBackwards(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 1000)
 	l.must(err)
 	if len(lines) != 0 || rest != (Span{0, 1453}) {
-		t.Errorf("%d lines, rest %v: too many leaves were read", len(lines), rest)
+		t.Errorf("got %d lines, rest %v; want 0 lines, rest {0 1453}", len(lines), rest)
 	}
 	lines, rest, err = log.ReadBackwards(t.Context(), signed, rest, Filter{Kind: "put_node"}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 1 || lines[0].Leaf != 2 || rest != (Span{}) {
-		t.Errorf("%d lines, rest %v", len(lines), rest)
+		t.Errorf("got %d lines, rest %v; want leaf 2 only and an empty rest", len(lines), rest)
 	}
 	lines, _, err = log.ReadBackwards(t.Context(), signed, Span{0, signed.Size}, Filter{Listing: risk.ListingID{Leaf: 1200}}, 50, 10_000)
 	l.must(err)
@@ -165,7 +165,7 @@ func TestLedgerIsReadBackwards(t *testing.T) {
 	}
 }
 
-func TestSizeAtTimeIsFoundBySearch(t *testing.T) {
+func TestSizeAt(t *testing.T) {
 	l := newTestLedger(t)
 	l.reportMany(1500, 1)
 	log := l.log()

@@ -70,16 +70,18 @@ func (s *Signers) VerifyMessage(stored *apiv1.KeptMessage) ProvenMessage {
 }
 
 // Correspondence contains all messages between two institutions about one hold or warning. A hold
-// is a request not to pay out an order yet, and a warning is about suspicious orders.
+// is a request to delay the payout for a purchase order. A warning reports suspicious purchase
+// orders.
 type Correspondence struct {
-	About    string
-	Hold     *partner.HoldState    // nil if it is a warning, or the request is missing
-	Warning  *partner.WarningState // nil if it is a hold, or the first message is missing
+	About    string                // id of the hold or warning
+	Hold     *partner.HoldState    // nil for a warning, or if the request is missing
+	Warning  *partner.WarningState // nil for a hold, or if the first message is missing
 	Messages []ProvenMessage       // begins with the request or warning, if it was found
 	NotAsked []string              // institutions with no reachable node
 }
 
-// HasOpeningMessage reports whether the opening request or warning was found, rather than only replies.
+// HasOpeningMessage reports whether the opening request or warning was found, rather than only
+// replies.
 func (c *Correspondence) HasOpeningMessage() bool {
 	return partner.IsOpening(c.Messages[0].PartnerMessage)
 }
@@ -97,8 +99,8 @@ func (c *Correspondence) Parties() (from, to string) {
 	return c.Messages[0].To, c.Messages[0].From
 }
 
-// MayBeAbout reports whether the messages may concern an order. If the opening message is missing,
-// they may concern any order.
+// MayBeAbout reports whether the messages may concern the given purchase order. It is always true
+// if the opening message is missing.
 func (c *Correspondence) MayBeAbout(order string) bool {
 	return !c.HasOpeningMessage() || slices.Contains(c.Messages[0].Orders, order)
 }
@@ -147,8 +149,8 @@ func (s *Signers) GroupMessages(e *Exchange) (result []*Correspondence) {
 			copiesByHash[hash] = copies
 		}
 	}
-	for threadID, list := range threads {
-		result = append(result, newCorrespondence(threadID, list, e))
+	for threadID, thread := range threads {
+		result = append(result, newCorrespondence(threadID, thread, e))
 	}
 	slices.SortFunc(result, func(a, b *Correspondence) int {
 		return cmp.Or(cmp.Compare(a.Messages[0].AtMs, b.Messages[0].AtMs), cmp.Compare(a.About, b.About))
@@ -156,18 +158,18 @@ func (s *Signers) GroupMessages(e *Exchange) (result []*Correspondence) {
 	return result
 }
 
-func newCorrespondence(threadID string, list []*messageCopies, e *Exchange) *Correspondence {
-	slices.SortFunc(list, func(a, b *messageCopies) int { return partner.Compare(a.Message, b.Message) })
+func newCorrespondence(threadID string, thread []*messageCopies, e *Exchange) *Correspondence {
+	slices.SortFunc(thread, func(a, b *messageCopies) int { return partner.Compare(a.Message, b.Message) })
 	c := &Correspondence{About: threadID}
 	var valid []partner.Message
-	for _, copies := range list {
+	for _, copies := range thread {
 		if copies.isProven {
 			valid = append(valid, copies.Message)
 		}
 	}
 	c.Hold, c.Warning = partner.HoldOf(valid, e.AtMs), partner.WarningOf(valid, e.AtMs)
 	answered := e.answeredInstitutions()
-	first := list[0]
+	first := thread[0]
 	if c.Warning != nil && c.Warning.State == partner.Delivered && first.Received.IsZero() {
 		c.Warning.State = partner.Sent // without a receipt, delivery is not proven
 	}
@@ -177,7 +179,7 @@ func newCorrespondence(threadID string, list []*messageCopies, e *Exchange) *Cor
 		}
 	}
 	deleted := c.mayBeDeleted(first.AtMs, e.AtMs+risk.MaxAheadMillis)
-	for _, copies := range list {
+	for _, copies := range thread {
 		if !deleted {
 			copies.MissingAt = missingAt(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.unreadInstitutions())
 		}
@@ -200,13 +202,13 @@ func (c *Correspondence) mayBeDeleted(startedAt, now int64) bool {
 
 // missingAt returns the institution that should have a message but does not, or "". The receiver is
 // expected to have it only if there is a receipt.
-func missingAt(m *apiv1.PartnerMessage, received bool, holders, answered, unreadInstitutions map[string]bool) string {
+func missingAt(m *apiv1.PartnerMessage, received bool, heldBy, answered, unreadInstitutions map[string]bool) string {
 	switch {
 	case !answered[m.From] || !answered[m.To]:
 		return ""
-	case !holders[m.From] && !unreadInstitutions[m.From]:
+	case !heldBy[m.From] && !unreadInstitutions[m.From]:
 		return m.From
-	case !holders[m.To] && received && !unreadInstitutions[m.To]:
+	case !heldBy[m.To] && received && !unreadInstitutions[m.To]:
 		return m.To
 	}
 	return ""

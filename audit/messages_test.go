@@ -25,7 +25,7 @@ type testMessages struct {
 	keepDir     string
 	requestTime int64                           // when the hold was requested, in Unix milliseconds
 	messages    map[string][]*apiv1.KeptMessage // messages by the address of their node
-	onAsk       func(address string)            // called before a node answers
+	onRead      func(address string)            // called before a node answers
 	nodeErrors  map[string]error                // errors of the nodes that do not answer
 }
 
@@ -33,7 +33,7 @@ var testHoldID = strings.Repeat("a1", partner.IDBytes)
 
 func newTestMessages(t *testing.T) *testMessages {
 	t.Helper()
-	l := &testMessages{testLedger: newTestLedger(t), keepDir: t.TempDir(), requestTime: time.Now().UnixMilli() - 60_000, messages: map[string][]*apiv1.KeptMessage{}, nodeErrors: map[string]error{}, onAsk: func(string) {}}
+	l := &testMessages{testLedger: newTestLedger(t), keepDir: t.TempDir(), requestTime: time.Now().UnixMilli() - 60_000, messages: map[string][]*apiv1.KeptMessage{}, nodeErrors: map[string]error{}, onRead: func(string) {}}
 	l.now = l.requestTime - 600_000
 	l.addNode("w1", "wallet")
 	l.addNode("a1", "acquirer")
@@ -87,8 +87,8 @@ func (l *testMessages) signMessage(sender, receiver string, m *apiv1.PartnerMess
 	return stored
 }
 
-// holdMessages returns three messages about a hold, which keeps an order's money from being paid
-// out: the request, the confirmation, and the notice that the money was returned.
+// holdMessages returns three messages about a hold (a delayed payout): the request, the
+// confirmation, and the notice that the money was returned.
 func (l *testMessages) holdMessages() (requestMessage, heldMessage, returnedMessage *apiv1.KeptMessage) {
 	l.t.Helper()
 	requestMessage = l.signMessage("w1", "a1", &apiv1.PartnerMessage{From: "wallet", To: "acquirer", What: partner.Ask, AtMs: l.requestTime, Orders: []string{"T-1"}, Amount: 50000, Currency: "CNY", Code: 12, Hours: 72})
@@ -97,13 +97,13 @@ func (l *testMessages) holdMessages() (requestMessage, heldMessage, returnedMess
 	return requestMessage, heldMessage, returnedMessage
 }
 
-func (l *testMessages) askNode(_ context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error {
+func (l *testMessages) readNode(_ context.Context, address, threadID string, yield func(*apiv1.KeptMessage)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.onAsk(address)
+	l.onRead(address)
 	for _, stored := range l.messages[address] {
 		if threadID == "" || decodeUnverified(stored).About == threadID {
-			visit(stored)
+			yield(stored)
 		}
 	}
 	return l.nodeErrors[address]
@@ -120,25 +120,25 @@ func (l *testMessages) signers() *Signers {
 func (l *testMessages) readBoth() []*Correspondence {
 	l.t.Helper()
 	s := l.signers()
-	e, err := s.ReadBothSides(l.t.Context(), "w1:2", "", l.askNode)
+	e, err := s.ReadBothSides(l.t.Context(), "w1:2", "", l.readNode)
 	l.must(err)
 	return s.GroupMessages(e)
 }
 
 // listFaults describes the missing messages and the messages with a bad signature.
-func listFaults(c *Correspondence) (list []string) {
+func listFaults(c *Correspondence) (faults []string) {
 	for _, m := range c.Messages {
 		if m.MissingAt != "" {
-			list = append(list, m.What+" is missing at "+m.MissingAt)
+			faults = append(faults, m.What+" is missing at "+m.MissingAt)
 		}
 		if m.Err != nil {
-			list = append(list, m.What+" is wrong")
+			faults = append(faults, m.What+" is wrong")
 		}
 	}
-	return list
+	return faults
 }
 
-func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
+func TestGroupMessagesFindsMissingCopies(t *testing.T) {
 	fixture := newTestMessages(t)
 	requestMessage, heldMessage, returnedMessage := fixture.holdMessages()
 	undelivered := fixture.signMessage("a1", "", decodeUnverified(returnedMessage))
@@ -172,14 +172,14 @@ func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
 			for _, node := range c.down {
 				l.nodeErrors[node] = errors.New("does not answer")
 			}
-			l.onAsk = func(address string) {
+			l.onRead = func(address string) {
 				if address == "a1:2" {
 					l.messages["w1:2"] = append(l.messages["w1:2"], c.lateMessages...)
 				}
 			}
 			threads := l.readBoth()
 			if len(threads) != 1 || threads[0].Hold == nil || threads[0].Hold.State != c.state {
-				t.Fatalf("%d holds are found, the first is %+v; want one hold in the state %s", len(threads), threads, c.state)
+				t.Fatalf("got %d threads: %+v; want one hold in state %s", len(threads), threads, c.state)
 			}
 			got := listFaults(threads[0])
 			for _, institution := range threads[0].NotAsked {
@@ -209,14 +209,14 @@ func TestHoldWithoutItsRequestIsFound(t *testing.T) {
 	l.nodeErrors["a1:2"], l.nodeErrors["a2:2"] = errors.New("down"), errors.New("down")
 	c := l.readBoth()[0]
 	if from, to := c.Parties(); c.HasOpeningMessage() || c.IsWarning() || from != "wallet" || to != "acquirer" {
-		t.Errorf("the hold is from %s to %s, whole %v", from, to, c.HasOpeningMessage())
+		t.Errorf("got a hold from %s to %s, HasOpeningMessage %v; want wallet, acquirer, false", from, to, c.HasOpeningMessage())
 	}
 	if !c.MayBeAbout("T-1") {
 		t.Error("MayBeAbout returned false although the request is missing")
 	}
 }
 
-func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
+func TestSavedSignersIncludeRemovedNodes(t *testing.T) {
 	for name, change := range map[string]func(file string) error{
 		"the saved nodes are complete":       func(string) error { return nil },
 		"the file is missing":                os.Remove,
@@ -240,7 +240,7 @@ func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
 				t.Fatalf("got faults %q and hold state %s", got, c.Hold.State)
 			}
 			if text, leftAt := c.Messages[2].Err.Error(), apiv1.FormatMillis(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
-				t.Errorf("the error of a message from a node that had left is %s; want the time %s", text, leftAt)
+				t.Errorf("got error %q, want one saying that a1 left at %s", text, leftAt)
 			}
 			if s := LoadSavedSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
 				t.Errorf("the saved file has %d leaves and %d nodes", s.Size, len(s.Nodes))
@@ -266,7 +266,7 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 	requestMessage, heldMessage, returnedMessage := l.holdMessages()
 	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	s := l.signers()
-	e, err := s.ReadBothSides(t.Context(), "w1:2", testHoldID, l.askNode)
+	e, err := s.ReadBothSides(t.Context(), "w1:2", testHoldID, l.readNode)
 	l.must(err)
 	data, err := e.Encode()
 	l.must(err)

@@ -70,14 +70,14 @@ type complaintDecrypter struct {
 func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
 	var summaries []string
 	for i, body := range bodies {
-		complaint, ok := complaintID(params, i)
+		id, ok := complaintID(params, i)
 		if !ok || len(body.Data) == 0 {
 			continue
 		}
-		words := d.open(ctx, complaint, body.Data)
-		if words == nil {
+		content := d.open(ctx, id, body.Data)
+		if content == nil {
 			sealed = true
-		} else if summary := summarise(words); summary != "" && !slices.Contains(summaries, summary) {
+		} else if summary := summarise(content); summary != "" && !slices.Contains(summaries, summary) {
 			summaries = append(summaries, summary)
 		}
 	}
@@ -100,12 +100,12 @@ func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	return id, false
 }
 
-func summarise(words *client.ComplaintContent) string {
+func summarise(content *client.ComplaintContent) string {
 	var attachmentNames []string
-	for _, paper := range words.Papers {
+	for _, paper := range content.Papers {
 		attachmentNames = append(attachmentNames, paper.Name)
 	}
-	return cmp.Or(words.Text, strings.Join(attachmentNames, ", "))
+	return cmp.Or(content.Text, strings.Join(attachmentNames, ", "))
 }
 
 // open decrypts the text of an item. It returns nil if no key fits.
@@ -113,14 +113,14 @@ func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body [
 	if d == nil || len(d.session.Profile.SealingKeys) == 0 {
 		return nil
 	}
-	if words, err := d.session.Profile.DecryptContent(body); err == nil {
-		return words
+	if content, err := d.session.Profile.DecryptContent(body); err == nil {
+		return content
 	}
 	return d.openShared(ctx, complaint, body)
 }
 
-// openShared decrypts a text that was shared with this institution after it was written. Sharing
-// adds a step with the key to the complaint, so openShared fetches the complaint from the node.
+// openShared decrypts a text that was shared with this institution after it was written. The key is
+// then in a later step of the complaint, so openShared fetches the whole complaint from the node.
 func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d.node == nil {
 		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)

@@ -58,11 +58,11 @@ func LimitMemory() {
 // Verification holds the options for [Session.Verify].
 type Verification struct {
 	Options
-	// States enables verifying the stored records of every node.
+	// States enables verification of the records that each node stores.
 	States bool
-	// Evidence enables comparing the nodes' checkpoints and collecting evidence of contradictions.
-	// With [Options.Anew], it also requires the ledger to extend the checkpoint saved by an earlier
-	// audit.
+	// Evidence enables comparison of the nodes' checkpoints, and collects evidence of
+	// contradictions. With [Options.Anew], the ledger must also extend the checkpoint saved by an
+	// earlier audit.
 	Evidence bool
 	// Passed, if not nil, is called after the ledger has been verified and before the nodes' records
 	// are read.
@@ -78,15 +78,15 @@ type VerificationResult struct {
 }
 
 // Verify verifies the current ledger. On error, it returns the partial results, or nil if it could
-// not fetch a checkpoint. Bad records on a node are reported in [VerificationResult.Nodes] rather than as an
-// error.
+// not fetch a checkpoint. Bad records on a node are reported in [VerificationResult.Nodes] rather
+// than as an error.
 func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResult, error) {
 	signed, err := s.Log.Checkpoint(ctx)
 	if err != nil {
 		return nil, err
 	}
 	v.Network = s.Network
-	account := &VerificationResult{Signed: signed}
+	result := &VerificationResult{Signed: signed}
 	if v.Evidence && v.Anew {
 		err = s.Log.compareWithSavedCheckpoint(ctx, v.Keep, signed)
 	}
@@ -97,26 +97,26 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResu
 	}
 	if err != nil {
 		if changed, ok := errors.AsType[*ChangedError](err); ok && v.Evidence {
-			account.Alarms = changed.toAlarms(ctx, s.Log, s.Network)
+			result.Alarms = changed.toAlarms(ctx, s.Log, s.Network)
 		}
-		return account, err
+		return result, err
 	}
-	account.Report = report
+	result.Report = report
 	if v.Passed != nil {
 		v.Passed()
 	}
 	if v.States {
-		account.Nodes, err = replica.States(ctx, s.TLS)
+		result.Nodes, err = replica.States(ctx, s.TLS)
 		if err == nil {
-			if forbidden, ok := errors.AsType[*ForbiddenError](account.Nodes[0].Err); ok {
-				account.Nodes, err = nil, fmt.Errorf("state: %w; use the profile of the auditor or the hub", forbidden)
+			if forbidden, ok := errors.AsType[*ForbiddenError](result.Nodes[0].Err); ok {
+				result.Nodes, err = nil, fmt.Errorf("state: %w; use the profile of the auditor or the hub", forbidden)
 			}
 		}
 	}
 	if v.Evidence && err == nil {
-		account.Alarms, err = replica.findContradictions(ctx, Network{TLS: s.TLS}, account.Nodes)
+		result.Alarms, err = replica.findContradictions(ctx, Network{TLS: s.TLS}, result.Nodes)
 	}
-	return account, errors.Join(err, replica.Close())
+	return result, errors.Join(err, replica.Close())
 }
 
 // StateAt rebuilds the state at a past ledger size, so that payments can be checked against it; see

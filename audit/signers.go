@@ -54,7 +54,7 @@ func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 		return nil, err
 	}
 	saved := *s
-	o.Visit = s.visit
+	o.Visit = s.addLeaf
 	r, report, err := VerifyAt(ctx, log, signed, signed.Size, o)
 	if err != nil {
 		return nil, err
@@ -91,14 +91,14 @@ func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signe
 			return err
 		}
 		for i, leaf := range leaves {
-			s.visit(first+uint64(i), leaf)
+			s.addLeaf(first+uint64(i), leaf)
 		}
 		return nil
 	})
 }
 
-// LoadSavedSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty if the
-// file is missing or damaged.
+// LoadSavedSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty
+// if the file is missing or damaged.
 func LoadSavedSigners(dir string) *Signers {
 	data, err := os.ReadFile(filepath.Join(dir, keptSigners))
 	if err != nil {
@@ -121,8 +121,9 @@ func (s *Signers) save(dir string) error {
 	return durable.ReplaceFile(filepath.Join(dir, keptSigners), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...))
 }
 
-// visit records the node that a leaf adds or removes. It ignores the leaf unless index is s.Size.
-func (s *Signers) visit(index uint64, raw []byte) {
+// addLeaf records the node that a leaf adds or removes. It ignores the leaf unless it is the next
+// one, at index s.Size.
+func (s *Signers) addLeaf(index uint64, raw []byte) {
 	if index != s.Size {
 		return
 	}
@@ -180,8 +181,8 @@ func (s *Signers) nodeAt(address string) (match *Signer) {
 	return match
 }
 
-// CoversExchange reports whether s contains all nodes that signed the messages and receipts in e. If not, s
-// may be out of date.
+// CoversExchange reports whether s contains all nodes that signed the messages and receipts in e.
+// If not, s may be out of date.
 func (s *Signers) CoversExchange(e *Exchange) bool {
 	knownIDs := map[string]bool{"": true}
 	for _, n := range s.Nodes {

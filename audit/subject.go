@@ -69,7 +69,7 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 	}
 }
 
-// describeVersion is describeSubject for commands that refer to a version of a rule set, policy,
+// describeVersion describes the target of a command that refers to a version of a rule set, policy,
 // token key or protocol.
 func describeVersion(params risk.Params) Phrase {
 	switch p := params.(type) {
@@ -102,7 +102,7 @@ func describeVersion(params risk.Params) Phrase {
 	}
 }
 
-// maxListed is the number of entries after which a description ends with "N more".
+// maxListed is the maximum number of entries in a description. The rest appear as "N more".
 const maxListed = 5
 
 func formatInstitutionNames(change *risk.InstitutionCodes) string {

@@ -29,8 +29,8 @@ type testLedger struct {
 	node       ed25519.PrivateKey
 	now        int64
 	index      uint64
-	subject    uint32
-	batchItems int // number of items to collect before applying them
+	subject    uint32 // counter for generating unique tokens
+	batchItems int    // number of items to collect before applying them
 	entries    []store.Entry
 
 	mu            sync.Mutex
@@ -104,8 +104,7 @@ func (l *testLedger) apply() {
 	l.entries = l.entries[:0]
 }
 
-// reportMany applies count commands in which the member lists IP addresses, itemsPerCommand in
-// each.
+// reportMany applies count commands, each of which blacklists itemsPerCommand new IP addresses.
 func (l *testLedger) reportMany(count, itemsPerCommand int) {
 	l.t.Helper()
 	for range count {

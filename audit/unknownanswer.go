@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LossCause explains why a listing lost its body. The body contains the token, the note and other
-// erasable fields. The ledger keeps only its hash. Messages for users call the body the listing's
+// LossCause explains why a listing (a blacklist entry) lost its body. The body contains the hashed
+// identifier, the note and other erasable fields. Messages for users call the body the listing's
 // "words".
 type LossCause string
 
 // The causes of a loss.
 const (
-	LossByLift      LossCause = "error"    // the listing was ended as an error
+	LossByLift      LossCause = "error"    // the listing was lifted as a false report
 	LossByUndo      LossCause = "undone"   // the report that created the listing was undone
 	LossByRestore   LossCause = "restored" // a revision was undone, which discarded its body
 	LossByErasure   LossCause = "erased"   // the hub ordered the body to be erased
@@ -64,8 +64,9 @@ func (l *LostListing) String() string {
 // changed its answer.
 type UnknownAnswerError struct {
 	Listings []LostListing // lost listings that concern the payment, oldest first
-	// Unidentified is the number of lost listings and protections with an unknown subject. Each might
-	// concern the payment, because the payment has an identifier of the same kind.
+	// Unidentified is the number of lost listings and protections (allowlist entries) whose
+	// identifier is unknown. Any of them might concern the payment, because it has an identifier of
+	// the same kind.
 	Unidentified int
 }
 

@@ -52,7 +52,7 @@ type callFault struct {
 type loggedError struct{ error }
 
 // Unwrap returns the underlying error.
-func (f loggedError) Unwrap() error { return f.error }
+func (e loggedError) Unwrap() error { return e.error }
 
 const (
 	msgUnreachable = "another node cannot be reached: check that it is running and its address is right"
@@ -61,16 +61,15 @@ const (
 )
 
 // These limits keep a log line within 300 bytes, even as JSON. The error text is truncated so that
-// the message, address and error together fit in maxTextBytes. However, at least minErrorText bytes
-// of the error are kept. Raft logs the full error at debug level.
+// the message, address and error together fit in maxTextBytes, but never to less than minErrorText
+// bytes. Raft logs the full error at debug level.
 const (
 	maxTextBytes = 165
 	minErrorText = 40
 )
 
-// record tracks the result of a call and returns err wrapped in a loggedError. It returns err
-// unchanged if err is nil, or only says that the transport was shut down or does not support
-// pipelining.
+// record tracks the result of a call. It wraps a non-nil err in a loggedError, unless err only says
+// that the transport was shut down or does not support pipelining.
 func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, address raft.ServerAddress, err error) error {
 	if err == nil {
 		f.recordSuccess(log, faultKey{string(id), anyCall}, address)
@@ -132,7 +131,7 @@ func (f *faultLog) recordFailure(log *raftLogger, key faultKey, address raft.Ser
 	if !fault.pacing.allow(now, fault.lastMessage != message) {
 		return
 	}
-	attrs := []any{"peer", string(address), "error", shorten(err.Error(), maxTextBytes-len(message)-len(address))}
+	attrs := []any{"peer", string(address), "error", truncateErrorText(err.Error(), maxTextBytes-len(message)-len(address))}
 	if fault.lastMessage == message {
 		attrs = append(attrs, "failures", fault.count, "for", now.Sub(fault.since).Round(time.Second).String())
 	}
@@ -164,7 +163,7 @@ func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.Ser
 	*fault = callFault{pacing: fault.pacing}
 }
 
-func shorten(text string, limit int) string {
+func truncateErrorText(text string, limit int) string {
 	limit = max(limit, minErrorText)
 	if len(text) <= limit {
 		return text

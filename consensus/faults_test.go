@@ -68,7 +68,7 @@ var unreachableErrors = []error{io.EOF, os.ErrDeadlineExceeded,
 	fmt.Errorf("read: %w", os.NewSyscallError("read", syscall.ECONNRESET))}
 
 // Without [faultLog], one unreachable node made the leader log 225 lines a minute.
-func TestNodeThatIsDownCausesFewLogLines(t *testing.T) {
+func TestUnreachableNodeLogIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLog()
 		l.simulateCalls(time.Minute, func(int) error { return nil })
@@ -120,13 +120,13 @@ func TestEachOutageIsLogged(t *testing.T) {
 			t.Errorf("at the end got log lines %q", lines)
 		}
 		if l.faults.byKey[faultKey{"n3", anyCall}].lastMessage != "" {
-			t.Error("the fault has ended, and is still marked as logged")
+			t.Error("the fault is still marked as logged after it ended")
 		}
 	})
 }
 
 // A server that is cut off starts an election every second.
-func TestRepeatedElectionsCauseFewLogLines(t *testing.T) {
+func TestElectionLogIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLog()
 		for term := range 3600 {

@@ -64,13 +64,13 @@ type repeatedLine struct {
 }
 
 const (
-	// maxNewLines is the number of times a line is logged before backoff begins. It is more than
-	// one because a normal startup takes several elections.
-	maxNewLines = 3
+	// repeatsBeforeBackoff is the number of times a line is logged before backoff begins. It is
+	// more than one because a normal startup takes several elections.
+	repeatsBeforeBackoff = 3
 	// A line counts as new again if it has not occurred for quietPeriod.
 	quietPeriod = 10 * time.Minute
-	// maxRepeated is the maximum number of distinct lines that the filter tracks.
-	maxRepeated = 500
+	// maxTrackedLines is the maximum number of distinct lines that the filter tracks.
+	maxTrackedLines = 500
 )
 
 // allow reports whether a line may be logged now. If so, skipped is the number of equal lines
@@ -93,14 +93,14 @@ func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int)
 	defer r.mu.Unlock()
 	line := r.byText[key]
 	if line == nil {
-		if r.byText == nil || len(r.byText) >= maxRepeated {
+		if r.byText == nil || len(r.byText) >= maxTrackedLines {
 			r.byText = map[string]*repeatedLine{}
 		}
 		line = &repeatedLine{}
 		r.byText[key] = line
 	}
 	if now.Sub(line.last) > quietPeriod {
-		line.remainingNew = maxNewLines
+		line.remainingNew = repeatsBeforeBackoff
 	}
 	line.last = now
 	if !line.pacing.allow(now, line.remainingNew > 0) {

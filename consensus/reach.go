@@ -12,8 +12,8 @@ import (
 // When raft fails to send entries to a server, it backs off for up to ten seconds, and the wait
 // cannot be interrupted. A server that comes back would therefore serve stale data for a while.
 // Heartbeats are retried much sooner, within half the heartbeat timeout. So while heartbeats to a
-// server fail, the transport makes calls that carry entries wait instead of letting them fail. Raft
-// then sees no further failures, and its backoff stays short.
+// server fail, the transport blocks any call that carries entries to it. Raft then sees no further
+// failures, and its backoff stays short.
 
 // outages tracks the servers that do not answer heartbeats.
 type outages struct {

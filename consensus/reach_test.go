@@ -30,7 +30,7 @@ func TestRestartedServerGetsEntriesAtOnce(t *testing.T) {
 }
 
 // The leader must be able to stop while it is blocked sending entries to a dead server.
-func TestLeaderStopsWhileEntriesWaitForALostServer(t *testing.T) {
+func TestLeaderStopsWhileBlockedOnDeadServer(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		leader := n.leader()

@@ -42,12 +42,12 @@ type segmentScan struct {
 func (s *segmentScan) lastIndex(base uint64) uint64 { return base + uint64(len(s.offsets)) - 1 }
 
 // scanSegment reads a log file up to the end of its last complete append. An append is complete if
-// its checksum matches. Whatever its checksum, it is also complete if another append follows,
-// because a write starts only after the previous write is on disk.
+// its checksum matches or if another append follows it. The second condition holds because a write
+// starts only after the previous write is on disk.
 func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	in := &frameReader{in: bufio.NewReaderSize(io.NewSectionReader(file, 0, math.MaxInt64), 1<<20)}
 	var offsets []uint32
-	var index int64
+	var indexOffset int64
 	var newest segmentScan // the newest append; not yet known to be complete
 	err = in.skip(fileHeadSize)
 	for err == nil {
@@ -67,13 +67,13 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 			isValid := lengthOrCRC == in.checksum
 			err = in.skip(frameHeadSize)
 			in.checksum = 0
-			newest = segmentScan{offsets: offsets, end: in.offset, index: index, isValid: isValid}
+			newest = segmentScan{offsets: offsets, end: in.offset, index: indexOffset, isValid: isValid}
 			continue
 		}
 		if kind == frameEntry {
 			offsets = append(offsets, uint32(start))
 		} else {
-			index = start + frameHeadSize
+			indexOffset = start + frameHeadSize
 		}
 		err = in.skip(frameHeadSize + (int64(lengthOrCRC)+frameHeadSize-1)/frameHeadSize*frameHeadSize)
 	}
@@ -94,10 +94,10 @@ type frameReader struct {
 	checksum uint32
 }
 
-func (r *frameReader) peekHeader() (head [frameHeadSize]byte, err error) {
+func (r *frameReader) peekHeader() (header [frameHeadSize]byte, err error) {
 	raw, err := r.in.Peek(frameHeadSize)
-	copy(head[:], raw)
-	return head, err
+	copy(header[:], raw)
+	return header, err
 }
 
 func (r *frameReader) skip(n int64) error {
@@ -161,13 +161,13 @@ func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) e
 	return file.Sync()
 }
 
-// isIndex reports whether the file contains a plausible index at indexOffset. The index must list
-// one offset for each of the given number of entries. The offsets must start right after the file
-// header, increase, and stay below the index itself.
-func isIndex(file io.ReaderAt, indexOffset int64, entries uint64) (bool, error) {
-	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entries)), 1<<16)
+// isIndex reports whether the file contains a plausible index at indexOffset. The index must have
+// one offset per entry. The offsets must start right after the file header, increase, and stay
+// below indexOffset.
+func isIndex(file io.ReaderAt, indexOffset int64, entryCount uint64) (bool, error) {
+	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entryCount)), 1<<16)
 	previous := uint32(0)
-	for i := range entries {
+	for i := range entryCount {
 		var raw [4]byte
 		if _, err := io.ReadFull(in, raw[:]); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return false, nil

@@ -18,9 +18,9 @@ import (
 
 var errPowerOff = errors.New("the power is off")
 
-// tearingFS is a file system that simulates power failures. The write that fills a log file also
-// contains an index of the file's entries. For each directory in tear, the power fails during the
-// first write that contains an index.
+// tearingFS is a file system that simulates power failures. In each directory in the tear map, the
+// power fails during the first write that contains an index. An index lists a log file's entries,
+// and is part of the write that fills the file.
 type tearingFS struct {
 	types.VFS
 	tear map[string]func(*tornWrite) // by directory; the function zeroes the lost bytes
@@ -431,7 +431,7 @@ func FuzzScanSegment(f *testing.F) {
 		}
 		for _, offset := range scan.offsets {
 			if int64(offset) >= scan.end || raw[offset] != frameEntry {
-				t.Fatalf("the scan reports an entry at %d, and there is none", offset)
+				t.Fatalf("the scan reports an entry at offset %d, but there is none", offset)
 			}
 		}
 	})

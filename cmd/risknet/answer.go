@@ -43,7 +43,7 @@ func printCheck(w io.Writer, answer apiv1.Answer) {
 	}
 }
 
-// printSettlement prints the advice for the payee's money, and the warning for the payer.
+// printSettlement prints the advice on paying out to the payee, and the warning for the payer.
 func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
 	if s.Settlement != "" {
 		until := s.SettlementUntil
@@ -69,22 +69,22 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 	if len(reasons) == 0 {
 		return
 	}
-	var lines []table.Row
+	var rows []table.Row
 	var codes []uint32
 	for _, r := range reasons {
 		name := r.Rule
 		if name == "" {
 			name = r.Listing
 		}
-		lines = append(lines, table.Row{name, r.Code, r.Level, adviceText(r.Advice), inLocale(r.Text, r.TextZH) + matchedText(r.Matched)})
+		rows = append(rows, table.Row{name, r.Code, r.Level, adviceText(r.Advice), inLocale(r.Text, r.TextZH) + matchedText(r.Matched)})
 		codes = append(codes, r.Code)
 	}
-	printTable(w, headerInLocale(table.Row{"reason", "code", "level", "advice", "text"}, table.Row{"理由", "类型", "等级", "建议", "说明"}), lines)
+	printTable(w, headerInLocale(table.Row{"reason", "code", "level", "advice", "text"}, table.Row{"理由", "类型", "等级", "建议", "说明"}), rows)
 	explainCodes(w, codes...)
 }
 
-// weightInChinese describes the weight of a subject's reports in Chinese. Older nodes do not send
-// this text, so it is then built from the numbers.
+// weightInChinese describes in Chinese how credible the reports about a subject are. If the node is
+// too old to send this text, it is built from the numbers.
 func weightInChinese(weight *apiv1.AnswerWeight) string {
 	strictestAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if weight.TextZH != "" || err != nil {

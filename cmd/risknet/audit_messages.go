@@ -21,7 +21,7 @@ import (
 type messagesOptions struct {
 	stateDir              string // directory with the verified state from an earlier run
 	outFile, fileToVerify string
-	id, order             string // select one hold or warning; empty selects all
+	id, order             string // filter by hold or warning id, or by order number
 }
 
 func newAuditMessagesCommand() *cobra.Command {
@@ -112,20 +112,20 @@ func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.Si
 	defer stop()
 	options.Keep = o.stateDir
 	signers, err := audit.ReadSigners(cmd.Context(), a.log, options)
-	if _, isKeptError := errors.AsType[*audit.SavedStateError](err); isKeptError {
+	if _, isStateError := errors.AsType[*audit.SavedStateError](err); isStateError {
 		err = fmt.Errorf("keep: %w; verify all again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
 	return signers, err
 }
 
-// filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
-// error if a filter or an output file was specified. The hint is appended to that error.
+// filterMessages returns the holds and warnings that match o.id or o.order. If none match although
+// a filter or an output file was given, it returns an error that ends with hint.
 func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint string) ([]*audit.Correspondence, error) {
 	correspondences = slices.DeleteFunc(correspondences, func(c *audit.Correspondence) bool {
 		return o.id != "" && c.About != o.id || o.order != "" && !c.MayBeAbout(o.order)
 	})
-	if name := o.id + o.order; len(correspondences) == 0 && (name != "" || o.outFile != "") {
-		return nil, fmt.Errorf("messages: there is no hold or warning %s: %s", cmp.Or(name, "here"), hint)
+	if selector := o.id + o.order; len(correspondences) == 0 && (selector != "" || o.outFile != "") {
+		return nil, fmt.Errorf("messages: there is no hold or warning %s: %s", cmp.Or(selector, "here"), hint)
 	}
 	return correspondences, nil
 }
@@ -186,39 +186,39 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 }
 
 func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, exchange *audit.Exchange) error {
-	list, invalidCount, unreached, parties := []correspondenceJSON{}, 0, map[string]bool{}, map[string]bool{}
+	items, invalidCount, unreachable, parties := []correspondenceJSON{}, 0, map[string]bool{}, map[string]bool{}
 	for _, c := range correspondences {
 		item := newCorrespondenceJSON(c)
-		if list = append(list, item); !item.OK {
+		if items = append(items, item); !item.OK {
 			invalidCount++
 		}
 		parties[item.From], parties[item.To] = true, true
 		for _, institution := range c.NotAsked {
-			unreached[institution] = true
+			unreachable[institution] = true
 		}
 	}
-	err := emit(cmd, list, func(w io.Writer) {
-		for _, c := range list {
+	err := emit(cmd, items, func(w io.Writer) {
+		for _, c := range items {
 			c.print(w)
 		}
-		if len(list) == 0 {
+		if len(items) == 0 {
 			fmt.Fprintln(w, "this node has no holds and no warnings; name a node of one of the two institutions with --endpoint")
-		} else if invalidCount == 0 && len(unreached) == 0 {
-			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(list))
+		} else if invalidCount == 0 && len(unreachable) == 0 {
+			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
 		}
 	})
-	for _, institution := range slices.Sorted(maps.Keys(unreached)) {
+	for _, institution := range slices.Sorted(maps.Keys(unreachable)) {
 		note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.DescribeReadErrors(institution))
 	}
 	reportedNodes := map[string]bool{}
 	for _, r := range exchange.Readings {
-		if r.Error != "" && parties[r.Institution] && !unreached[r.Institution] && !reportedNodes[r.Node] {
+		if r.Error != "" && parties[r.Institution] && !unreachable[r.Institution] && !reportedNodes[r.Node] {
 			reportedNodes[r.Node] = true
 			note(cmd, "%s of %s did not answer, and another node of it did: %s", r.Node, r.Institution, r.Error)
 		}
 	}
 	if invalidCount > 0 {
-		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or not proven; see the lines with WRONG", invalidCount, len(list)))
+		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or not proven; see the lines with WRONG", invalidCount, len(items)))
 	}
 	return err
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// correspondenceJSON holds the messages that two institutions exchanged about one hold or one order
-// warning. A hold is a request not to pay out an order yet.
+// correspondenceJSON contains the messages that two institutions exchanged about one hold or one
+// warning. A hold is a request to delay the payout for a purchase order.
 type correspondenceJSON struct {
 	About          string               `json:"about"`
 	What           string               `json:"what"` // hold or warning
@@ -119,11 +119,11 @@ func (c correspondenceJSON) firstMessageName() string {
 }
 
 func (c correspondenceJSON) messageNames() string {
-	var list []string
+	var names []string
 	for _, m := range c.Messages {
-		list = append(list, strings.ReplaceAll(m.What, "_", " "))
+		names = append(names, strings.ReplaceAll(m.What, "_", " "))
 	}
-	return strings.Join(list, ", ")
+	return strings.Join(names, ", ")
 }
 
 // description summarizes a message, leaving out the sender's note.

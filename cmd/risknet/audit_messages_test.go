@@ -79,7 +79,7 @@ func exchangeWarning(ctx context.Context, t *testing.T, net *testnet.Local) (mes
 	return messages
 }
 
-func TestAuditMessagesFailsIfOneSideLacksTheLastMessage(t *testing.T) {
+func TestAuditMessagesReportsMissingMessage(t *testing.T) {
 	t.Parallel()
 	ctx := await.Context(t)
 	net, err := testnet.NewLocal(ctx, testnet.Options{Dir: t.TempDir(), Nodes: 3, Voters: 1, Now: time.Now()}, slog.New(slog.DiscardHandler))

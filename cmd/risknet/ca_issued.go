@@ -20,11 +20,12 @@ import (
 )
 
 // issuedDir returns the directory, next to the CA certificate, that holds a copy of every issued
-// certificate. The hub needs the copies to revoke the certificates of an institution that leaves.
+// certificate. The copies are needed to revoke an institution's certificates when it leaves the
+// network.
 func issuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile), "issued") }
 
-// saveIssued saves a copy of a certificate. If it fails, it only prints a warning, so that a CA on a read-only disk can
-// still issue certificates.
+// saveIssued saves a copy of a certificate. On failure it only prints a warning, so that a CA on a
+// read-only disk can still issue certificates.
 func saveIssued(cmd *cobra.Command, caFile string, pemData []byte) {
 	err := writeIssued(issuedDir(caFile), pemData)
 	if err != nil {
@@ -83,10 +84,10 @@ func readIssued(caFile string) ([]issuedCertificate, error) {
 	return certs, nil
 }
 
-// findValid returns the certificates that nodes still accept. It drops certificates that are
-// expired, revoked, or signed by a replaced CA.
-func findValid(cmd *cobra.Command, c *client.Client, certs []issuedCertificate) ([]issuedCertificate, error) {
-	config, err := c.Profile().TLS()
+// filterValidCertificates returns the certificates that nodes still accept. It drops certificates
+// that are expired, revoked, or signed by a replaced CA.
+func filterValidCertificates(cmd *cobra.Command, c *client.Client, certs []issuedCertificate) ([]issuedCertificate, error) {
+	tlsConfig, err := c.Profile().TLS()
 	if err != nil || len(certs) == 0 {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func findValid(cmd *cobra.Command, c *client.Client, certs []issuedCertificate) 
 		}
 	}
 	return slices.DeleteFunc(certs, func(issued issuedCertificate) bool {
-		_, err := issued.cert.Verify(x509.VerifyOptions{Roots: config.RootCAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+		_, err := issued.cert.Verify(x509.VerifyOptions{Roots: tlsConfig.RootCAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 		return revokedKeys[issued.Fingerprint] || err != nil
 	}), nil
 }

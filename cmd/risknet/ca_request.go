@@ -79,9 +79,9 @@ A node gets its key with node join.`,
 	return cmd
 }
 
-// requestableRoles lists the roles that a certificate request may ask for: those of programs and
-// people. Nodes get their certificates through an invitation instead, which also proves that they
-// are joining the right network.
+// requestableRoles lists the roles allowed in a certificate request. The node role is excluded,
+// because a node gets its certificate through an invitation, which also proves that it is joining
+// the right network.
 var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == node.RoleNode })
 
 func (o *requestOptions) run() (certificateRequestJSON, error) {
@@ -92,7 +92,7 @@ func (o *requestOptions) run() (certificateRequestJSON, error) {
 	if err := os.MkdirAll(o.out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
-	key, err := o.readKey(&out)
+	key, err := o.loadOrCreateKey(&out)
 	if err != nil {
 		return out, err
 	}
@@ -108,9 +108,9 @@ func (o *requestOptions) run() (certificateRequestJSON, error) {
 	return out, durable.Replacement{Mode: 0o644}.Write(out.Request, text)
 }
 
-// readKey loads the --key file, or generates a new key. It never overwrites a key, which might
-// belong to a certificate in use.
-func (o *requestOptions) readKey(out *certificateRequestJSON) (crypto.Signer, error) {
+// loadOrCreateKey loads the --key file, or generates a new key. It never overwrites a key, which
+// might belong to a certificate in use.
+func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Signer, error) {
 	if o.key != "" {
 		key, err := node.LoadTLSKey(o.key)
 		if err != nil {

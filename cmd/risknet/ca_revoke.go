@@ -86,7 +86,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 		if len(issued) == 0 {
 			return fmt.Errorf("institution: %s has no certificate of %s; check the name, copy the certificates there from the machine that issues them, or name one with --certificate", issuedDir(c.Profile().CA), institution)
 		}
-		valid, err := findValid(cmd, c, issued)
+		valid, err := filterValidCertificates(cmd, c, issued)
 		if err != nil {
 			return err
 		}

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A report with several identifiers creates a case, with one listing per identifier. The output
-// shows each case once, with the kinds of its identifiers. The network does not know the
-// identifiers themselves.
+// A fraud report with several identifiers creates a "case", with one listing (blacklist entry) per
+// identifier. The output shows each case once. It shows only the kinds of the identifiers, because
+// the network does not know their values.
 
 // identifierJSON is the listing for one identifier in a case.
 type identifierJSON struct {
@@ -21,17 +21,17 @@ type identifierJSON struct {
 	Kind    string `json:"kind"`
 }
 
-func identifiersOf(list []*apiv1.CaseListing) (identifiers []identifierJSON) {
-	for _, l := range list {
+func identifiersOf(listings []*apiv1.CaseListing) (identifiers []identifierJSON) {
+	for _, l := range listings {
 		identifiers = append(identifiers, identifierJSON{l.Listing, l.Kind})
 	}
 	return identifiers
 }
 
-// mergeCases removes duplicate cases from the output. Listings holds exact matches, and Around
-// holds listings of enclosing ranges and domains. A case can appear in both, for example if it
-// lists an e-mail address and its domain. The duplicate is then removed from Around, and its kind
-// is added to Matched.
+// mergeCases removes duplicate cases from the output. out.Listings holds exact matches, and
+// out.Around holds matches of enclosing ranges and domains. A case can appear in both, for example
+// if it contains an e-mail address and its domain. The duplicate is then removed from out.Around,
+// and its kind is added to the Matched field of the exact match.
 func (out *getJSON) mergeCases() {
 	for i := range out.Listings {
 		l := &out.Listings[i]
@@ -83,7 +83,7 @@ func kindText(name string) string {
 	return inLocale(name, rules.KindInChinese(kind))
 }
 
-// matchedText lists the identifiers of a case that also appear in the payment. It returns "" if
+// matchedText formats the identifiers of a case that also appear in the payment. It returns "" if
 // there are none.
 func matchedText(matched []apiv1.AnswerMatched) string {
 	if len(matched) == 0 {

@@ -82,7 +82,7 @@ subjects of the row can stop the payment. If they do not, the row is an error.
 			if err := emit(cmd, out, func(w io.Writer) { printCheck(w, out) }); err != nil || !o.exitCode {
 				return err
 			}
-			return statusOf(out.Advice, out.Enforced)
+			return exitStatusForAdvice(out.Advice, out.Enforced)
 		})
 	}
 	return cmd

@@ -61,7 +61,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	checker := &client.Checker{Client: c, Template: o.question, Progress: m.update, Answer: out.writeAnswer}
 	answered, err := checker.Run(cmd.Context(), lines)
 	m.finish()
-	noteRows(cmd, lines)
+	noteSkippedRows(cmd, lines)
 	if n := lines.RowsWithoutAmount(); n > 0 {
 		note(cmd, "%s", inLocale("warning: "+countText(n, "row")+" without an amount, so rules about amounts did not apply; add the amounts and check again",
 			"警告："+formatCount(n)+" 行没有金额，与金额有关的规则未对其判断；请补充后重新查询"))
@@ -119,7 +119,7 @@ func (w *answerWriter) writeAnswer(a client.Answer) error {
 		w.faults++
 		return w.rows.write(faultJSON{a.Line, a.Error})
 	}
-	w.status = stricterStatus(w.status, statusOf(a.Response.Advice, a.Response.Enforced()))
+	w.status = stricterStatus(w.status, exitStatusForAdvice(a.Response.Advice, a.Response.Enforced()))
 	return w.rows.write(answerJSON{a.Line, a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), a.Response.Enforced(), a.Response.OtherInstitution.GetName(),
 		a.Response.DecisionId, a.Response.ResponseCode, a.Response.BrakedRules, apiv1.SettlementOf(a.Response)})
 }

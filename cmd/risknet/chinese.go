@@ -43,7 +43,8 @@ func headerInLocale(english, chineseHeader table.Row) table.Row {
 	return english
 }
 
-// adviceText colours the name of an advice. In a Chinese locale, it appends the translation.
+// adviceText returns an advice, such as "deny", in colour. In a Chinese locale, it appends the
+// translation.
 func adviceText(name string) string {
 	if advice, err := risk.ParseAdvice(name); err == nil && chinese() {
 		return fmt.Sprintf("%s（%s）", paint(name), advice.Chinese())

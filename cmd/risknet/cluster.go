@@ -59,7 +59,7 @@ a profile that names this node.`,
 				if err != nil {
 					return err
 				}
-				noteOpenTasks(cmd, c, status.Warnings)
+				noteWarningsAndCleanup(cmd, c, status.Warnings)
 				return emitStatus(cmd, c, status.Rows)
 			})
 		}}

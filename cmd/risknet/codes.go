@@ -64,28 +64,28 @@ func newCodesJSON(codes []risk.CodeName) (list []codeJSON) {
 }
 
 func printCodes(w io.Writer, out codesJSON) {
-	var persons []codeJSON
+	var personTypes []codeJSON
 	for _, c := range out.PersonRiskTypes {
-		persons = append(persons, c.codeJSON)
+		personTypes = append(personTypes, c.codeJSON)
 	}
 	for _, section := range []struct {
 		title string
 		codes []codeJSON
-	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types of persons (--code)", persons}, {"Handling results (--handling)", out.HandlingResults}} {
-		var lines []table.Row
+	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types of persons (--code)", personTypes}, {"Handling results (--handling)", out.HandlingResults}} {
+		var rows []table.Row
 		for _, c := range section.codes {
-			lines = append(lines, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})
+			rows = append(rows, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})
 		}
 		fmt.Fprintln(w, section.title)
-		printTable(w, table.Row{"code", "name", "中文"}, lines)
+		printTable(w, table.Row{"code", "name", "中文"}, rows)
 		fmt.Fprintln(w)
 	}
-	var lines []table.Row
+	var rows []table.Row
 	for _, c := range out.SourceChannels {
-		lines = append(lines, table.Row{c.Code, c.EN, c.ZH})
+		rows = append(rows, table.Row{c.Code, c.EN, c.ZH})
 	}
 	fmt.Fprintln(w, "Source channels (--channel)")
-	printTable(w, table.Row{"code", "name", "中文"}, lines)
+	printTable(w, table.Row{"code", "name", "中文"}, rows)
 }
 
 // explainCodes prints a legend for the risk codes in a table.

@@ -34,9 +34,9 @@ func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	return table, nil
 }
 
-// codeTableQuestion returns a function that asks whether numbers are merchant or person risk types.
-// It returns nil if there is no terminal.
-func codeTableQuestion(cmd *cobra.Command) func(*client.AmbiguousTypeError) (risk.CodeTable, error) {
+// newCodeTablePrompt returns a function that asks whether numbers are merchant or person risk
+// types. It returns nil if there is no terminal.
+func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (risk.CodeTable, error) {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stderr) {
 		return nil
 	}
@@ -86,10 +86,10 @@ func (f *riskTypeFlag) Set(text string) error {
 func (f *riskTypeFlag) String() string { return f.text }
 func (f *riskTypeFlag) Type() string   { return "uint32" }
 
-// riskTypeReader parses the risk types in requests to other institutions. By default, a number is a
-// merchant risk type. If the same number in the person table denotes a victim, that default could
-// make a victim look like a suspect. In that case the reader asks the user, once, which table to
-// use.
+// riskTypeReader parses the risk types in requests to other institutions. A number is a merchant
+// risk type by default. But in the person table, some numbers denote victims, and reading one of
+// them as a merchant type would make a victim look like a suspect. For these numbers, the reader
+// asks the user once which table to use.
 type riskTypeReader struct {
 	cmd           *cobra.Command
 	table         risk.CodeTable
@@ -111,7 +111,7 @@ func (t *riskTypeReader) read(text string) (uint32, error) {
 	if ambiguousErr == nil || !risk.IsVictimType(risk.PersonCodeOffset+ambiguousErr.Code) {
 		return uint32(report.Item.Code), nil
 	}
-	if prompt := codeTableQuestion(t.cmd); prompt != nil {
+	if prompt := newCodeTablePrompt(t.cmd); prompt != nil {
 		table, err := prompt(ambiguousErr)
 		if err != nil {
 			return 0, err
@@ -150,7 +150,7 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	if ambiguousErr == nil {
 		return nil
 	}
-	prompt := codeTableQuestion(cmd)
+	prompt := newCodeTablePrompt(cmd)
 	if prompt == nil {
 		noteMerchantType(cmd, ambiguousErr.Code, "use --code-table person")
 		return nil

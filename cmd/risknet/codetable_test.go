@@ -11,7 +11,7 @@ import (
 // A number can denote both a merchant and a person risk type. If a script reports persons with such
 // a number, the command must keep using the merchant type, as earlier releases did, and print a
 // warning.
-func TestFraudReportWarnsOfUnclearRiskType(t *testing.T) {
+func TestFraudReportWarnsOfAmbiguousRiskType(t *testing.T) {
 	for _, test := range []struct {
 		args string
 		code uint16

@@ -13,11 +13,12 @@ import (
 
 func init() { cobra.EnableCommandSorting = false } // keep the order of commandMap in the help
 
-// Commands consist of a noun and a verb, as in `risknet hold list`. rolesAnnotation is the key of
-// the annotation that lists the roles that use a verb.
+// Commands consist of a noun and a verb, as in `risknet hold list`. A verb's annotation under the
+// key rolesAnnotation holds the roles that use the verb, separated by spaces.
 const rolesAnnotation = "roles"
 
-// addCommands adds the commands of commandMap. The help lists the commands for the profile's role first.
+// addCommands adds the commands of commandMap to root. In the help, the commands for the user's
+// role come first.
 func addCommands(root *cobra.Command) {
 	for _, group := range commandMap() {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})

@@ -56,7 +56,7 @@ func hasLinesInOrder(text string, prefixes ...string) bool {
 }
 
 // This test starts no node, because the help works without one.
-func TestHelpBeginsWithCommandsOfTheProfilesRole(t *testing.T) {
+func TestHelpIsOrderedByRole(t *testing.T) {
 	plan, err := testnet.NewPlan(testnet.Options{Dir: t.TempDir(), Nodes: 2, Now: time.Now()})
 	if err != nil {
 		t.Fatal(err)
@@ -82,16 +82,16 @@ func TestHelpBeginsWithCommandsOfTheProfilesRole(t *testing.T) {
 			t.Errorf("profile %s: the help should have %q in this order:\n%s", test.profile, test.groups, got)
 		}
 		if lines := slices.Sorted(strings.Lines(got)); !slices.Equal(lines, slices.Sorted(strings.Lines(defaultHelp))) {
-			t.Errorf("profile %s: the help has other lines than the help without a profile:\n%s", test.profile, got)
+			t.Errorf("profile %s: the help differs from the default help in more than order:\n%s", test.profile, got)
 		}
 	}
 	if got := runHelp(t, plan.Profiles["member-1"], "complaint"); !hasLinesInOrder(got, "Available Commands:", "  open", "  list", "For other roles:", "  take", "  decide") {
-		t.Errorf("a member's help of complaint:\n%s", got)
+		t.Errorf("complaint help for a member: want take and decide under other roles, got:\n%s", got)
 	}
 	if got := runHelp(t, plan.Profiles["hub"], "complaint"); strings.Contains(got, "For other roles:") {
-		t.Errorf("the hub's help of complaint:\n%s", got)
+		t.Errorf("complaint help for the hub: want no section for other roles, got:\n%s", got)
 	}
 	if got := runHelp(t, plan.Profiles["auditor"], "hold"); strings.Contains(got, "Available Commands:") || !hasLinesInOrder(got, "For other roles:", "  ask") {
-		t.Errorf("the auditor's help of hold:\n%s", got)
+		t.Errorf("hold help for the auditor: want only the section for other roles, got:\n%s", got)
 	}
 }

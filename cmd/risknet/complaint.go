@@ -60,13 +60,13 @@ func (j *complaintJSON) stateText() string {
 
 // addSteps adds each step with its decrypted text.
 func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
-	for i, opened := range p.DecryptSteps(c) {
+	for i, decrypted := range p.DecryptSteps(c) {
 		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.FormatMillis(c.Steps[i].AtMs)}
 		switch {
-		case opened.Err != nil:
-			step.Sealed = opened.Err.Error()
-		case opened.Words != nil:
-			step.Text, step.Papers = opened.Words.Text, opened.Words.Papers
+		case decrypted.Err != nil:
+			step.Sealed = decrypted.Err.Error()
+		case decrypted.Words != nil:
+			step.Text, step.Papers = decrypted.Words.Text, decrypted.Words.Papers
 		}
 		j.Steps = append(j.Steps, step)
 	}
@@ -115,22 +115,22 @@ see all.`,
 	return cmd
 }
 
-func printComplaints(w io.Writer, list []complaintJSON, total uint32) {
-	if len(list) == 0 {
+func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
+	if len(complaints) == 0 {
 		fmt.Fprintln(w, "no complaint matches")
 		return
 	}
-	var lines []table.Row
-	for _, c := range list {
+	var rows []table.Row
+	for _, c := range complaints {
 		due := c.Due
 		if c.IsLate {
 			due += " (late)"
 		}
-		lines = append(lines, table.Row{c.ID, c.Listing, c.Ground, c.State, c.WaitsFor, due, cmp.Or(c.Name, c.Reporter)})
+		rows = append(rows, table.Row{c.ID, c.Listing, c.Ground, c.State, c.WaitsFor, due, cmp.Or(c.Name, c.Reporter)})
 	}
-	printTable(w, table.Row{"complaint", "listing", "ground", "state", "waits for", "due", "reporter"}, lines)
-	if int(total) > len(list) {
-		fmt.Fprintf(w, "%d of %d; see --limit\n", len(list), total)
+	printTable(w, table.Row{"complaint", "listing", "ground", "state", "waits for", "due", "reporter"}, rows)
+	if int(total) > len(complaints) {
+		fmt.Fprintf(w, "%d of %d; see --limit\n", len(complaints), total)
 	}
 }
 
@@ -173,8 +173,8 @@ receipt, and nothing else.`,
 	return cmd
 }
 
-// receiptJSON is the part of a complaint that may be shown to whoever holds the complaint's
-// receipt.
+// receiptJSON is the part of a complaint that may be shown to anyone who presents its receipt
+// number.
 type receiptJSON struct {
 	Ground   string `json:"ground"`
 	State    string `json:"state"`

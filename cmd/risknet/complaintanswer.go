@@ -23,20 +23,21 @@ type answeredComplaint struct {
 	Holds *concededHoldsJSON `json:"holds,omitempty"`
 }
 
-// answerCommand answers several complaints in the same way.
-type answerCommand struct {
+// complaintAnswerOptions holds the flags of `complaint answer` and `complaint decide`. The same
+// answer is sent for every complaint.
+type complaintAnswerOptions struct {
 	note    string
 	papers  []string
 	receipt string // receipt of a complaint filed through the hub
 	answer  risk.ComplaintAnswer
 }
 
-func (o *answerCommand) addFlags(cmd *cobra.Command) {
+func (o *complaintAnswerOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.note, "note", "", "why; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
 	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
 }
 
-func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
+func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 	ids, err := parseComplaintIDs(args)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		statement := client.ComplaintContent{Text: o.note, Papers: papers}
-		noteAuditors(cmd, sealer, statement)
+		warnAuditorsCanRead(cmd, sealer, statement)
 		if o.receipt != "" {
 			return o.sendToHub(cmd, c, signer, sealer, statement)
 		}
@@ -66,7 +67,7 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 			}
 			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
 			for _, reporter := range reportersWithoutKey {
-				noteMissingKey(cmd, sealer)(reporter)
+				missingKeyWarner(cmd, sealer)(reporter)
 			}
 			if err != nil {
 				return err
@@ -97,7 +98,7 @@ func explainAnswerRefusal(name string) string {
 }
 
 func newComplaintAnswerCommand() *cobra.Command {
-	o := &answerCommand{}
+	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or continue complaints that you filed",
 		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing only
 asks for a verification from then on, and ends 14 days later. An import is no answer.
@@ -151,7 +152,7 @@ forwards your answer, and nobody else learns that it is yours.`,
 }
 
 func newComplaintDecideCommand() *cobra.Command {
-	o := &answerCommand{}
+	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "decide ID...", Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
 		Long: `Decide complaints if the reporter has confirmed the listing, or may not answer. For a complaint
 about one of the hub's own listings, an auditor decides with you: write a draft with --draft FILE,

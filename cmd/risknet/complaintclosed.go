@@ -61,7 +61,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 
 func showClosedPeriods(cmd *cobra.Command) error {
 	return withNode(cmd, func(c *client.Client) error {
-		periods, err := closedPeriods(cmd, c)
+		periods, err := fetchClosedPeriods(cmd, c)
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func showClosedPeriods(cmd *cobra.Command) error {
 	})
 }
 
-func closedPeriods(cmd *cobra.Command, c *client.Client) ([]string, error) {
+func fetchClosedPeriods(cmd *cobra.Command, c *client.Client) ([]string, error) {
 	periods := []string{}
 	_, err := c.Complaints(cmd.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
 		for _, p := range page.Closed {

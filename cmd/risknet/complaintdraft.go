@@ -11,9 +11,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// cosigningAuditorKeys returns the auditor keys that must cosign `complaint decide`. It returns nil
-// for other commands, and whenever hub keys cosign instead. Hub keys cosign if --cosigner specifies
-// them, if the draft is stored on the hub's node, or if there is no active auditor.
+// cosigningAuditorKeys returns the auditor keys that must cosign a draft of `complaint decide`. It
+// returns nil for other commands. It also returns nil if a second key of the hub (the network's
+// administrator) cosigns instead. That happens if --cosigner selects a hub key, if the draft is
+// stored on the hub's node and --cosigner is not given, or if there is no active auditor.
 func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, error) {
 	if cmd.Name() != "decide" {
 		return nil, nil

@@ -19,8 +19,8 @@ type erasedTextsJSON struct {
 	Size       uint64   `json:"size"`
 }
 
-// eraseCommand holds the flags of `risknet complaint erase`.
-type eraseCommand struct {
+// complaintEraseOptions holds the flags of `risknet complaint erase`.
+type complaintEraseOptions struct {
 	ids                  *listingIDFlags
 	listings, complaints []string
 	yes                  bool
@@ -32,7 +32,7 @@ func newComplaintEraseCommand() *cobra.Command {
 the hash stays by which an import knows that it repeats a mistake. The ledger can still be verified.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
-	o := &eraseCommand{ids: addListingFlags(cmd)}
+	o := &complaintEraseOptions{ids: addListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of a listing that has ended; several are allowed")
 	cmd.Flags().StringSliceVar(&o.complaints, "complaint", nil, "`id` of a complaint; several are allowed")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
@@ -43,7 +43,7 @@ the hash stays by which an import knows that it repeats a mistake. The ledger ca
 	return cmd
 }
 
-func (o *eraseCommand) run(cmd *cobra.Command) error {
+func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	records, err := o.collectIDs(cmd)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (o *eraseCommand) run(cmd *cobra.Command) error {
 
 // collectIDs gathers complaint and listing ids from the flags, the arguments and the file. If a
 // record in the file contains both kinds of id, only the complaint is erased.
-func (o *eraseCommand) collectIDs(cmd *cobra.Command) (records risk.Erase, err error) {
+func (o *complaintEraseOptions) collectIDs(cmd *cobra.Command) (records risk.Erase, err error) {
 	var inputIDs []inputID
 	if len(o.complaints) == 0 || len(o.listings) > 0 || o.ids.file != "" {
 		if inputIDs, err = readIDs(cmd, o.listings, o.ids.file, "id", "complaint", "complaints", "listing", "listings"); err != nil {
@@ -94,18 +94,18 @@ func (o *eraseCommand) collectIDs(cmd *cobra.Command) (records risk.Erase, err e
 		records.Complaints = append(records.Complaints, id)
 	}
 	seen := map[string]bool{}
-	for _, given := range inputIDs {
-		if seen[given.text] {
+	for _, rawID := range inputIDs {
+		if seen[rawID.text] {
 			continue
 		}
-		seen[given.text] = true
-		if id, err := risk.ParseID(given.text); err == nil {
+		seen[rawID.text] = true
+		if id, err := risk.ParseID(rawID.text); err == nil {
 			records.Complaints = append(records.Complaints, id)
 			continue
 		}
-		id, err := risk.ParseItemID(given.text)
+		id, err := risk.ParseItemID(rawID.text)
 		if err != nil {
-			return records, given.lineError(err)
+			return records, rawID.lineError(err)
 		}
 		records.Listings = append(records.Listings, id)
 	}

@@ -20,7 +20,7 @@ import (
 type openedComplaintsJSON struct {
 	Complaints []openedComplaint `json:"complaints"`
 	Request    string            `json:"request,omitempty"` // name of the file with the request for the hub
-	Passed     string            `json:"passed,omitempty"`  // hub node that stores the complaints
+	Passed     string            `json:"passed,omitempty"`  // hub node that received the complaints
 	Size       uint64            `json:"size,omitempty"`
 }
 
@@ -36,7 +36,7 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *listingIDFlags
-	readersWithoutKey               []string // reporting ids of institutions with no decryption key
+	readersWithoutKey               []string // institutions already warned about as lacking a key
 	printedAuditorNote              bool
 }
 
@@ -177,12 +177,12 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 	}
 	if !o.printedAuditorNote {
 		o.printedAuditorNote = true
-		noteAuditors(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
+		warnAuditorsCanRead(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
 	}
 	return sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
 		if !slices.Contains(o.readersWithoutKey, reporter) {
 			o.readersWithoutKey = append(o.readersWithoutKey, reporter)
-			noteMissingKey(cmd, sealer)(reporter)
+			missingKeyWarner(cmd, sealer)(reporter)
 		}
 	})
 }
@@ -219,16 +219,16 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 	return papers, nil
 }
 
-// noteAuditors warns the user that auditors can read the text.
-func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
+// warnAuditorsCanRead warns the user that auditors can read the text.
+func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
 	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
 		note(cmd, inLocale("the auditor can read the text, too (%s)", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
 	}
 }
 
-// noteMissingKey returns a function that warns that an institution cannot read complaint texts,
-// because it has no encryption (sealing) key.
-func noteMissingKey(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
+// missingKeyWarner returns a function that prints a warning about an institution with no encryption
+// (sealing) key. Such an institution cannot read complaint texts.
+func missingKeyWarner(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
 	return func(reporter string) {
 		switch reporter {
 		case sealer.Hub:

@@ -30,10 +30,10 @@ type passedAnswerJSON struct {
 	Passed    string `json:"passed"` // hub node that stores the answer
 }
 
-// sendToHub asks the hub to forward an answer to a complaint that the hub filed for this
-// institution. The answer must go through the hub, because the network accepts it only from the
-// institution that filed the complaint.
-func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
+// sendToHub sends an answer through the hub, the network's administrator. This is needed if the hub
+// filed the complaint on this institution's behalf, because the network accepts the answer only
+// from the filer.
+func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}
@@ -50,15 +50,15 @@ func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *
 	})
 }
 
-// takenComplaintsJSON holds the results of the complaints and answers that the hub took from other
-// institutions and filed on their behalf.
-type takenComplaintsJSON struct {
+// forwardedComplaintsJSON holds the results of the complaints and answers that the hub filed on
+// behalf of other institutions.
+type forwardedComplaintsJSON struct {
 	openedComplaintsJSON
 	Answers []answeredComplaint `json:"answers,omitempty"`
 }
 
 // sendRequest submits the complaints and answers in an institution's request, signed by the hub.
-func (t *takenComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
+func (t *forwardedComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
 	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.Size)
 	for _, answer := range result.Acts {
@@ -67,7 +67,7 @@ func (t *takenComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Aut
 	return err
 }
 
-func (t *takenComplaintsJSON) print(w io.Writer) {
+func (t *forwardedComplaintsJSON) print(w io.Writer) {
 	t.openedComplaintsJSON.print(w)
 	answeredComplaintsJSON{Complaints: t.Answers}.print(w)
 }

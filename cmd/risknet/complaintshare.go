@@ -41,17 +41,17 @@ when they were written, or an institution that has lost its key.`,
 			if err != nil {
 				return err
 			}
-			answers, err := sharer.prepareShares(cmd, args)
+			shares, err := sharer.prepareShares(cmd, args)
 			if err != nil {
 				return err
 			}
 			if sharer.undecryptableCount > 0 {
 				note(cmd, "%s texts that no key of your profile decrypts: keep older keys in sealing_keys until this is done, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
 			}
-			if len(answers) == 0 && sharer.undecryptableCount > 0 {
+			if len(shares) == 0 && sharer.undecryptableCount > 0 {
 				return errors.New("nothing was shared")
 			}
-			return sendAnswers(cmd, c, signer, answers)
+			return sendAnswers(cmd, c, signer, shares)
 		})
 	}
 	return cmd
@@ -87,7 +87,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 
 // prepareShares re-encrypts the texts of the complaints in args. If args is empty, it selects every
 // open complaint that the institution's newest key cannot decrypt yet.
-func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers []client.PreparedAct, err error) {
+func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []client.PreparedAct, err error) {
 	selectAll := len(args) == 0
 	if selectAll {
 		if args, err = s.findOpenComplaints(cmd); err != nil {
@@ -115,13 +115,13 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers [
 				continue
 			}
 		}
-		answer, err := s.PrepareShare(s.client.Profile(), complaint, s.readers...)
+		share, err := s.PrepareShare(s.client.Profile(), complaint, s.readers...)
 		if err != nil {
 			return nil, fmt.Errorf("complaint %s: %w", id, err)
 		}
-		answers = append(answers, answer)
+		shares = append(shares, share)
 	}
-	return answers, nil
+	return shares, nil
 }
 
 // findOpenComplaints returns the ids of the open complaints whose texts the institution may share.

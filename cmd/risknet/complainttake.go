@@ -52,13 +52,13 @@ func readComplaintRequest(path string) ([]byte, error) {
 // openPassedComplaints submits the complaints and answers that other institutions have passed to
 // the hub's node.
 func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
-	out := &takenComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
+	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
 	waitingCount, err := client.HandlePassedRequests(cmd.Context(), c, func(request *client.PassedRequest) error {
-		oldCount := len(out.Complaints)
+		countBefore := len(out.Complaints)
 		if err := out.sendRequest(cmd, signer, request.Text); err != nil {
 			return err
 		}
-		note(cmd, "passed on by %s: %s", oneLine(request.Institution), countText(len(out.Complaints)-oldCount, "complaint"))
+		note(cmd, "passed on by %s: %s", oneLine(request.Institution), countText(len(out.Complaints)-countBefore, "complaint"))
 		return nil
 	})
 	if err == nil && waitingCount == 0 {
@@ -74,7 +74,7 @@ func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.A
 }
 
 func openRequestedComplaints(cmd *cobra.Command, signer *client.Author, text []byte) error {
-	out := &takenComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
+	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
 	if err := out.sendRequest(cmd, signer, text); err != nil {
 		return err
 	}

@@ -12,16 +12,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// customerFile holds the flags for reading a file of the institution's customers.
-type customerFile struct {
+// customerFileFlags holds the flags for reading a file of the institution's customers.
+type customerFileFlags struct {
 	kind  *string
 	table *tableFlags
 	exact *bool
 }
 
-func customerFlags(cmd *cobra.Command, kindUsage string) *customerFile {
+func addCustomerFileFlags(cmd *cobra.Command, kindUsage string) *customerFileFlags {
 	flags := cmd.Flags()
-	f := &customerFile{
+	f := &customerFileFlags{
 		kind:  kindFlag(cmd, kindUsage+" (default merchant)"),
 		table: addTableFlags(cmd, listFormats),
 		exact: flags.Bool("exact", false, "accept numbers with only zeros after their 15th digit, which a spreadsheet may have rounded"),
@@ -30,7 +30,7 @@ func customerFlags(cmd *cobra.Command, kindUsage string) *customerFile {
 	return f
 }
 
-func (f *customerFile) kindOrDefault() (risk.Kind, error) {
+func (f *customerFileFlags) kindOrDefault() (risk.Kind, error) {
 	return parseKind(cmp.Or(*f.kind, risk.KindMerchant.String()))
 }
 
@@ -47,7 +47,7 @@ type customerList struct {
 
 // read reads the customers from a file. It skips unreadable lines, and fails if no line is
 // readable.
-func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, keepIdentifiers bool) (*customerList, error) {
+func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path string, keepIdentifiers bool) (*customerList, error) {
 	kind, err := f.kindOrDefault()
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, k
 	} else {
 		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
 	}
-	noteRows(cmd, rows)
+	noteSkippedRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.names) == 0 {
 		err = fmt.Errorf("file: no line of %s can be read: %s", path, customers.errorSummary())
 	}
@@ -99,17 +99,17 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 	}
 }
 
-// watchCreditCodes registers the credit codes (Chinese company registration numbers) of the watched
-// merchants with the node. It returns the open questions, each of which asks whether one of these
-// merchants belongs to a reported case.
+// watchCreditCodes registers the merchants' credit codes (Chinese company registration numbers)
+// with the node. It returns the possible matches between these merchants and reported cases. The
+// institution still has to confirm or reject each match.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
-	if list := customers.creditCodes; list != nil && list.Unread > 0 {
-		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(list.Unread, "credit code"), list.FirstUnread)
+	if codes := customers.creditCodes; codes != nil && codes.Unread > 0 {
+		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(codes.Unread, "credit code"), codes.FirstUnread)
 	}
 	questions, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
 	if client.LacksLinks(err) {
 		note(cmd, "warning: %v; upgrade your nodes", err)
 		return nil, nil
 	}
-	return linkRows(questions, numbers), err
+	return newLinksJSON(questions, numbers), err
 }

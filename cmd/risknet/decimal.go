@@ -19,15 +19,15 @@ func (d decimalFlag) Set(text string) error {
 	return d.Value.Set(digits)
 }
 
-// readDecimals wraps every integer flag of cmd and its subcommands in a decimalFlag.
-func readDecimals(cmd *cobra.Command) {
-	setDecimal := func(f *pflag.Flag) {
-		if kind := f.Value.Type(); strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint") {
+// wrapIntegerFlags wraps every integer flag of cmd and its subcommands in a decimalFlag.
+func wrapIntegerFlags(cmd *cobra.Command) {
+	wrap := func(f *pflag.Flag) {
+		if typeName := f.Value.Type(); strings.HasPrefix(typeName, "int") || strings.HasPrefix(typeName, "uint") {
 			f.Value = decimalFlag{f.Value}
 		}
 	}
-	cmd.LocalFlags().VisitAll(setDecimal)
+	cmd.LocalFlags().VisitAll(wrap)
 	for _, child := range cmd.Commands() {
-		readDecimals(child)
+		wrapIntegerFlags(child)
 	}
 }

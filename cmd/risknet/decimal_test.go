@@ -11,10 +11,10 @@ import (
 // Code lists contain numbers such as 08, and ISO 8583 amounts are padded with zeros.
 func TestNumberFlagsIgnoreLeadingZeros(t *testing.T) {
 	flagCount := 0
-	var visit func(*cobra.Command)
-	visit = func(cmd *cobra.Command) {
+	var testFlags func(*cobra.Command)
+	testFlags = func(cmd *cobra.Command) {
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if kind := f.Value.Type(); !strings.HasPrefix(kind, "int") && !strings.HasPrefix(kind, "uint") {
+			if typeName := f.Value.Type(); !strings.HasPrefix(typeName, "int") && !strings.HasPrefix(typeName, "uint") {
 				return
 			}
 			flagCount++
@@ -25,11 +25,11 @@ func TestNumberFlagsIgnoreLeadingZeros(t *testing.T) {
 			}
 		})
 		for _, child := range cmd.Commands() {
-			visit(child)
+			testFlags(child)
 		}
 	}
-	visit(newRootCommand())
+	testFlags(newRootCommand())
 	if flagCount == 0 {
-		t.Error("no flag for a number was found")
+		t.Error("found no integer flags")
 	}
 }

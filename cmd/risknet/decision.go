@@ -54,8 +54,8 @@ type subjectRoleJSON struct {
 	Role string `json:"role"`
 }
 
-// factsJSON holds the facts that rules read about a subject. The keys are the names used in rules,
-// such as count_1h.
+// factsJSON holds the inputs (facts) that the rules read about one subject of a payment. The keys
+// are the names used in rules, such as count_1h.
 type factsJSON struct {
 	About string         `json:"about"`
 	Facts map[string]any `json:"facts"`
@@ -114,13 +114,13 @@ func localTime(millis int64) string {
 }
 
 // printDecision prints the query, the answer and its reasons.
-func printDecision(w io.Writer, d *apiv1.Decision, expressions map[string]string) {
+func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("without a transaction id", "无交易号")))
 	fmt.Fprintf(w, inLocale("decision %s of %s, asked by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", inLocale("asked", "查询内容"), strings.Join(queryText(d), ", "))
 	printCheck(w, out.Answer)
-	printRules(w, out.Answer, expressions)
+	printRules(w, out.Answer, conditions)
 	if len(out.Facts) > 0 {
 		fmt.Fprintln(w, inLocale("facts that the rules have read, besides the payment:", "规则读取的事实（交易信息除外）："))
 	}
@@ -158,10 +158,10 @@ func queryText(d *apiv1.Decision) (parts []string) {
 	return parts
 }
 
-// printRules prints the expression of each rule that contributed to the answer.
-func printRules(w io.Writer, answer apiv1.Answer, expressions map[string]string) {
+// printRules prints the condition of each rule that contributed to the answer.
+func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := expressions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a braked rule did not run as this rule set defines it
+		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a throttled rule did not run as written
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
@@ -184,17 +184,17 @@ func factsText(facts map[string]any) string {
 // loadRuleConditions returns the conditions of a rule set, keyed by rule id. The map is empty if
 // the set cannot be read.
 func loadRuleConditions(cmd *cobra.Command, c *client.Client, version uint32) map[string]string {
-	expressions := map[string]string{}
+	conditions := map[string]string{}
 	source, err := c.RuleSource(cmd.Context(), version)
 	if err != nil {
-		return expressions
+		return conditions
 	}
 	if set, err := rules.Parse(source); err == nil {
 		for _, r := range set.Rules {
-			expressions[r.ID] = r.When
+			conditions[r.ID] = r.When
 		}
 	}
-	return expressions
+	return conditions
 }
 
 const decisionIDDigits = 32
@@ -230,7 +230,7 @@ Identifiers are not kept, so none are shown.`,
 			out := newDecisionJSON(d)
 			out.Refusals = countSimilarRefusals(cmd, c, d)
 			return emit(cmd, out, func(w io.Writer) {
-				nameReporters(cmd, c, d.Answer.GetReasons())
+				addReporterNames(cmd, c, d.Answer.GetReasons())
 				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
 				out.Refusals.print(w)
 				if len(olderDecisions) > 0 {
@@ -293,7 +293,7 @@ func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
 
 // printDecisions prints one line for each decision.
 func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, d := range decisions {
 		var reasons []string
 		for _, r := range d.Answer.GetReasons() {
@@ -304,8 +304,8 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		lines = append(lines, table.Row{localTime(d.AtMs), paint(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{localTime(d.AtMs), paint(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
 	}
 	printTable(w, headerInLocale(table.Row{"time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"},
-		table.Row{"时间", "建议", "交易号", "金额", "阶段", "理由", "交易结果", "编号"}), lines)
+		table.Row{"时间", "建议", "交易号", "金额", "阶段", "理由", "交易结果", "编号"}), rows)
 }

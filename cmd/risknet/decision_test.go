@@ -13,10 +13,10 @@ const decisionsPage = "../../docs/decisions.md"
 // [TestTutorials].
 func TestPageOfDecisions(t *testing.T) {
 	t.Parallel()
-	compareOutputs(t, decisionsPage, readBlocks(t, decisionsPage))
+	runAndComparePage(t, decisionsPage, readBlocks(t, decisionsPage))
 }
 
-func TestTimesOfFlagsAreParsed(t *testing.T) {
+func TestParseTimeFlags(t *testing.T) {
 	now := time.Date(2026, 12, 22, 9, 30, 0, 0, time.Local)
 	for text, want := range map[string]time.Time{
 		"09:30":            now,

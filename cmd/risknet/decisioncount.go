@@ -65,13 +65,13 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 		return emit(cmd, out.Hours, nil)
 	}
 	return emit(cmd, out, func(w io.Writer) {
-		var lines []table.Row
+		var rows []table.Row
 		for i, h := range out.Hours {
-			lines = append(lines, table.Row{localTime(counts.Hours[i].AtMs), formatCount(h.Payments), formatCount(h.Allow), formatCount(h.Observe), formatCount(h.StepUp), formatCount(h.Limit), formatCount(h.DelaySettlement), formatCount(h.HoldFunds), formatCount(h.Deny)})
+			rows = append(rows, table.Row{localTime(counts.Hours[i].AtMs), formatCount(h.Payments), formatCount(h.Allow), formatCount(h.Observe), formatCount(h.StepUp), formatCount(h.Limit), formatCount(h.DelaySettlement), formatCount(h.HoldFunds), formatCount(h.Deny)})
 		}
-		if len(lines) > 0 {
+		if len(rows) > 0 {
 			printColumns(w, 1, headerInLocale(table.Row{"hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"},
-				table.Row{"时间", "交易", "放行", "观察", "核身", "限额", "延迟结算", "冻结", "拒绝"}), lines)
+				table.Row{"时间", "交易", "放行", "观察", "核身", "限额", "延迟结算", "冻结", "拒绝"}), rows)
 		}
 		fmt.Fprintln(w, inLocale(countText(int(total), "payment"), formatCount(total)+" 笔交易"))
 	})

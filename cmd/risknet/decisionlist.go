@@ -122,7 +122,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))
 	}
 	if format, _ := formatOf(cmd); format == "ndjson" {
-		noteNext(cmd, next)
+		noteNextCursor(cmd, next)
 		return emit(cmd, out.Decisions, nil)
 	}
 	return emit(cmd, out, func(w io.Writer) {

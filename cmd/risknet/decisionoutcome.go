@@ -180,7 +180,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	if err != nil {
 		return fmt.Errorf("%w (%s of %s read are noted; run it again to go on)", err, formatCount(out.Noted), formatCount(out.Read))
 	}
-	noteRows(cmd, rows)
+	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())
 	noteUndated(cmd, undatedCount, "time")
 	slices.SortFunc(out.Faults, func(a, b faultJSON) int { return a.Line - b.Line })
@@ -196,7 +196,7 @@ func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fil
 		return nil, nil, nil, err
 	}
 	var rows *client.RowReader
-	knownOutcomes, err := o.findContradictions(file)
+	knownOutcomes, err := o.indexOutcomes(file)
 	if err == nil {
 		rows, err = o.table.open(cmd, file, o.openRows)
 	}

@@ -103,7 +103,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		for _, f := range reportFlags {
 			finder.UserFields[strings.ReplaceAll(f.name, "-", "_")] = cmd.Flags().Changed(f.name)
 		}
-		out, err := chooseFrauds(cmd, o, finder, time.UnixMilli(from))
+		out, err := findFraudSubjects(cmd, o, finder, time.UnixMilli(from))
 		if err != nil {
 			return err
 		}
@@ -128,9 +128,9 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	})
 }
 
-// chooseFrauds returns the subjects of the confirmed frauds in the file. For each subject that will
-// not be reported, the result says why.
-func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
+// findFraudSubjects returns the subjects of the confirmed frauds in the file. For each subject that
+// will not be reported, the result says why.
+func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
 	file, size, _, err := openInput(cmd, o.file)
 	if err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.Frau
 	defer file.Close()
 	progress := newMeter(cmd, "payments", size)
 	defer progress.finish()
-	lines, err := o.table.open(cmd, progress.countBytes(file), (&checkOptions{}).openRows)
+	rows, err := o.table.open(cmd, progress.countBytes(file), (&checkOptions{}).openRows)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.Frau
 	if len(unreachableNodes) > 0 {
 		note(cmd, inLocale("%s cannot be reached; frauds that only it knows are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
 	}
-	err = finder.Choose(cmd.Context(), lines, func(f client.Fraud) {
+	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		out.Subjects = append(out.Subjects, fraudJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {
@@ -161,16 +161,16 @@ func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.Frau
 }
 
 func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, subject := range out.Subjects {
 		plan := cmp.Or(subject.WhyNotReported, inLocale("to be reported", "待报送"))
 		if subject.Cause != "" {
 			plan += inLocale(": "+subject.Cause, "："+subject.causeInChinese)
 		}
-		lines = append(lines, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
+		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
 	}
-	if len(lines) > 0 {
-		printTable(w, headerInLocale(table.Row{"line", "transaction", "confirmed", "subject", ""}, table.Row{"行", "交易号", "确认时间", "主体", ""}), lines)
+	if len(rows) > 0 {
+		printTable(w, headerInLocale(table.Row{"line", "transaction", "confirmed", "subject", ""}, table.Row{"行", "交易号", "确认时间", "主体", ""}), rows)
 	}
 	fmt.Fprintln(w, inLocale(countText(out.Frauds, "confirmed fraud")+", "+countText(chosenCount, "subject")+" to be reported", "已确认欺诈 "+formatCount(out.Frauds)+" 笔，待报送主体 "+formatCount(chosenCount)+" 个"))
 	if n := len(out.NotInFile); n > 0 {
@@ -178,13 +178,13 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	}
 }
 
-// fraudSource is the list name under which these subjects are reported. A separate name keeps `list
-// import --sync` of another list from ending their listings.
+// fraudSource is the name of the list to which these subjects are added. It is a separate list, so
+// that `list import --sync` of another list does not remove them.
 const fraudSource = "confirmed-frauds"
 
 func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
 	started := time.Now()
-	lines, err := template.OpenRows(finder.Rows(), started, client.RowOptions{Format: client.FormatNDJSON})
+	rows, err := template.OpenRows(finder.Rows(), started, client.RowOptions{Format: client.FormatNDJSON})
 	if err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.Fraud
 	}
 	defer c.Close()
 	importer.Template.Item.SourceDate = template.Item.SourceDate
-	result, err := importer.Run(cmd.Context(), lines)
+	result, err := importer.Run(cmd.Context(), rows)
 	importSummary := importOf(result, &rejectsFile{}, time.Since(started))
 	out.Import = &importSummary
 	return errors.Join(emit(cmd, out, func(w io.Writer) { printImport(w, result, &rejectsFile{}, false) }), err, errors.Join(rejectErrs...))

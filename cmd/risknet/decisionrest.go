@@ -14,11 +14,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// restJSON holds the listings that this institution reports as clean.
+// restJSON is the output of `decision rest`: the blacklist entries (listings) that this institution
+// reports as clean.
 //
-// A terminal or shop is listed if stolen cards were used there. Once enough institutions report
-// that later payments there were legitimate, the case "rests": its listings stop no payments until
-// the next fraud is reported.
+// A terminal or shop is blacklisted if stolen cards were used there. Once enough institutions
+// report that later payments there were legitimate, its listings "rest": they stop no payments
+// until the next fraud is reported.
 type restJSON struct {
 	Listings []string `json:"listings"`
 	Statuses []string `json:"statuses"` // "noted" or "unchanged" per listing; empty with --dry-run

@@ -26,8 +26,8 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	output, done := make(channelWriter), make(chan error, 1)
 	go func() { done <- openConsoles(ctx, output, plan.Profiles) }()
 	text := ""
@@ -38,17 +38,17 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	}
 	links := regexp.MustCompile(`(?m)^   (acquirer|hub|auditor): (http://127\.0\.0\.1:\S+)$`).FindAllStringSubmatch(text, -1)
 	if len(links) != 3 {
-		t.Fatalf("the demo prints\n%s", text)
+		t.Fatalf("want 3 console links, got:\n%s", text)
 	}
 	for _, link := range links {
 		if got := fetchStatus(t, link[2]); got != http.StatusOK {
 			t.Errorf("link of the %s: got status %d, want 200", link[1], got)
 		}
 		if got := fetchStatus(t, link[2]); got != http.StatusForbidden {
-			t.Errorf("got status %d for the used link of the %s, want 403", got, link[1])
+			t.Errorf("got status %d on second use of the %s link, want 403", got, link[1])
 		}
 	}
-	interrupt()
+	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)
 	}

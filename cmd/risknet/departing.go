@@ -18,8 +18,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// member is an institution with its name. The ledger holds only a pseudonymous reporting id. The
-// name comes from openings.txt, a file next to the hub's profile.
+// member is an institution together with its name. The ledger holds only a pseudonym, the reporting
+// id. The name comes from openings.txt, a file next to the profile of the network's administrator
+// (the hub).
 type member struct {
 	*apiv1.Institution
 	name         string              // empty if not in openings.txt
@@ -65,7 +66,7 @@ func addValidCertificates(cmd *cobra.Command, c *client.Client, members []member
 	}
 	issued, err := readIssued(c.Profile().CA)
 	if err == nil {
-		issued, err = findValid(cmd, c, issued)
+		issued, err = filterValidCertificates(cmd, c, issued)
 	}
 	if errors.Is(err, errors.ErrUnsupported) { // an older node does not list revocations
 		return nil
@@ -97,7 +98,7 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*member,
 
 // addDepartureWarnings replaces reporting ids in the warnings with names. It also adds warnings for
 // institutions that have left but still have valid certificates or nodes.
-func addDepartureWarnings(warnings []string, members []member) (extraWarnings []string) {
+func addDepartureWarnings(warnings []string, members []member) (added []string) {
 	for _, m := range members {
 		for i := range warnings {
 			warnings[i] = strings.ReplaceAll(warnings[i], "institution "+m.Reporter, m.String())
@@ -107,13 +108,13 @@ func addDepartureWarnings(warnings []string, members []member) (extraWarnings []
 			continue
 		}
 		if len(m.certificates) > 0 {
-			extraWarnings = append(extraWarnings, fmt.Sprintf("%s has left, and %s still valid (%s): risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
+			added = append(added, fmt.Sprintf("%s has left, and %s still valid (%s): risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
 		}
 		for _, node := range m.nodes {
-			extraWarnings = append(extraWarnings, fmt.Sprintf("%s has left, and its node %s is still in the network: risknet cluster remove --node %s", &m, node, node))
+			added = append(added, fmt.Sprintf("%s has left, and its node %s is still in the network: risknet cluster remove --node %s", &m, node, node))
 		}
 	}
-	return append(warnings, extraWarnings...)
+	return append(warnings, added...)
 }
 
 func countWithVerb(n int, noun string) string {
@@ -129,9 +130,9 @@ func openingsFile(cmd *cobra.Command) string {
 	return filepath.Join(filepath.Dir(profile), "openings.txt")
 }
 
-// noteOpenTasks prints the given warnings, plus any cleanup that remains after institutions have
-// left.
-func noteOpenTasks(cmd *cobra.Command, c *client.Client, warnings []string) {
+// noteWarningsAndCleanup prints the given warnings, plus any cleanup that remains after
+// institutions have left.
+func noteWarningsAndCleanup(cmd *cobra.Command, c *client.Client, warnings []string) {
 	if _, err := os.Stat(openingsFile(cmd)); err != nil && len(warnings) == 0 {
 		return // without the names, no further warnings can be found
 	}
@@ -211,12 +212,12 @@ const firstProtocolWithUndo = 4
 
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
-// Older protocols cannot undo a suspension. Under them, a live institution is therefore quarantined
-// instead, which can be undone, unless forGood (permanently) is set. If there is no terminal and
-// forGood is false, the function returns "suspended" without asking.
+// If the network's protocol is too old to undo a suspension, a live institution is quarantined
+// instead, because a quarantine can be undone. forGood (permanently) forces the suspension. If
+// there is no terminal and forGood is false, the function returns "suspended" without asking.
 func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
-	if !forGood && !isInteractive { // a script that asks to suspend never gets a quarantine instead
+	if !forGood && !isInteractive { // scripts always get the suspension they ask for
 		return suspended, nil
 	}
 	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none that is known")
@@ -233,7 +234,8 @@ func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, ye
 	return suspended, confirm(cmd, yes, "%s is %s. Once suspended it must apply again. Suspend it?", institution, institution.Stage)
 }
 
-// confirmSuspension asks for a confirmation at a terminal, so that nobody suspends an institution by mistake.
+// confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
+// terminal.
 func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 	if o.to != risk.StageSuspended.String() || !isTerminal(os.Stdin) {
 		return nil
@@ -270,7 +272,7 @@ func (o *advanceOptions) exit(cmd *cobra.Command) error {
 			return err
 		}
 		if status, err := c.NetworkStatus(cmd.Context()); err == nil {
-			noteOpenTasks(cmd, c, status.Warnings)
+			noteWarningsAndCleanup(cmd, c, status.Warnings)
 		}
 		out := stageJSON{o.reporter, risk.StageExited.String(), receipt.Leaf + 1}
 		return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s has left\n", institution) })

@@ -72,8 +72,9 @@ type newDraftJSON struct {
 	Salt     string   `json:"salt,omitempty"`
 }
 
-// saveDraft saves the draft and prints the keys that still need to sign it.
-func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, err error) error {
+// saveDraft saves the draft and prints the keys that still need to sign it. draftErr is the error
+// that carried the draft.
+func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draftErr error) error {
 	draft.Comment, _ = cmd.Flags().GetString("why")
 	if isNodeDraft(file) {
 		c, err := dial(cmd)
@@ -94,7 +95,7 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, err 
 	}
 	_, missingKeys := draft.Signers()
 	out := newDraftJSON{File: file, ToSign: idTexts(missingKeys), EndsAt: timeText(draft.EndsAt().UnixMilli())}
-	if admission, ok := errors.AsType[admissionDraft](err); ok {
+	if admission, ok := errors.AsType[admissionDraftError](draftErr); ok {
 		out.Reporter, out.Salt = admission.Reporter.String(), fmt.Sprintf("%x", admission.Salt)
 	}
 	return emit(cmd, out, func(w io.Writer) {
@@ -106,14 +107,14 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, err 
 	})
 }
 
-// admissionDraft is the error returned when an admission is drafted rather than sent. It carries
-// the institution's name and secret salt, because the ledger stores only their hash.
-type admissionDraft struct {
+// admissionDraftError is returned when the admission of an institution is drafted rather than sent.
+// It carries the institution's name and secret salt, because the ledger stores only their hash.
+type admissionDraftError struct {
 	error
 	client.Opening
 }
 
-func (e admissionDraft) Unwrap() error { return e.error }
+func (e admissionDraftError) Unwrap() error { return e.error }
 
 func idTexts(ids []risk.ID) []string {
 	idStrings := []string{}
@@ -136,7 +137,8 @@ func writeDraft(file string, draft *client.CommandDraft) error {
 	return errors.Join(err, out.Close())
 }
 
-// draftingAuthor returns author, or with --draft an author that writes a draft instead of sending.
+// draftingAuthor returns author unchanged unless --draft is set. In that case it returns an author
+// that writes a draft instead of sending.
 func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author) (*client.Author, error) {
 	if !writesDraft(cmd) {
 		return author, nil
@@ -202,7 +204,7 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk
 	return nil, usagef("cosigner: %d more keys must sign; name them, out of %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
 }
 
-// parseKeyID parses a key id, or reads the id from the private or public key file that text names.
+// parseKeyID parses text as a key id, or else as the path of a private or public key file.
 func parseKeyID(text string) (risk.ID, error) {
 	if id, err := risk.ParseID(text); err == nil {
 		return id, nil

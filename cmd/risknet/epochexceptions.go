@@ -14,8 +14,9 @@ import (
 // refuseLostExceptions returns an error if closing the older epoch would end any exceptions. It
 // also fails if a node does not answer, unless the node is in ignoredNodes.
 //
-// An exception is an institution's local override of the advice for an identifier. It stores the
-// identifier hashed with the key of an epoch, so it stops matching when that epoch is closed.
+// An exception is an institution's local override of the advice for an identifier. The identifier
+// is stored as a token, a keyed hash. Each epoch has its own key, so the exception stops matching
+// when its epoch is closed.
 func refuseLostExceptions(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
 	answeringNodes, err := explain.VerifyNoExceptionIsLost(cmd.Context(), c, ignoredNodes)
 	for _, name := range answeringNodes {

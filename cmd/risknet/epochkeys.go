@@ -22,8 +22,8 @@ func findTokenKey(keys []node.TokenKey, epoch risk.Epoch) (key node.TokenKey, fo
 	return key, found
 }
 
-// verifyNodeKeys returns an error if a running node lacks the token key for an epoch or has the
-// wrong key. The commitment is a hash of the correct key. Nodes that do not answer cause only a
+// verifyNodeKeys returns an error unless every running node has the epoch's key for hashing
+// identifiers. commitment is the hash of the correct key. Nodes that do not answer cause only a
 // warning.
 func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) error {
 	return withNode(cmd, func(c *client.Client) error {

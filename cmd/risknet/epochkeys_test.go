@@ -19,9 +19,9 @@ func TestEpochNeedsTheSameKeyOnAllNodes(t *testing.T) {
 		return r
 	}
 	for _, c := range []struct {
-		name   string
-		newRow *apiv1.StatusRow
-		want   string // substring of the error; empty for success
+		name string
+		row  *apiv1.StatusRow
+		want string // substring of the error; empty for success
 	}{
 		{"the same key", newRow("n2", []uint32{1, 2}, otherCommitment, commitment), ""},
 		{"another key", newRow("n2", []uint32{1, 2}, otherCommitment, otherCommitment), "n2 would stop, because its key of epoch 2 differs"},
@@ -30,7 +30,7 @@ func TestEpochNeedsTheSameKeyOnAllNodes(t *testing.T) {
 		{"an older program, which does not report its keys", newRow("n2", []uint32{1, 2}), ""},
 		{"down", &apiv1.StatusRow{Name: "n2", Role: "down"}, ""},
 	} {
-		err := explain.VerifyNodesHaveKey([]*apiv1.StatusRow{newRow("n1", []uint32{1, 2}, otherCommitment, commitment), c.newRow}, 2, commitment)
+		err := explain.VerifyNodesHaveKey([]*apiv1.StatusRow{newRow("n1", []uint32{1, 2}, otherCommitment, commitment), c.row}, 2, commitment)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}

@@ -31,33 +31,33 @@ func newEscrowCommand() *cobra.Command {
 
 const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant such as 0102/4711 for its newest escrow."
 
-// findEscrow returns the escrow that the user specified by id or by merchant. The error does not include the
+// findEscrow returns the escrow that the user specified by id or by merchant. The error omits the
 // merchant's identifier, because scripts write errors to logs.
-func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv1.Escrow, err error) {
-	var list []*apiv1.Escrow
-	if id, hexErr := hex.DecodeString(name); hexErr == nil && len(id) == 16 {
-		list, err = c.Escrows(ctx, strings.ToLower(name))
+func findEscrow(ctx context.Context, c *client.Client, idOrMerchant string) (found *apiv1.Escrow, err error) {
+	var escrows []*apiv1.Escrow
+	if id, hexErr := hex.DecodeString(idOrMerchant); hexErr == nil && len(id) == 16 {
+		escrows, err = c.Escrows(ctx, strings.ToLower(idOrMerchant))
 	}
-	if err == nil && len(list) == 0 {
-		list, err = c.EscrowsOf(ctx, name)
+	if err == nil && len(escrows) == 0 {
+		escrows, err = c.EscrowsOf(ctx, idOrMerchant)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if len(list) == 0 {
+	if len(escrows) == 0 {
 		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: there is no escrow with this id or for this merchant; see risknet escrow list")
 	}
-	return list[0], nil
+	return escrows[0], nil
 }
 
-// withEscrow runs a command with the escrow that the user specified.
-func withEscrow(cmd *cobra.Command, name string, call func(*client.Client, *apiv1.Escrow) error) error {
+// withEscrow looks up an escrow and calls fn with it.
+func withEscrow(cmd *cobra.Command, idOrMerchant string, fn func(*client.Client, *apiv1.Escrow) error) error {
 	return withNode(cmd, func(c *client.Client) error {
-		found, err := findEscrow(cmd.Context(), c, name)
+		found, err := findEscrow(cmd.Context(), c, idOrMerchant)
 		if err != nil {
 			return err
 		}
-		return call(c, found)
+		return fn(c, found)
 	})
 }
 
@@ -137,20 +137,20 @@ func newEscrowListCommand() *cobra.Command {
 		}}
 }
 
-func printEscrows(w io.Writer, list []*apiv1.Escrow) {
-	if len(list) == 0 {
+func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
+	if len(escrows) == 0 {
 		fmt.Fprintln(w, "there are no escrows")
 		return
 	}
-	var lines []table.Row
-	for _, v := range list {
-		var open []string
+	var rows []table.Row
+	for _, v := range escrows {
+		var openAmounts []string
 		for _, sum := range v.Sums {
-			open = append(open, partner.Amount(sum.Open, sum.Currency))
+			openAmounts = append(openAmounts, partner.Amount(sum.Open, sum.Currency))
 		}
-		lines = append(lines, table.Row{v.Id, v.Orders, strings.Join(open, ", "), escrowStateText(v)})
+		rows = append(rows, table.Row{v.Id, v.Orders, strings.Join(openAmounts, ", "), escrowStateText(v)})
 	}
-	printTable(w, table.Row{"id", "orders", "open", "state"}, lines)
+	printTable(w, table.Row{"id", "orders", "open", "state"}, rows)
 }
 
 func newEscrowShowCommand() *cobra.Command {
@@ -212,7 +212,7 @@ settlement system gets its task at once.
 		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Keep {
 			return bilingualUsage("决定只能是 pay（结算）、return（退回）或 keep（继续监管）", "decision: must be pay, return or keep")
 		}
-		if in.Orders, err = readOrderNumbers(args[2:]); err != nil {
+		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
 			return err
 		}
 		if *until != "" {

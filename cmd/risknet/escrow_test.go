@@ -7,5 +7,5 @@ import "testing"
 func TestPageOfEscrow(t *testing.T) {
 	t.Parallel()
 	const page = "../../docs/escrow.md"
-	compareOutputs(t, page, readBlocks(t, page))
+	runAndComparePage(t, page, readBlocks(t, page))
 }

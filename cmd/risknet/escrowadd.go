@@ -21,8 +21,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// escrowAdd holds the flags of risknet escrow add, and the merchant that its table names.
-type escrowAdd struct {
+// escrowAddOptions holds the flags of `risknet escrow add`, and the merchant found in its input
+// table.
+type escrowAddOptions struct {
 	path, paidBy, currency string
 	isDryRun               bool
 	money                  *amountFlags
@@ -51,7 +52,7 @@ or refunded are left out.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
-	a := &escrowAdd{money: addMoneyFlags(cmd, "amount", "what the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
+	a := &escrowAddOptions{money: addAmountFlags(cmd, "amount", "what the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; - is standard input")
 	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; other, if it has no node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "ISO 4217 `code`, such as CNY")
@@ -81,8 +82,8 @@ or refunded are left out.
 
 func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool) (escrowAddedJSON, error) {
 	out := escrowAddedJSON{Escrow: id, DryRun: isDryRun}
-	for part := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
-		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: part, DryRun: isDryRun})
+	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
+		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
 		if err != nil && !isDryRun && out.Added > 0 {
 			note(cmd, "%s had been added before this error; run the command again to add the rest", countText(int(out.Added), "order"))
 		}
@@ -112,11 +113,11 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	fmt.Fprintf(w, "%s with %s: %s %s, %s in the escrow already\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.Known)))
 }
 
-func (a *escrowAdd) defaults() fields.Texts {
+func (a *escrowAddOptions) defaults() fields.Texts {
 	return fields.Texts{"paid_by": a.paidBy, "currency": a.currency}
 }
 
-func (a *escrowAdd) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
+func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
 	switch {
 	case (a.path == "") == (len(args) == 0):
 		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: give the number of one order, or a --file")
@@ -137,7 +138,7 @@ func (a *escrowAdd) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewE
 	return []*apiv1.NewEscrowOrder{o}, nil
 }
 
-func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+func (a *escrowAddOptions) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	columns := fields.EscrowOrderForm.Columns()
 	for i := range columns {
 		columns[i].Required = a.defaults()[columns[i].Name] == ""
@@ -145,7 +146,7 @@ func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.R
 	return openOrderRows(in, options, append(columns, listfile.Field{Name: "merchant"}), a.currency)
 }
 
-func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, error) {
+func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, error) {
 	file, _, _, err := openInputUpTo(cmd, a.path, maxBytesInMemory)
 	if err != nil {
 		return nil, err
@@ -160,7 +161,7 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			noteRows(cmd, rows)
+			noteSkippedRows(cmd, rows)
 			return a.readLines(cmd, rows.Columns, table)
 		}
 		if err != nil {
@@ -170,57 +171,57 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	}
 }
 
-// readLines returns the orders in a table, or the errors of all invalid lines. Like the reader for
-// a table of holds, it recognises totals rows and order numbers that a spreadsheet has rounded.
-func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
-	var faults []error
+// readLines returns the orders in a table, or the errors of all invalid lines. It skips a final
+// totals row, and rejects order numbers that a spreadsheet has rounded.
+func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
+	var lineErrs []error
 	var lines []holdLine
-	states := orderStates{cure: escrowRefundCure}
-	file, firstLines := &holdFile{path: a.path}, map[string]int{}
+	states := orderStates{refundHint: escrowRefundHint}
+	file, lineByOrder := &holdFile{path: a.path}, map[string]int{}
 	for i := range table {
 		row := &table[i]
-		if i == len(table)-1 && len(faults) == 0 && isTotalLine(columns, row, lines) {
+		if i == len(table)-1 && len(lineErrs) == 0 && isTotalLine(columns, row, lines) {
 			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
 			break
 		}
 		o, err := a.readLine(columns, row)
-		if first := firstLines[o.Order]; err == nil && first != 0 {
-			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
+		if earlierLine := lineByOrder[o.Order]; err == nil && earlierLine != 0 {
+			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
 			err = cmp.Or(a.merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
 		}
-		if firstLines[o.Order] = row.Line; err != nil {
-			faults = append(faults, withLineNumber(columns, row.Line, err))
+		if lineByOrder[o.Order] = row.Line; err != nil {
+			lineErrs = append(lineErrs, withLineNumber(columns, row.Line, err))
 		}
 		orders, lines = append(orders, o), append(lines, holdLine{request: &apiv1.AskHoldRequest{Order: o.Order, Amount: o.Amount, Currency: o.Currency}})
 	}
 	switch {
 	case len(orders) == 0:
 		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", file.name())
-	case len(faults) == 0 && orderNumbersLookRounded(lines):
+	case len(lineErrs) == 0 && orderNumbersLookRounded(lines):
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
 			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
 	}
-	if len(faults) > 0 {
-		return nil, file.joinLineErrors(faults)
+	if len(lineErrs) > 0 {
+		return nil, file.joinLineErrors(lineErrs)
 	}
-	orders = slices.DeleteFunc(orders, func(o *apiv1.NewEscrowOrder) bool { return states.leftOut[firstLines[o.Order]] })
+	orders = slices.DeleteFunc(orders, func(o *apiv1.NewEscrowOrder) bool { return states.leftOut[lineByOrder[o.Order]] })
 	if len(states.leftOut) > 0 {
 		defer note(cmd, "if a refunded order is already in the escrow, record its refund with risknet escrow refunded")
 	}
 	return orders, states.report(cmd, file.name(), len(orders))
 }
 
-// firstMerchant is the first merchant that a table names, and its line.
+// firstMerchant records the first merchant that appears in a table, and its line.
 type firstMerchant struct {
 	name string
 	line int
 }
 
-// compare returns an error if a row names a different merchant than the first. An escrow is for one
-// merchant, and a table of all unsettled orders would otherwise put the money of honest merchants
-// into it.
+// compare returns an error if a row has a different merchant than the first. An escrow belongs to
+// one merchant. Without this check, a table of all unsettled orders would freeze the money of
+// honest merchants too.
 func (first *firstMerchant) compare(columns []client.Column, row *client.Row) error {
 	i := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "merchant" })
 	switch {
@@ -233,15 +234,15 @@ func (first *firstMerchant) compare(columns []client.Column, row *client.Row) er
 	return nil
 }
 
-// verify returns an error unless the table's merchant is the merchant of the escrow with the given id.
-// argument is the escrow's name on the command line. It supplies the acquirer's code if the table has
-// only the merchant's number.
-func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrowID, argument string) error {
+// verify returns an error unless the table's merchant is the merchant of the given escrow. A
+// merchant is written as ACQUIRER/NUMBER. If the table has only the number, the acquirer comes from
+// escrowArg, the command's ESCROW argument.
+func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrowID, escrowArg string) error {
 	if first.name == "" {
 		return nil
 	}
 	merchant := first.name
-	if acquirer, _, hasCode := strings.Cut(argument, "/"); hasCode && !strings.Contains(merchant, "/") {
+	if acquirer, _, hasCode := strings.Cut(escrowArg, "/"); hasCode && !strings.Contains(merchant, "/") {
 		merchant = acquirer + "/" + merchant
 	}
 	if !strings.Contains(merchant, "/") {
@@ -256,7 +257,7 @@ func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrow
 		"merchant: line %d names a merchant that this escrow is not for; give the orders of the escrow's merchant", first.line)
 }
 
-func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
+func (a *escrowAddOptions) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
 	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
 	if row.Fault != "" {
 		return o, errors.New(row.Fault)

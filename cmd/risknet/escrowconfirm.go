@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// A buyer's institution uses the commands in this file when an acquirer keeps the buyer's order in escrow.
+// These commands are for a buyer's institution. They concern orders for which the merchant's
+// acquirer keeps the money in escrow.
 
 func addAcquirerFlag(cmd *cobra.Command) *string {
 	name := cmd.Flags().String("partner", "", "the acquirer: the `institution` that has the money (required)")
@@ -53,7 +54,7 @@ is 1 if the acquirer has refused an order; the other orders still count.`,
 		Example: "  risknet escrow confirm T-1 --partner member-2", Args: cobra.MinimumNArgs(1)}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		orders, err := readOrderNumbers(args)
+		orders, err := parseOrderNumbers(args)
 		if err != nil {
 			return err
 		}
@@ -87,16 +88,16 @@ func newEscrowConfirmationsCommand() *cobra.Command {
 		}}
 }
 
-func emitConfirmations(cmd *cobra.Command, list []*apiv1.DeliveryConfirmation) error {
-	return emit(cmd, fields.Confirmation.Objects(list), func(w io.Writer) {
-		if len(list) == 0 {
+func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfirmation) error {
+	return emit(cmd, fields.Confirmation.Objects(confirmations), func(w io.Writer) {
+		if len(confirmations) == 0 {
 			fmt.Fprintln(w, "you have not confirmed any deliveries")
 			return
 		}
-		var lines []table.Row
-		for _, d := range list {
-			lines = append(lines, table.Row{oneLine(d.Partner), oneLine(d.Order), fields.ConfirmationStates.Text(d.State).String()})
+		var rows []table.Row
+		for _, d := range confirmations {
+			rows = append(rows, table.Row{oneLine(d.Partner), oneLine(d.Order), fields.ConfirmationStates.Text(d.State).String()})
 		}
-		printTable(w, table.Row{"partner", "order", "state"}, lines)
+		printTable(w, table.Row{"partner", "order", "state"}, rows)
 	})
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// readOrderNumbers normalises order numbers.
-func readOrderNumbers(texts []string) (numbers []string, err error) {
+// parseOrderNumbers validates and normalises the numbers of purchase orders.
+func parseOrderNumbers(texts []string) (numbers []string, err error) {
 	for _, text := range texts {
 		number, err := client.OrderNumber(text)
 		if err != nil {
@@ -48,16 +48,16 @@ func escrowOrderText(o *apiv1.EscrowOrder) string {
 	return oneLine(text)
 }
 
-func printEscrowOrders(w io.Writer, list []*apiv1.EscrowOrder, ifNone string) {
-	if len(list) == 0 {
-		fmt.Fprintln(w, ifNone)
+func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage string) {
+	if len(orders) == 0 {
+		fmt.Fprintln(w, emptyMessage)
 		return
 	}
-	var lines []table.Row
-	for _, o := range list {
-		lines = append(lines, table.Row{oneLine(o.Order), oneLine(o.PaidBy), oneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
+	var rows []table.Row
+	for _, o := range orders {
+		rows = append(rows, table.Row{oneLine(o.Order), oneLine(o.PaidBy), oneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
 	}
-	printTable(w, table.Row{"order", "paid by", "amount", "state"}, lines)
+	printTable(w, table.Row{"order", "paid by", "amount", "state"}, rows)
 }
 
 func newEscrowOrdersCommand() *cobra.Command {
@@ -131,21 +131,21 @@ func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
 	fmt.Fprintf(w, "%s  %s  %s\n", oneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
-// changeEscrowOrders sets up cmd to record a change to the orders given as arguments. money holds
-// the amount flags, and is nil if the change has no amount.
-func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest, money *amountFlags) *cobra.Command {
+// asEscrowOrdersChange sets up cmd to apply the change in req to the purchase orders given as
+// arguments. amount is nil if the change has no amount flags.
+func asEscrowOrdersChange(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersRequest, amount *amountFlags) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if in.Orders, err = readOrderNumbers(args); err != nil {
+		if req.Orders, err = parseOrderNumbers(args); err != nil {
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			if money != nil && (cmd.Flags().Changed("amount") || cmd.Flags().Changed("amount-decimal")) {
-				if in.Amount, err = readEscrowAmount(cmd, c, in.Orders[0], money); err != nil {
+			if amount != nil && (cmd.Flags().Changed("amount") || cmd.Flags().Changed("amount-decimal")) {
+				if req.Amount, err = readEscrowAmount(cmd, c, req.Orders[0], amount); err != nil {
 					return err
 				}
 			}
-			list, err := c.ChangeEscrowOrders(cmd.Context(), in)
+			list, err := c.ChangeEscrowOrders(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
@@ -153,8 +153,8 @@ func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest,
 				for _, o := range list {
 					printEscrowOrder(w, o)
 				}
-				if in.Change == escrow.Remove {
-					fmt.Fprintf(w, "%s removed\n", countText(len(in.Orders), "order"))
+				if req.Change == escrow.Remove {
+					fmt.Fprintf(w, "%s removed\n", countText(len(req.Orders), "order"))
 				}
 			})
 		})
@@ -164,15 +164,15 @@ func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest,
 
 // readEscrowAmount returns the amount given by the flags, in minor units of the order's currency.
 // It refuses zero, because the node would take zero to mean all of the order's remaining money.
-func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, money *amountFlags) (int64, error) {
-	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: order})
+func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags *amountFlags) (int64, error) {
+	orders, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: order})
 	if err != nil {
 		return 0, err
 	}
-	if len(list) == 0 {
+	if len(orders) == 0 {
 		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow here; see risknet escrow orders", order)
 	}
-	amount, err := money.minorUnits(list[0].Currency, "amount")
+	amount, err := flags.minorUnits(orders[0].Currency, "amount")
 	if err == nil && amount <= 0 {
 		err = bilingualUsage("金额须大于 0", "amount: must be more than 0")
 	}
@@ -187,7 +187,7 @@ the carrier itself, because the merchant's word does not count.`,
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Delivered}
 	cmd.Flags().StringVar(&in.Reference, "carrier-reference", "", "the carrier's `reference` for the delivery, such as its tracking number (required)")
 	_ = cmd.MarkFlagRequired("carrier-reference")
-	return changeEscrowOrders(cmd, in, nil)
+	return asEscrowOrdersChange(cmd, in, nil)
 }
 
 func newEscrowRefundedCommand() *cobra.Command {
@@ -197,17 +197,17 @@ and its number; the rest of the order stays in the escrow.`,
 		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Refunded}
 	cmd.Flags().StringVar(&in.Reference, "reference", "", "the `number` of the refund; required with an amount")
-	return changeEscrowOrders(cmd, in, addMoneyFlags(cmd, "amount", "the refunded part of one order"))
+	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "the refunded part of one order"))
 }
 
-const movedAmountHelp = "for one order: refuse unless this amount is open"
+const expectedAmountHelp = "for one order: refuse unless this amount is open"
 
 func newEscrowPaidCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record that you pay due orders out to the merchant",
 		Long: `Record that you pay due orders out to the merchant. Move the money only if the command succeeds. It
 refuses an order that is still kept, or that is under a partner's hold.`,
 		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000"}
-	return changeEscrowOrders(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addMoneyFlags(cmd, "amount", movedAmountHelp))
+	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowReturnedCommand() *cobra.Command {
@@ -216,7 +216,7 @@ func newEscrowReturnedCommand() *cobra.Command {
 Move the money only if the command succeeds. Money that you return under a partner's hold is recorded
 with risknet hold return, and the escrow counts it by itself.`,
 		Example: "  risknet escrow returned T-5 T-6"}
-	return changeEscrowOrders(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addMoneyFlags(cmd, "amount", movedAmountHelp))
+	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowRemoveCommand() *cobra.Command {
@@ -227,5 +227,5 @@ can be added again. Only a kept order with all of its money can be removed.`,
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Remove}
 	cmd.Flags().StringVar(&in.Reference, "reason", "", "what was wrong; personal numbers are masked (required)")
 	_ = cmd.MarkFlagRequired("reason")
-	return changeEscrowOrders(cmd, in, nil)
+	return asEscrowOrdersChange(cmd, in, nil)
 }

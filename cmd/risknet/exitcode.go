@@ -6,22 +6,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// adviceStatus is the exit status for an advice. A command returns it as an error to exit with that
-// status; no message is printed.
+// adviceStatus is an exit status that encodes the result of a payment check (the advice). A command
+// returns it as an error to exit with that status. No message is printed.
 type adviceStatus int
 
 func (s adviceStatus) Error() string { return fmt.Sprintf("the advice has the exit code %d", int(s)) }
 
-// stepUpStatus is the exit status for step_up, the mildest advice that stops a payment. Lower
-// statuses mean errors: 1 for a failed or refused command, 2 for incorrect usage.
+// stepUpStatus is the exit status for step_up (verify the payer's identity), the mildest advice
+// that stops a payment. The statuses 1 and 2 are for failure and incorrect usage.
 const stepUpStatus = 10
 
 const exitCodeHelp = "end with a status that depends on the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; for a file, the strictest advice counts"
 
-// statusOf returns the exit status for an advice, or nil if the payment may proceed. It also
-// returns nil if *enforced is false, because the answer is then only informational. Unknown advice
-// from a newer node counts as deny.
-func statusOf(advice string, enforced *bool) error {
+// exitStatusForAdvice returns the exit status for an advice, or nil if the payment may proceed. It
+// also returns nil if *enforced is false, because the answer is then only informational. Unknown
+// advice from a newer node counts as deny.
+func exitStatusForAdvice(advice string, enforced *bool) error {
 	parsed, err := risk.ParseAdvice(advice)
 	switch {
 	case enforced != nil && !*enforced, err == nil && parsed <= risk.Observe:

@@ -20,26 +20,26 @@ type commandEffectJSON struct {
 	Trial    string   `json:"trial,omitempty"` // past payments that a rule set or policy would have stopped
 }
 
-func newCommandEffectJSON(d *explain.Effect) commandEffectJSON {
-	out := commandEffectJSON{ID: d.ID, Kind: d.Kind, Does: explain.Strings(d.Does), Warnings: explain.Strings(d.Warnings)}
+func newCommandEffectJSON(effect *explain.Effect) commandEffectJSON {
+	out := commandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
 	switch {
-	case d.Set != 0:
-		out.Trial = fmt.Sprintf("%s. This result comes from the author of the draft; to check it yourself: risknet rules try %d", d.Trial, d.Set)
-	case d.Trial != "":
-		out.Trial = d.Trial + ". This result comes from the author of the draft; to check it yourself, ask for the file: risknet policy try FILE"
+	case effect.Set != 0:
+		out.Trial = fmt.Sprintf("%s. This result comes from the author of the draft; to check it yourself: risknet rules try %d", effect.Trial, effect.Set)
+	case effect.Trial != "":
+		out.Trial = effect.Trial + ". This result comes from the author of the draft; to check it yourself, ask for the file: risknet policy try FILE"
 	}
 	return out
 }
 
-func (d *commandEffectJSON) print(w io.Writer) {
-	for i, line := range d.Does {
+func (j *commandEffectJSON) print(w io.Writer) {
+	for i, line := range j.Does {
 		fmt.Fprintf(w, "%s%s\n", strings.Repeat("  ", min(i, 1)+1), oneLine(line))
 	}
-	for _, warning := range d.Warnings {
+	for _, warning := range j.Warnings {
 		fmt.Fprintf(w, "    warning: %s\n", oneLine(warning))
 	}
-	if d.Trial != "" {
-		fmt.Fprintf(w, "    trial: %s\n", d.Trial)
+	if j.Trial != "" {
+		fmt.Fprintf(w, "    trial: %s\n", j.Trial)
 	}
 }
 
@@ -55,8 +55,8 @@ func newExplainer(cmd *cobra.Command, c *client.Client, subjects []*explain.Subj
 	return explainer, err
 }
 
-// parseSubjects parses the --subject identifiers. Drafts contain only tokens, so each identifier is
-// hashed to a token for comparison.
+// parseSubjects parses the --subject identifiers and hashes them, so that they can be compared with
+// the hashed identifiers (tokens) in a draft.
 func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjects []*explain.Subject, err error) {
 	if len(texts) == 0 {
 		return nil, nil

@@ -97,10 +97,11 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 	})
 }
 
-// print writes a line for each listing. For more than shownIDs listings, it writes a line for each status.
+// print writes a line for each listing. For more than maxShownIDs listings, it writes a line for
+// each status.
 func (j *feedbackJSON) print(w io.Writer) {
 	text := strings.TrimSpace(j.Action + " " + j.Result)
-	if len(j.Listings) <= shownIDs {
+	if len(j.Listings) <= maxShownIDs {
 		for i, id := range j.Listings {
 			fmt.Fprintf(w, "%s: %s %s\n", id, text, j.Statuses[i])
 		}

@@ -34,7 +34,8 @@ func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts 
 	return texts
 }
 
-// fillableColumns lists the fields that a user can supply as table columns.
+// fillableColumns returns the comma-separated names of the fields that a user can supply as table
+// columns.
 func fillableColumns[M any](form fields.Form[M]) string {
 	var names []string
 	for _, f := range form {

@@ -7,8 +7,8 @@ import (
 )
 
 // Scripts may pass --hours 0 to mean the default. That must work even with --reference, which
-// cannot be combined with any other number of hours.
-func TestFlagsWithDefaultValuesAreLeftOut(t *testing.T) {
+// otherwise cannot be combined with --hours.
+func TestReadFormFlagsOmitsDefaults(t *testing.T) {
 	cmd := newHoldAskCommand()
 	if err := cmd.ParseFlags([]string{"--hours", "0", "--reference", "No. 7", "--until", "2027-03-31", "--note", ""}); err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func releasedBinary(t *testing.T) string {
 		return program
 	}
 	if err := exec.Command("git", "cat-file", "-e", lastRelease+"^{commit}").Run(); err != nil {
-		t.Skipf("the history here has no commit %s, and RISKNET_RELEASED names no program of a release", lastRelease)
+		t.Skipf("commit %s is not in the git history, and RISKNET_RELEASED is not set", lastRelease)
 	}
 	dir := t.TempDir()
 	build := exec.Command("bash", "-euo", "pipefail", "-c", `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
@@ -67,14 +67,14 @@ func runWholeGuide(t *testing.T, path string, minBlocks int) {
 // runWholeGuideWithSetup is like runWholeGuide, but runs the setup commands first.
 func runWholeGuideWithSetup(t *testing.T, setup, path string, minBlocks int) {
 	t.Helper()
-	t.Parallel() // most of the time, the test waits for elections
+	t.Parallel() // the test mostly waits for leader elections
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	blocks := slices.DeleteFunc(guideBlocks(string(text)), func(b guideBlock) bool { return !isShell(b) })
 	if len(blocks) < minBlocks {
-		t.Fatalf("%d blocks were found in %s; the search is broken", len(blocks), path)
+		t.Fatalf("found only %d shell blocks in %s", len(blocks), path)
 	}
 	dir := t.TempDir()
 	t.Cleanup(func() {

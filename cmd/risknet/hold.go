@@ -34,8 +34,8 @@ func direction(received bool) string {
 	return "sent"
 }
 
-// printHold prints all details of a hold. A hold is one institution's request that another not pay
-// out an order yet.
+// printHold prints all details of a hold. A hold is a request from one institution to another to
+// delay the payout for a purchase order.
 func printHold(w io.Writer, h *apiv1.Hold) {
 	requestText := "you ask " + h.Partner
 	if h.Received {
@@ -80,7 +80,7 @@ func holdText(h *apiv1.Hold) string {
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
 		return "not asked yet: " + oneLine(h.Waits)
 	}
-	text := holdState(h)
+	text := holdStateText(h)
 	if next := nextStepText(h); next != "" {
 		text += "; " + next
 	}
@@ -90,7 +90,7 @@ func holdText(h *apiv1.Hold) string {
 	return text
 }
 
-func holdState(h *apiv1.Hold) string {
+func holdStateText(h *apiv1.Hold) string {
 	state := strings.ReplaceAll(strings.TrimSpace(h.State+" "+h.Reason), "_", " ")
 	switch {
 	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHours:
@@ -164,7 +164,7 @@ func (f *holdFilter) buildRequest(ctx context.Context, c *client.Client) (*apiv1
 	if number, err := client.OrderNumber(req.Order); err == nil {
 		req.Order = number
 	}
-	name, err := findListedPartner(ctx, c, req.Partner, func() (bool, error) { return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner}) })
+	name, err := resolvePartnerFilter(ctx, c, req.Partner, func() (bool, error) { return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner}) })
 	if err != nil {
 		return nil, err
 	}
@@ -172,9 +172,9 @@ func (f *holdFilter) buildRequest(ctx context.Context, c *client.Client) (*apiv1
 	return req, nil
 }
 
-// waitForRequest is like buildRequest, but retries until the node answers, because a settlement
-// system may start before its node.
-func (f *holdFilter) waitForRequest(ctx context.Context, c *client.Client) (*apiv1.ListHoldsRequest, error) {
+// buildRequestWithRetry is like buildRequest, but retries until the node answers, because a
+// settlement system may start before its node.
+func (f *holdFilter) buildRequestWithRetry(ctx context.Context, c *client.Client) (*apiv1.ListHoldsRequest, error) {
 	for {
 		req, err := f.buildRequest(ctx, c)
 		callErr, isCallError := errors.AsType[*client.CallError](err)
@@ -270,11 +270,11 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 		fmt.Fprintln(w, "there is no such hold")
 		return
 	}
-	var lines []table.Row
+	var rows []table.Row
 	for _, h := range holds {
-		lines = append(lines, table.Row{h.Id, direction(h.Received), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
+		rows = append(rows, table.Row{h.Id, direction(h.Received), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
 	}
-	printTable(w, table.Row{"id", "", "partner", "order", "amount", "state"}, lines)
+	printTable(w, table.Row{"id", "", "partner", "order", "amount", "state"}, rows)
 }
 
 func newHoldWatchCommand() *cobra.Command {
@@ -300,7 +300,7 @@ JSON, which waits for a change for up to waitMs.`,
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			req, err := flags.waitForRequest(cmd.Context(), c)
+			req, err := flags.buildRequestWithRetry(cmd.Context(), c)
 			if err != nil {
 				return err
 			}

@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// newHoldAnswerCommand returns a command that answers another institution's request not to pay out
-// an order. If the usage line ends in "...", the command accepts several holds.
+// newHoldAnswerCommand returns a command that answers a hold, which is another institution's
+// request to delay the payout for a purchase order. If use ends in "...", the command accepts
+// several holds.
 //
 // addFlags registers the answer's flags. It returns a callback that copies their values into the
 // request once the hold's currency is known.
@@ -30,8 +31,8 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 		if err := validateNote(req.Words); err != nil {
 			return err
 		}
-		return changeHolds(cmd, args, func(c *client.Client, name string) (h *apiv1.Hold, err error) {
-			if req.Id, err = findHoldID(cmd.Context(), c, name, cmd.Name()); err != nil {
+		return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (h *apiv1.Hold, err error) {
+			if req.Id, err = findHoldID(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
 				return nil, err
 			}
 			currency := ""
@@ -50,9 +51,9 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	return cmd
 }
 
-// warnOfPayout warns if an escrow has already paid money from the hold's order to the merchant or
-// the buyer. This is only a warning, because the acquirer can recover the money from the merchant's
-// balance. Nothing is printed if the node or the profile has no access to escrows.
+// warnOfPayout warns if an escrow has already paid out money of the hold's order, to the merchant
+// or the buyer. It is not an error, because the money can be recovered from the merchant's balance.
+// Nothing is printed if the escrow cannot be read.
 func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
 	if err != nil || len(list) == 0 {
@@ -101,7 +102,7 @@ Name the institution whose customer paid the order, and the whole amount of the 
 only for an order that a customer of the asking institution has paid, and never more than was paid.`,
 		"  risknet hold place "+exampleHold+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
-			heldAmount, orderAmount := addMoneyFlags(cmd, "amount", "held amount"), addMoneyFlags(cmd, "order-amount", "whole amount of the order")
+			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "held amount"), addAmountFlags(cmd, "order-amount", "whole amount of the order")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
 			until := cmd.Flags().String("until", "", "end of the hold, if it is earlier than requested: a `date` or time")
 			requireFlags(cmd, "paid-by")

@@ -22,7 +22,7 @@ type amountFlags struct {
 	decimal string
 }
 
-func addMoneyFlags(cmd *cobra.Command, name, usage string) *amountFlags {
+func addAmountFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 	m := &amountFlags{}
 	cmd.Flags().Int64Var(&m.minor, name, 0, usage+", in minor units of the currency: 1 yuan is 100")
 	cmd.Flags().StringVar(&m.decimal, name+"-decimal", "", usage+", in the currency itself, such as 500.00")
@@ -51,14 +51,14 @@ func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 	return code
 }
 
-// holdDefaults holds the flag values for hold requests. They apply wherever the file provides no
-// value.
+// holdDefaults holds the flags of `hold ask`, which asks another institution to delay a payout. The
+// flags supply the values that an input file lacks.
 type holdDefaults struct {
 	texts     fields.Texts
 	amount    amountFlags
 	riskTypes *riskTypeReader
-	// unreadMerchants counts the lines whose merchant cell is not a valid identifier.
-	unreadMerchants int
+	// invalidMerchantCount counts the lines whose merchant cell is not a valid identifier.
+	invalidMerchantCount int
 }
 
 // buildRequest builds a hold request from the field values for one order. It fails if a value is
@@ -119,31 +119,31 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
 			"  risknet hold ask --file orders.csv --partner member-2 --currency CNY --code 12\n" +
 			"  risknet hold ask --merchant 0102/4711 --since 30d --partner member-2 --code 9", Args: cobra.MaximumNArgs(1)}
-	f, stored := &holdFile{}, addStoredOrdersFlags(cmd)
-	amount, code := addMoneyFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
+	file, fromAnswers := &holdFile{}, addStoredOrdersFlags(cmd)
+	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
-	cmd.Flags().StringVar(&f.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
-	f.table = addTableFlags(cmd, tableFormats)
+	cmd.Flags().StringVar(&file.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
+	file.table = addTableFlags(cmd, tableFormats)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
 		if defaults.riskTypes, err = newRiskTypeReader(cmd); err != nil {
 			return err
 		}
 		defaults.texts["code"] = code.text
-		if err := stored.refuseUnusedFlags(len(args) == 1 || f.path != ""); err != nil {
+		if err := fromAnswers.refuseUnusedFlags(len(args) == 1 || file.path != ""); err != nil {
 			return err
 		}
-		if stored.since != "" {
-			return stored.requestHolds(cmd, defaults)
+		if fromAnswers.since != "" {
+			return fromAnswers.requestHolds(cmd, defaults)
 		}
-		if (len(args) == 1) == (f.path != "") {
+		if (len(args) == 1) == (file.path != "") {
 			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: give the number of one order, or a --file of several")
 		}
-		if err := f.table.refuseUnusedZone(f.path); err != nil {
+		if err := file.table.refuseUnusedZone(file.path); err != nil {
 			return err
 		}
-		if f.path != "" {
-			return f.requestHolds(cmd, defaults)
+		if file.path != "" {
+			return file.requestHolds(cmd, defaults)
 		}
 		requireFlags(cmd, "partner", "currency", "code")
 		if err := missingFlagsError(cmd); err != nil {
@@ -156,13 +156,13 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 		if err != nil {
 			return usageError{err}
 		}
-		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return askOneHold(cmd, c, req) })
+		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return requestOneHold(cmd, c, req) })
 	}
 	return cmd
 }
 
-// askOneHold sends one request, and waits until the partner has received it.
-func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
+// requestOneHold sends one request, and waits until the partner has received it.
+func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
 	if req.Partner, err = findPartner(cmd, c, req.Partner); err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest)
 	}
 	hold := holds[0]
 	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
-		noteLostMerchants(cmd, 1)
+		noteUnrecordedMerchants(cmd, 1)
 	}
 	noteOtherMerchants(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
@@ -181,9 +181,9 @@ func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest)
 	return hold, nil
 }
 
-// noteLostMerchants warns that count holds were stored without the merchant that the user
+// noteUnrecordedMerchants warns that count holds were stored without the merchant that the user
 // specified.
-func noteLostMerchants(cmd *cobra.Command, count int) {
+func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
 		note(cmd, "the merchant is not recorded for %s, because the request was made before without it, or your node is of an older release", countText(count, "hold"))
 	}
@@ -194,23 +194,23 @@ func changeHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold, erro
 	return changeHolds(cmd, []string{""}, func(c *client.Client, _ string) (*apiv1.Hold, error) { return call(c) })
 }
 
-// changeHolds invokes call for each name and prints the resulting holds. It continues after a
-// failure.
-func changeHolds(cmd *cobra.Command, names []string, call func(c *client.Client, name string) (*apiv1.Hold, error)) error {
+// changeHolds invokes call for each argument, which is a hold id or an order number, and prints the
+// resulting holds. It continues after a failure.
+func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
 	return withNode(cmd, func(c *client.Client) error {
 		holds, errs := []*apiv1.Hold{}, []error{}
-		for _, name := range names {
-			h, err := call(c, name)
+		for _, arg := range args {
+			h, err := call(c, arg)
 			switch {
 			case err == nil:
 				holds = append(holds, h)
-			case len(names) == 1:
+			case len(args) == 1:
 				return err
 			default:
-				errs = append(errs, fmt.Errorf("%s: %w", name, err))
+				errs = append(errs, fmt.Errorf("%s: %w", arg, err))
 			}
 		}
-		if len(names) == 1 {
+		if len(args) == 1 {
 			return emit(cmd, fields.Hold.Object(holds[0]), func(w io.Writer) { printHold(w, holds[0]) })
 		}
 		return errors.Join(emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
@@ -231,8 +231,8 @@ func newHoldWithdrawCommand() *cobra.Command {
 		Long: `Withdraw your request for a hold that you do not need any more. The partner then releases the money.
 If you name several holds, one that cannot be withdrawn does not affect the others.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeHolds(cmd, args, func(c *client.Client, name string) (*apiv1.Hold, error) {
-				id, err := findHoldID(cmd.Context(), c, name, partner.Withdraw)
+			return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
+				id, err := findHoldID(cmd.Context(), c, idOrOrder, partner.Withdraw)
 				if err != nil {
 					return nil, err
 				}

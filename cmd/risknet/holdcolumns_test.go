@@ -10,10 +10,10 @@ import (
 
 var member2Defaults = holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": "CNY", "code": "12"}}
 
-// Two columns of a table can match the same field. For example, the merchant and the acquirer
-// number an order differently, and the partner knows only the acquirer's number. Likewise, the
-// order amount is not the amount to hold.
-func TestMoreSpecificColumnIsReadInAnyOrder(t *testing.T) {
+// Two columns of a table can match the same field. For example, a purchase order has one number
+// from the merchant and another from the merchant's acquirer, and a hold request needs the latter.
+// Likewise, a table may have both the order amount and the amount to hold.
+func TestMoreSpecificColumnWins(t *testing.T) {
 	for name, test := range map[string]struct {
 		table, order string
 		amount       int64
@@ -120,7 +120,7 @@ func TestCommonColumnTitlesAreRecognised(t *testing.T) {
 }
 
 // The console exports its list of holds as a table, in English or Chinese.
-func TestHoldTableOfTheConsoleCanBeRead(t *testing.T) {
+func TestReadHoldTableFromConsole(t *testing.T) {
 	for language, table := range map[string]string{
 		"en": "Id,Asked at,Direction,Partner,Order,Currency,Amount asked for,Amount held,State,Reason,Next step,By when,Risk type,Words,Reference of police or court,Answer of the acquirer,Ended on,Why the partner does not have it yet\n" +
 			"8c1f,2026-12-23 05:00 UTC,sent,member-2,G-1,CNY,1250.00,,Lapsed without an answer,,,,High-risk merchant,deceived,,,2026-12-23 07:00 UTC,\n",
@@ -142,7 +142,7 @@ func TestHoldTableOfTheConsoleCanBeRead(t *testing.T) {
 	}
 }
 
-func TestSumBelowTheTableIsLeftOut(t *testing.T) {
+func TestTotalsRowIsSkipped(t *testing.T) {
 	const table = "序号,订单号,金额,备注\n1,T-1,\"1,250.00\",\n2,T-2,80,\n"
 	for lastLine, wantErr := range map[string]string{
 		",,1330.00,": "", ",共2笔,1330,": "", "合计,,1330,": "", ",合计,\"1,330.00\",": "", "Total,,¥1330,": "",
@@ -165,7 +165,7 @@ func TestSumBelowTheTableIsLeftOut(t *testing.T) {
 	}
 	defaults := member2Defaults
 	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &defaults); err == nil || !strings.Contains(err.Error(), "order: is missing") {
-		t.Errorf("an order without its number was read as a sum: %v", err)
+		t.Errorf("row without an order number: got %v, want an error", err)
 	}
 }
 

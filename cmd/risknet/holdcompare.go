@@ -60,12 +60,11 @@ func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv
 	})
 }
 
-// compareImportance ranks the hold requests for one order. The highest-ranked request determines
-// whether a new one is needed.
+// compareImportance ranks the hold requests for one purchase order. The highest-ranked request
+// determines whether a new one is needed.
 //
-// Active requests rank highest: they are unanswered or hold money, and were not withdrawn. Ties go
-// to the newer request. An older hold thus outranks a newer failed request, because its money is
-// still held.
+// Active requests rank highest. A request is active if it was not withdrawn, and is either
+// unanswered or holding money. Among equals, the newer request ranks higher.
 func compareImportance(a, b *apiv1.Hold) int {
 	rank := func(h *apiv1.Hold) int {
 		if !h.Withdrawn && (fields.IsHeld(h) || h.State == partner.Asked) {
@@ -76,30 +75,31 @@ func compareImportance(a, b *apiv1.Hold) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.AskedAtMs, b.AskedAtMs))
 }
 
-// compareWithRequests compares a line with the earlier requests for its order, and decides whether
-// to send it.
+// compareWithRequests compares a line with the earlier requests for its order. It sets
+// line.coveredBy if the line need not be sent, and returns an error if the line conflicts with an
+// earlier request.
 func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	if len(earlierHolds) == 0 {
 		return nil
 	}
 	line.earlierRequests = earlierHolds
-	decisiveRequest := slices.MaxFunc(earlierHolds, compareImportance)
-	field, detail := line.firstDifference(decisiveRequest)
+	previous := slices.MaxFunc(earlierHolds, compareImportance)
+	field, detail := line.firstDifference(previous)
 	switch {
-	case decisiveRequest.State == partner.Lapsed, decisiveRequest.Withdrawn && decisiveRequest.State != partner.Returned:
-		line.replaced = decisiveRequest
+	case previous.State == partner.Lapsed, previous.Withdrawn && previous.State != partner.Returned:
+		line.replaced = previous
 	case field == "":
-		line.coveredBy = decisiveRequest
-	case decisiveRequest.State == partner.Asked:
+		line.coveredBy = previous
+	case previous.State == partner.Asked:
 		return bilingual.Errorf("%[2]s 已收到订单 %[4]s 的止付请求（%[3]s），尚未答复；请删除该行，或先撤回该请求（risknet hold withdraw %[6]s）再重新运行",
 			"%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and run the table again: risknet hold withdraw %s",
-			field, decisiveRequest.Partner, partner.Amount(decisiveRequest.Amount, decisiveRequest.Currency), decisiveRequest.Order, detail, decisiveRequest.Id)
-	case fields.IsHeld(decisiveRequest) && line.request.UntilMs > decisiveRequest.HeldUntilMs:
-		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s holds money of order %s until %s; remove the line, and extend that hold: risknet hold extend %s", decisiveRequest.Partner, decisiveRequest.Order, localTime(decisiveRequest.HeldUntilMs), decisiveRequest.Id)
-	case fields.IsHeld(decisiveRequest) && field == "amount" && line.request.Reference != "":
-		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s holds money of order %s; to ask for more, leave reference and until empty", decisiveRequest.Partner, decisiveRequest.Order)
-	case (fields.IsHeld(decisiveRequest) || decisiveRequest.State == partner.Returned) && (field != "amount" || line.request.Amount < decisiveRequest.Amount): // the line requests no additional money
-		line.coveredBy, line.unsentField = decisiveRequest, field
+			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
+	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
+		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s holds money of order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
+	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
+		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s holds money of order %s; to ask for more, leave reference and until empty", previous.Partner, previous.Order)
+	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
+		line.coveredBy, line.unsentField = previous, field
 	}
 	return nil
 }
@@ -177,36 +177,36 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 	}
 	progress, done := newMeter(cmd, "holds", int64(len(lines))), len(lines)-len(unsent)
 	defer progress.finish()
-	for part := range slices.Chunk(unsent, partner.MaxGroup) {
-		requests := make([]*apiv1.AskHoldRequest, len(part))
-		for i, index := range part {
+	for batch := range slices.Chunk(unsent, partner.MaxGroup) {
+		requests := make([]*apiv1.AskHoldRequest, len(batch))
+		for i, index := range batch {
 			requests[i] = lines[index].request
 		}
-		asked, askErr := c.AskHolds(cmd.Context(), requests)
-		for i, h := range asked[:min(len(asked), len(part))] {
-			holds[part[i]] = h
-			s.add(&lines[part[i]], h)
+		created, askErr := c.AskHolds(cmd.Context(), requests)
+		for i, h := range created[:min(len(created), len(batch))] {
+			holds[batch[i]] = h
+			s.add(&lines[batch[i]], h)
 		}
 		if askErr != nil {
 			err = fmt.Errorf("%w; run the command again for the other lines; it does not repeat the %s that were sent", askErr, countText(len(s.requests), "request"))
 			break
 		}
-		done += len(part)
+		done += len(batch)
 		progress.update(done)
 	}
-	lost := 0
+	unrecorded := 0
 	for i, h := range holds {
 		if h != nil && lines[i].request.Merchant != "" && len(h.MerchantTokens) == 0 {
-			lost++
+			unrecorded++
 		}
 	}
-	noteLostMerchants(cmd, lost)
+	noteUnrecordedMerchants(cmd, unrecorded)
 	return slices.DeleteFunc(holds, func(h *apiv1.Hold) bool { return h == nil }), err
 }
 
 func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 	switch {
-	case slices.ContainsFunc(line.earlierRequests, func(previous *apiv1.Hold) bool { return previous.Id == h.Id }):
+	case slices.ContainsFunc(line.earlierRequests, func(earlier *apiv1.Hold) bool { return earlier.Id == h.Id }):
 		return
 	case line.replaced != nil && line.replaced.Withdrawn:
 		s.withdrawn++
@@ -245,9 +245,9 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	}
 }
 
-// noteOtherMerchants warns about lines whose order already has an open request for a different
-// merchant. The merchant of a request cannot be changed. If a complaint about that wrong merchant
-// were conceded, the hold would be withdrawn along with that merchant's holds.
+// noteOtherMerchants warns about lines whose order already has an open request with a different
+// merchant. The merchant of a request cannot be changed. A wrong merchant matters, because a
+// successful complaint by that merchant would withdraw the hold.
 func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) {
 	tokens := map[string][]*apiv1.AskedToken{}
 	var orders []string
@@ -264,7 +264,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 			}
 			tokens[merchant] = subject.Tokens
 		}
-		if known := l.coveredBy.MerchantTokens; partner.ShareEpoch(known, tokens[merchant]) && !partner.SameMerchant(known, tokens[merchant]) {
+		if recorded := l.coveredBy.MerchantTokens; partner.ShareEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
 			orders = append(orders, l.request.Order)
 		}
 	}

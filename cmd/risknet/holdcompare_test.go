@@ -11,7 +11,7 @@ import (
 )
 
 // A user may submit the same table again, after an interruption or a correction.
-func TestEarlierRequestsDecideWhetherAHoldIsRequestedAgain(t *testing.T) {
+func TestCompareWithRequests(t *testing.T) {
 	const endedAt = 1
 	newHold := func(state string, change func(h *apiv1.Hold)) *apiv1.Hold {
 		h := &apiv1.Hold{Id: "8c1f", Partner: "member-2", Order: "T-1", Currency: "CNY", State: state, Amount: 500, Code: 12, Hours: 72, Words: "phone 13*******00", AskedAtMs: 10, HeldUntilMs: 1000}
@@ -25,34 +25,34 @@ func TestEarlierRequestsDecideWhetherAHoldIsRequestedAgain(t *testing.T) {
 	}
 	addCourtOrder := func(req *apiv1.AskHoldRequest) { req.Reference, req.UntilMs = "court 7", 2000 }
 	for name, test := range map[string]struct {
-		earlier []*apiv1.Hold                   // for the same order
-		change  func(req *apiv1.AskHoldRequest) // modifies the new request
-		isSent  bool
-		unsent  string // changed field that must not be sent
-		fault   string
+		earlier    []*apiv1.Hold                   // for the same order
+		change     func(req *apiv1.AskHoldRequest) // modifies the new request
+		wantSent   bool
+		wantUnsent string // changed field that must not be sent
+		wantErr    string
 	}{
-		"no earlier request":          {isSent: true},
+		"no earlier request":          {wantSent: true},
 		"the request is not answered": {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}},
 		"the money is held":           {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}},
 		"refused":                     {earlier: []*apiv1.Hold{newHold(partner.Refused, nil)}},
-		"withdrawn":                   {earlier: []*apiv1.Hold{newHold(partner.Lapsed, withdraw(10))}, isSent: true},
-		"withdrawn while held":        {earlier: []*apiv1.Hold{newHold(partner.Held, withdraw(10))}, isSent: true},
+		"withdrawn":                   {earlier: []*apiv1.Hold{newHold(partner.Lapsed, withdraw(10))}, wantSent: true},
+		"withdrawn while held":        {earlier: []*apiv1.Hold{newHold(partner.Held, withdraw(10))}, wantSent: true},
 		"withdrawn, but the money went back to the payer": {earlier: []*apiv1.Hold{newHold(partner.Returned, withdraw(10))}},
-		"lapsed":                                            {earlier: []*apiv1.Hold{newHold(partner.Lapsed, nil)}, isSent: true},
-		"refused, then a second request lapsed":             {earlier: []*apiv1.Hold{newHold(partner.Lapsed, func(h *apiv1.Hold) { h.AskedAtMs = 20 }), newHold(partner.Refused, nil)}, isSent: true},
+		"lapsed":                                            {earlier: []*apiv1.Hold{newHold(partner.Lapsed, nil)}, wantSent: true},
+		"refused, then a second request lapsed":             {earlier: []*apiv1.Hold{newHold(partner.Lapsed, func(h *apiv1.Hold) { h.AskedAtMs = 20 }), newHold(partner.Refused, nil)}, wantSent: true},
 		"withdrawn, then requested again":                   {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.AskedAtMs = 20 }), newHold(partner.Lapsed, withdraw(10))}},
 		"held, then a request for more money was withdrawn": {earlier: []*apiv1.Hold{newHold(partner.Held, nil), newHold(partner.Lapsed, func(h *apiv1.Hold) { withdraw(20)(h); h.Amount = 700 })}},
-		"more money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 400 })}, isSent: true},
-		"less money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 600 })}, unsent: "amount"},
-		"refused, and another note":                         {earlier: []*apiv1.Hold{newHold(partner.Refused, func(h *apiv1.Hold) { h.Words = "" })}, isSent: true},
-		"held, and another note":                            {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Words = "" })}, unsent: "note"},
-		"another amount":                                    {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Amount = 400 })}, fault: "amount: member-2 was asked to hold 4.00 CNY of order T-1, and has not answered"},
-		"another risk type":                                 {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Code = 2 }, fault: "code: member-2 was asked"},
-		"another note":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Words = "a false shop" }, fault: "note: member-2 was asked"},
-		"fewer hours":                                       {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Hours = 24 }, fault: "hours: member-2 was asked"},
-		"a reference, not answered":                         {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, fault: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without it, and has not answered"},
-		"another date":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs, h.Hours = "court 7", 3000, 0 })}, change: addCourtOrder, fault: "until: member-2 was asked"},
-		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, fault: "reference: member-2 holds money of order T-1 until"},
+		"more money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 400 })}, wantSent: true},
+		"less money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 600 })}, wantUnsent: "amount"},
+		"refused, and another note":                         {earlier: []*apiv1.Hold{newHold(partner.Refused, func(h *apiv1.Hold) { h.Words = "" })}, wantSent: true},
+		"held, and another note":                            {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Words = "" })}, wantUnsent: "note"},
+		"another amount":                                    {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Amount = 400 })}, wantErr: "amount: member-2 was asked to hold 4.00 CNY of order T-1, and has not answered"},
+		"another risk type":                                 {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Code = 2 }, wantErr: "code: member-2 was asked"},
+		"another note":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Words = "a false shop" }, wantErr: "note: member-2 was asked"},
+		"fewer hours":                                       {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Hours = 24 }, wantErr: "hours: member-2 was asked"},
+		"a reference, not answered":                         {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without it, and has not answered"},
+		"another date":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs, h.Hours = "court 7", 3000, 0 })}, change: addCourtOrder, wantErr: "until: member-2 was asked"},
+		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 holds money of order T-1 until"},
 		"the same reference":                                {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}, change: addCourtOrder},
 		"extended by a court order":                         {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}},
 	} {
@@ -62,16 +62,16 @@ func TestEarlierRequestsDecideWhetherAHoldIsRequestedAgain(t *testing.T) {
 		}
 		requestBefore := proto.CloneOf(line.request)
 		err := line.compareWithRequests(test.earlier)
-		if test.fault != "" {
-			if err == nil || !strings.HasPrefix(err.Error(), test.fault) {
+		if test.wantErr != "" {
+			if err == nil || !strings.HasPrefix(err.Error(), test.wantErr) {
 				t.Errorf("%s: got error %v", name, err)
 			}
-			if strings.Contains(test.fault, "was asked") && (err == nil || !strings.HasSuffix(err.Error(), "withdraw that request first and run the table again: risknet hold withdraw 8c1f")) {
+			if strings.Contains(test.wantErr, "was asked") && (err == nil || !strings.HasSuffix(err.Error(), "withdraw that request first and run the table again: risknet hold withdraw 8c1f")) {
 				t.Errorf("%s: the next step is missing: %v", name, err)
 			}
 			continue
 		}
-		if err != nil || (line.coveredBy == nil) != test.isSent || line.unsentField != test.unsent || !proto.Equal(line.request, requestBefore) {
+		if err != nil || (line.coveredBy == nil) != test.wantSent || line.unsentField != test.wantUnsent || !proto.Equal(line.request, requestBefore) {
 			t.Errorf("%s: got sent %v, unsent field %q, error %v", name, line.coveredBy == nil, line.unsentField, err)
 		}
 	}

@@ -12,8 +12,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// concededHoldsJSON lists the ids of the holds affected by a conceded complaint, that is, one that
-// the listing's reporter has accepted as justified.
+// concededHoldsJSON lists the ids of the holds (requests to delay a payout) that a conceded
+// complaint affects. An institution concedes a merchant's complaint by admitting that its fraud
+// report was wrong.
 type concededHoldsJSON struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	Kept      []string `json:"kept,omitempty"`      // backed by a police or court order
@@ -22,8 +23,7 @@ type concededHoldsJSON struct {
 
 // withdrawConcededHolds asks the node to withdraw the holds on the orders of a merchant whose
 // complaint was conceded. It returns the affected holds, or nil if there are none. On failure, it
-// prints a note and returns the error. The concession still stands, because it is already in the
-// ledger.
+// prints a note and returns the error. A failure does not undo the concession.
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {

@@ -20,8 +20,8 @@ const (
 	stallTimeout          = 15 * time.Second
 )
 
-// awaitDelivery waits until all requests are delivered or delivery stalls. The node keeps retrying
-// any that remain.
+// awaitDelivery waits until the partner institutions have received all hold requests, or until
+// delivery stalls. The node keeps retrying any that remain.
 func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
 	lastDelivery, delay := time.Now(), initialPollDelay
 	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; delay = min(2*delay, maxPollDelay) {
@@ -59,8 +59,8 @@ func undeliveredHolds(holds []*apiv1.Hold) (undelivered []*apiv1.Hold) {
 	return undelivered
 }
 
-// refreshHolds updates holds in place with their current state. A hold's cursor increases with
-// every change, so it suffices to read from the lowest known cursor.
+// refreshHolds updates holds in place with their current state. Every change moves a hold to a
+// higher cursor, so it suffices to read from the lowest known cursor.
 func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
 	byID, minCursor := map[string]*apiv1.Hold{}, holds[0].Cursor
 	for _, h := range holds {

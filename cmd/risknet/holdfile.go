@@ -25,8 +25,8 @@ If a line is wrong, nothing is sent. Orders that the table shows as failed, clos
 If the command is interrupted, run it again: it does not repeat requests that were sent. It does repeat a
 request that was withdrawn or has lapsed; if you do not want that, remove the line.`
 
-// holdFile is a table of orders. For each order, the user asks another institution to hold the
-// money rather than pay it out.
+// holdFile is a table of purchase orders. For each order, the user asks another institution (the
+// partner) to hold the money rather than pay it out.
 type holdFile struct {
 	path   string
 	table  *tableFlags
@@ -55,8 +55,8 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 	if err != nil {
 		return err
 	}
-	if defaults.unreadMerchants > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "the merchant of %s is not used, because it is not an identifier such as 0102/4711; your node looks for it in your stored answers", countText(defaults.unreadMerchants, "line"))
+	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
+		note(cmd, "the merchant of %s is not used, because it is not an identifier such as 0102/4711; your node looks for it in your stored answers", countText(defaults.invalidMerchantCount, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
@@ -115,7 +115,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 		}
 		allRows = append(allRows, row)
 	}
-	noteRows(cmd, rows)
+	noteSkippedRows(cmd, rows)
 	f.zone = rows.AssumedZone()
 	return f.readRequests(cmd, defaults, allRows)
 }
@@ -123,7 +123,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 // readRequests returns the requests of a table's rows, or the errors of all invalid ones.
 func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
-	lineByOrder, states := map[[2]string]int{}, orderStates{cure: holdRefundCure}
+	lineByOrder, states := map[[2]string]int{}, orderStates{refundHint: holdRefundHint}
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
@@ -160,9 +160,9 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 }
 
 // orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
-// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so the table
-// as a whole must have at least four digits beyond the 15th, all of them zero. That happens by
-// chance in at most one file in 10,000.
+// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so it requires
+// that all digits beyond the 15th are zero, and that the table has at least four such digits. That
+// happens by chance in at most one file in 10,000.
 func orderNumbersLookRounded(lines []holdLine) bool {
 	const keptDigits, minZeros = 15, 4
 	zeros := 0
@@ -192,7 +192,7 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 	maps.Copy(texts, defaults.texts)
 	for i, c := range columns {
 		if c.Field == "merchant" && row.Cells[i] != "" && client.ValidMerchant(row.Cells[i]) != nil {
-			defaults.unreadMerchants++ // probably a name; ignore it rather than delay the hold
+			defaults.invalidMerchantCount++ // probably a name; ignore it rather than delay the hold
 		} else if row.Cells[i] != "" {
 			texts[c.Field] = row.Cells[i]
 		}
@@ -224,9 +224,9 @@ func hasTotalWord(row *client.Row) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool { return strings.ContainsRune(",;\t|\"", r) }), client.IsTotal)
 }
 
-// isTotalLine reports whether the last row of a table is the sum of the preceding lines. With only
-// one preceding line, an equal amount could also be an order with a missing number, so the row must
-// then contain a word such as "total".
+// isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. After
+// only one line, a row with the same amount could also be an order that lacks its number. In that
+// case the row must contain a word such as "total".
 func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
 	if _, hasOrder := orderCell(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {

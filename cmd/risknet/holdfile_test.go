@@ -68,11 +68,11 @@ func TestFlagsSupplyMissingCells(t *testing.T) {
 		t.Fatal(err)
 	}
 	if first, second := lines[0].request, lines[1].request; first.Amount != 500 || first.Words != "deceived" || first.Hours != 24 || second.Amount != 700 || second.Words != "paid twice" || second.Hours != 48 || second.Partner != "member-2" {
-		t.Errorf("%v\n%v", first, second)
+		t.Errorf("flags were not applied to the empty cells only:\n%v\n%v", first, second)
 	}
 }
 
-func TestErrorNamesTheWrongLine(t *testing.T) {
+func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 	defaults := &member2Defaults
 	for row, want := range map[string]string{
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",

@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// addGroupFlag adds --group to a command that acts on single holds. A group consists of holds on a
-// merchant's orders that were requested together. If the flag is given, run is called with the
-// group's holds instead of the command's usual action.
+// addGroupFlag adds --group to a command that acts on single holds (requests to delay a payout). A
+// group is a set of holds that were requested together for one merchant. If the flag is given, the
+// command calls run with the group's holds and skips its usual action.
 func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
 	id := cmd.Flags().String("group", "", "all orders of the group with this `id`, from the inbox, instead of single holds")
 	yes := cmd.Flags().Bool("yes", false, "with --group: do not ask for a confirmation")
@@ -67,10 +67,10 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if err := validateNote(in.Words); err != nil {
 			return err
 		}
-		if waiting := partner.Answerable(group, answer); len(waiting) > 0 {
-			in.Count = uint32(len(waiting))
-			in.Amount, _ = partner.Sum(waiting)
-			if err := confirm(cmd, yes, "%s the request of %s to hold %s for %s?", verb, waiting[0].Partner, ordersText(waiting), countText(int(waiting[0].Hours), "hour")); err != nil {
+		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
+			in.Count = uint32(len(answerable))
+			in.Amount, _ = partner.Sum(answerable)
+			if err := confirm(cmd, yes, "%s the request of %s to hold %s for %s?", verb, answerable[0].Partner, ordersText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
 				return err
 			}
 		}
@@ -85,31 +85,31 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 // withGroupWithdrawal lets `hold withdraw` withdraw the open holds of a group.
 func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
-		var open []*apiv1.Hold
+		var withdrawable []*apiv1.Hold
 		for _, h := range group {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
-				open = append(open, h)
+				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
 				note(cmd, "order %s stays held, because the police or a court requested it; to withdraw it too: risknet hold withdraw %s", oneLine(h.Order), h.Id)
 			}
 		}
-		if len(open) == 0 {
+		if len(withdrawable) == 0 {
 			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: contains none of your open requests; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", open[0].Partner, ordersText(open)); err != nil {
+		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", withdrawable[0].Partner, ordersText(withdrawable)); err != nil {
 			return err
 		}
-		for i, h := range open {
+		for i, h := range withdrawable {
 			var err error
-			if open[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
+			if withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
 				return fmt.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
 			}
 		}
-		return emit(cmd, fields.Hold.Objects(open), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", ordersText(open)) })
+		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", ordersText(withdrawable)) })
 	})
 }
 
-// groupsText returns one line for each group of holds that this institution has requested.
+// groupsText returns one line for each group among the holds that have not ended.
 func groupsText(holds []*apiv1.Hold) string {
 	var ids []string
 	groups := map[string][]*apiv1.Hold{}
@@ -129,9 +129,9 @@ func groupsText(holds []*apiv1.Hold) string {
 	return text.String()
 }
 
-// holdCommandOf returns the command to run next for an inbox entry about several holds. It returns "" for other
-// entries.
-func (j inboxJSON) holdCommandOf() string {
+// nextHoldCommand suggests the command to run for an inbox entry about several holds. It returns ""
+// for other entries.
+func (j inboxJSON) nextHoldCommand() string {
 	switch {
 	case j.State == "done":
 	case j.Group != "" && j.What == "hold_asked":

@@ -11,16 +11,16 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-func isWaiting(h *apiv1.Hold) bool { return h.State == partner.Asked || fields.WantsLaterEnd(h) }
+func awaitsAnswer(h *apiv1.Hold) bool { return h.State == partner.Asked || fields.WantsLaterEnd(h) }
 
-// holdPredicates selects, for each command, the holds that it can change. It is needed because a
-// user may specify a hold by order number, and an order can have several open holds. The predicates
-// narrow the candidates in turn; a predicate that matches no candidate is skipped.
+// holdPredicates selects, for each command, the holds (requests to delay a payout) that it can
+// change. A user may specify a hold by its purchase order, which can have several open holds. The
+// predicates narrow these candidates in turn. A predicate that matches no candidate is skipped.
 var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 	partner.Withdraw: {func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	partner.Extend:   {fields.IsHeld, func(h *apiv1.Hold) bool { return !h.Withdrawn }},
-	"allow":          {isWaiting, func(h *apiv1.Hold) bool { return h.AllowedBy == "" }},
-	"refuse":         {isWaiting},
+	"allow":          {awaitsAnswer, func(h *apiv1.Hold) bool { return h.AllowedBy == "" }},
+	"refuse":         {awaitsAnswer},
 	"place":          {func(h *apiv1.Hold) bool { return h.ToDo != "" || h.Longer == partner.Asked }},
 	"release":        {fields.IsHeld, func(h *apiv1.Hold) bool { return h.ToDo == partner.ToRelease }},
 	"return":         {fields.IsHeld},

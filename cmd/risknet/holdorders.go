@@ -29,14 +29,15 @@ Your node does not know which orders were delivered. To remove some, save the ou
 
 Orders of one merchant form a group: the partner gets one entry in its inbox, and answers all at once.`
 
-// storedOrders holds the flags that make `hold ask` find a merchant's orders in the stored answers to checks.
-type storedOrders struct {
+// storedOrdersFlags holds the flags with which `hold ask` finds a merchant's purchase orders by
+// itself. It finds them in the stored answers to this institution's payment checks.
+type storedOrdersFlags struct {
 	since       string
 	yes, dryRun bool
 }
 
-func addStoredOrdersFlags(cmd *cobra.Command) *storedOrders {
-	o := &storedOrders{}
+func addStoredOrdersFlags(cmd *cobra.Command) *storedOrdersFlags {
+	o := &storedOrdersFlags{}
 	cmd.Flags().StringVar(&o.since, "since", "", "ask for all orders of --merchant from this `time` on: 30d, 2026-12-31 or 2026-12-31 10:00")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "with --since: do not ask for a confirmation")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "with --since: only show the orders")
@@ -54,8 +55,8 @@ type paidOrderJSON struct {
 	isApproved    bool // the institution has reported that the payment went through
 }
 
-// paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be requested for
-// the order, reason explains why.
+// paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be
+// requested for the order, reason explains why.
 func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string) {
 	var outcomes []*apiv1.PaymentOutcome
 	for _, d := range answers {
@@ -91,7 +92,7 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string)
 
 // readAnswers returns the stored answers about payments to a merchant, grouped by transaction id,
 // newest first.
-func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
+func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
 	from, _, err := parsePastPeriod(o.since, "", wallclock.Now())
 	if err != nil {
 		return nil, err
@@ -119,17 +120,17 @@ func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchan
 
 // findOrders returns the merchant's orders, the oldest first. It prints how many payments it
 // leaves out, and why.
-func (o *storedOrders) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
+func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
 	answers, err := o.readAnswers(cmd, c, template.Merchant)
 	if err != nil {
 		return nil, err
 	}
 	leftOut := map[string]int{}
-	for id, list := range answers {
-		order, reason := paidOrderOf(list)
+	for id, decisions := range answers {
+		order, reason := paidOrderOf(decisions)
 		switch number, err := client.OrderNumber(id); {
 		case id == "":
-			leftOut["it has no transaction id"] += len(list)
+			leftOut["it has no transaction id"] += len(decisions)
 		case reason != "":
 			leftOut[reason]++
 		case template.Currency != "" && order.Currency != template.Currency:
@@ -160,7 +161,7 @@ func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string
 }
 
 // readTemplate builds a request from the flags, with the values that all requests share.
-func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
+func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
 	requireFlags(cmd, "merchant", "partner", "code")
 	if err := missingFlagsError(cmd); err != nil {
 		return nil, err
@@ -185,7 +186,7 @@ func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) 
 }
 
 // requestHolds shows the merchant's orders, and requests holds on them after the user confirms.
-func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
+func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
 	template, err := o.readTemplate(cmd, defaults)
 	if err != nil {
 		return err
@@ -203,30 +204,30 @@ func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) 
 			return err
 		}
 		var lines []holdLine
-		var fresh []paidOrderJSON
+		var newOrders []paidOrderJSON
 		for _, order := range orders {
 			line := holdLine{request: order.request(template, order.Order)}
 			if line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]; len(line.earlierRequests) > 0 {
 				// Only a lapsed request is repeated. To repeat any other, the user must specify the order.
-				if last := slices.MaxFunc(line.earlierRequests, compareImportance); last.State == partner.Lapsed && !last.Withdrawn {
-					line.replaced = last
+				if previous := slices.MaxFunc(line.earlierRequests, compareImportance); previous.State == partner.Lapsed && !previous.Withdrawn {
+					line.replaced = previous
 				} else {
-					line.coveredBy = last
+					line.coveredBy = previous
 				}
 			}
 			if lines = append(lines, line); line.coveredBy == nil {
-				fresh = append(fresh, order)
+				newOrders = append(newOrders, order)
 			}
 		}
-		if covered := len(orders) - len(fresh); covered > 0 && (o.dryRun || len(fresh) > 0) {
+		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
 			note(cmd, "%s left out, because you have asked about them before", countText(covered, "order"))
 		}
 		if o.dryRun {
-			return emit(cmd, append([]paidOrderJSON{}, fresh...), func(w io.Writer) { printPaidOrders(w, fresh) })
+			return emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
 		}
-		if len(fresh) > 0 {
-			printPaidOrders(cmd.ErrOrStderr(), fresh)
-			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(fresh), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHours)), "hour")); err != nil {
+		if len(newOrders) > 0 {
+			printPaidOrders(cmd.ErrOrStderr(), newOrders)
+			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHours)), "hour")); err != nil {
 				return err
 			}
 		}
@@ -257,7 +258,7 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 
 // refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
 // requests sent. It also refuses --since together with an order or --file.
-func (o *storedOrders) refuseUnusedFlags(hasOtherOrders bool) error {
+func (o *storedOrdersFlags) refuseUnusedFlags(hasOtherOrders bool) error {
 	switch {
 	case o.since == "" && o.dryRun:
 		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: works only with --since; leave it out to send the request")

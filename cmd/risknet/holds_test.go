@@ -8,5 +8,5 @@ const holdsPage = "../../docs/holds.md"
 // [TestTutorials].
 func TestPageOfHolds(t *testing.T) {
 	t.Parallel()
-	compareOutputs(t, holdsPage, readBlocks(t, holdsPage))
+	runAndComparePage(t, holdsPage, readBlocks(t, holdsPage))
 }

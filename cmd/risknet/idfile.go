@@ -24,7 +24,7 @@ type idFile struct {
 	fields       []string // JSON fields or column titles to try, in order
 	ids          []inputID
 	skippedCount int  // number of records without an id
-	isFirstPage  bool // truncated output of `risknet list find`
+	isFirstPage  bool // the input is one page of a longer result
 	isTable      bool // a spreadsheet may have altered the ids
 }
 
@@ -197,9 +197,9 @@ func (f *idFile) collect(value any, location string) {
 			f.isFirstPage = true
 		}
 		for _, field := range f.fields {
-			// A "what" field marks an inbox entry. The entry's "id" is not a listing id, so skip
-			// that field when reading listings.
-			if _, isEntry := v["what"]; isEntry && field == "id" && len(f.fields) > 1 {
+			// Only inbox entries have a "what" field. Their "id" is not a listing id, so skip it
+			// unless "id" is the only field requested.
+			if _, isInboxEntry := v["what"]; isInboxEntry && field == "id" && len(f.fields) > 1 {
 				continue
 			}
 			if fieldValue := v[field]; fieldValue != nil && fieldValue != "" {

@@ -133,7 +133,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	if file, err = o.openRejects(cmd, paths, file); err != nil {
 		return err
 	}
-	in, err := o.readAhead(cmd, template, file)
+	in, err := o.validateWholeFile(cmd, template, file)
 	if err != nil {
 		return err
 	}
@@ -148,13 +148,13 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	o.format = lines.Format()
 	rejects := &rejectsFile{path: o.rejects, header: lines.Header()}
-	im := &client.Importer{Template: template, Reject: rejects.add, Progress: m.update, Stage: m.startStage, Sync: o.sync, Anyway: o.yes, Exact: o.exact, Strict: o.strict, Own: ownExceptions, AskCodeTable: codeTableQuestion(cmd)}
+	im := &client.Importer{Template: template, Reject: rejects.add, Progress: m.update, Stage: m.startStage, Sync: o.sync, Anyway: o.yes, Exact: o.exact, Strict: o.strict, Own: ownExceptions, AskCodeTable: newCodeTablePrompt(cmd)}
 	c, comparison, err := o.connect(cmd, path, im, lines, in)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	im.HasRead = func() { _ = file.Close() } // see exitIfLate
+	im.HasRead = func() { _ = file.Close() } // see exitIfStuck
 	start := time.Now()
 	result, err := im.Run(cmd.Context(), lines)
 	m.finish()

@@ -13,10 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// validateImportArgs accepts one file, or the two files that make up the US Treasury's list.
+// validateImportArgs accepts one file, or the two files that make up the US Treasury's sanctions
+// list (OFAC). It also rejects an --expires value that lacks a unit.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
 	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && lacksUnit(expiry) { // longer numbers are parsed as times
-		return unitError(expiry, usagef("expires: %q has no unit; write %sd", expiry, expiry))
+		return translateMissingUnit(expiry, usagef("expires: %q has no unit; write %sd", expiry, expiry))
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
@@ -47,10 +48,10 @@ func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.
 	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, modTime, nil
 }
 
-// readAhead scans the whole list before anything is sent. A line far down the file, such as the
-// heading "white list", may say that the lines after it must not be listed, and the file is then
-// rejected. readAhead returns a reader positioned at the start of the list.
-func (o *importOptions) readAhead(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
+// validateWholeFile scans the whole input before anything is sent. A late line, such as the heading
+// "white list", may reveal that the rows below it must not be blacklisted. The file is then
+// rejected. The returned reader is positioned at the start of the input.
+func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
 	if o.dryRun {
 		return file, nil
 	}
@@ -92,27 +93,27 @@ type twoFiles struct {
 
 func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close()) }
 
-// noteLeftOut reports the records of a published list that were skipped. If the list's alias file
-// was not given, it also says so, and reports how many listings were kept because they might appear
-// in that file.
-func noteLeftOut(cmd *cobra.Command, lines *client.RowReader, result client.ImportResult) {
-	noteRows(cmd, lines)
-	if missingFile := lines.MissingFile(); missingFile != "" {
+// noteLeftOut reports the skipped records of an imported list. Some lists have a second file with
+// aliases. If that file was not given, noteLeftOut warns about it, and reports how many existing
+// listings were kept because they might be aliases.
+func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
+	noteSkippedRows(cmd, rows)
+	if missingFile := rows.MissingFile(); missingFile != "" {
 		note(cmd, "%s is missing, which has most aliases; name it after the first file", missingFile)
 	}
 	if result.Elsewhere > 0 {
-		note(cmd, "%s that the file does not name were kept, because %s may name them", countText(result.Elsewhere, "listing"), lines.MissingFile())
+		note(cmd, "%s that the file does not name were kept, because %s may name them", countText(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }
 
-// firstProtocolWithSources is the first protocol that lets an institution list the same subject and
-// code on several lists.
+// firstProtocolWithSources is the first protocol version in which an institution can report the
+// same identifier and risk code in several of its lists.
 const firstProtocolWithSources = 3
 
-// verifySources warns if the network's protocol is older than firstProtocolWithSources, because
-// only the latest listing per subject and code is then kept. If the user gave a name to one of the
-// institution's own lists, it returns an error instead. Older protocols do not support such names,
-// so the network would refuse every line.
+// verifySources checks that the network's protocol can keep this list apart from the institution's
+// other lists. If it cannot, the result is an error for a list that the user has named, because the
+// network would refuse every line. For a public list, it is only a warning: a later import may
+// replace its listings.
 func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {

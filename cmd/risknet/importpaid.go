@@ -20,12 +20,13 @@ import (
 // ten times as many as any earlier import of the list.
 const largeImportMinSubjects = 1_000
 
-// minRecordsToCompare is the size below which a list is not compared with payments. A shorter list
-// could never count as unusual, because that requires payments to at least 20 of its subjects.
+// minRecordsToCompare is the minimum length of a list that is compared with payments. A list counts
+// as unusual only if at least 20 of its subjects received payments.
 const minRecordsToCompare = 20
 
-// paymentComparison is the result of comparing a list with the institution's payments before an
-// import. If customers have paid many subjects on the list, the list may be wrong.
+// paymentComparison is the result of comparing a blacklist with the institution's payments before
+// the list is imported. If customers have paid many of its subjects (such as merchants), the list
+// may be wrong, and is called "unusual".
 type paymentComparison struct {
 	*client.ImportForecast
 	client    *client.Client
@@ -56,8 +57,9 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 	return comparison, err
 }
 
-// comparePaid compares a list with the institution's own payments before anything is sent. At a terminal it asks
-// whether an unusual list is right. If the list cannot be compared, it prints the reason and returns nil.
+// comparePaid compares a list with the institution's own payments before anything is sent. At a
+// terminal, it asks the user to confirm an unusual list. If the list cannot be compared, it prints
+// the reason and returns nil.
 func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
 	if len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
@@ -91,7 +93,7 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, import
 	return p, p.confirmUnusual(cmd)
 }
 
-// sentence describes how many subjects on the list were paid.
+// sentence describes how many subjects on the list have received payments.
 func (p *paymentComparison) sentence() explain.Text {
 	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, wallclock.Now())
 }

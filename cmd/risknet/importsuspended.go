@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// noteSuspended warns that reimporting a list does not reactivate listings that the hub suspended,
-// and explains how to reactivate them.
+// noteSuspended warns if the import contains listings that the hub (the network's administrator)
+// has suspended. Importing them again does not reactivate them.
 func noteSuspended(cmd *cobra.Command, result client.ImportResult) {
 	if result.Suspended == 0 {
 		return

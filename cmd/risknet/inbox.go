@@ -86,7 +86,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
-		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: linkRow(e.MerchantLink, names), texts: explain.Entry(e)}
+		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: newLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
@@ -133,7 +133,7 @@ func (j inboxJSON) print(w io.Writer) {
 	for _, text := range j.texts {
 		parts = append(parts, inLocale(text.String(), text.Chinese()))
 	}
-	if command := j.holdCommandOf(); command != "" {
+	if command := j.nextHoldCommand(); command != "" {
 		parts = append(parts, command)
 	}
 	if j.Link != nil {
@@ -164,7 +164,7 @@ func (j inboxJSON) partnerText() string {
 	if j.Group != "" {
 		text = j.Partner + ", " + partner.Amount(j.Amount, j.Currency)
 	}
-	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // do not show the outcome "asked" once the entry is done
+	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
 	if j.Longer != "" {
@@ -187,17 +187,17 @@ but each node has its own cursors.`,
 	follow := cmd.Flags().Bool("follow", false, "wait for more entries, even while the node is unreachable")
 	all := cmd.Flags().Bool("all", false, "also entries that are done")
 	names := cmd.Flags().String("names", "", "`file` of your identifiers, to show them with the entries; it stays on this machine")
-	customers := customerFlags(cmd, "kind of the identifiers in --names")
+	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			var identifiersByToken client.IdentifiersByToken
 			if *names != "" {
-				identifiers, err := customers.read(cmd, c, *names, true)
+				customers, err := fileFlags.read(cmd, c, *names, true)
 				if err != nil {
 					return err
 				}
-				identifiers.noteSkippedLines(cmd, *names)
-				identifiersByToken = identifiers.names
+				customers.noteSkippedLines(cmd, *names)
+				identifiersByToken = customers.names
 			}
 			states := []string{"new", "taken"}
 			if *all {
@@ -239,15 +239,15 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 	return err
 }
 
-// entriesFlag adds --file, which reads entry ids from a file.
-func entriesFlag(cmd *cobra.Command) *string {
+// addEntryFileFlag adds --file, which reads entry ids from a file.
+func addEntryFileFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("file", "", "read ids from this `file`, such as the output of inbox tail -o ndjson; - is standard input")
 }
 
 func newInboxTakeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "take ID...", Short: "Take entries, so that others know who handles them",
 		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li"}
-	file := entriesFlag(cmd)
+	file := addEntryFileFlag(cmd)
 	person := cmd.Flags().String("by", os.Getenv("USER"), "who handles them")
 	unassign := cmd.Flags().Bool("back", false, "give them back, so that others can take them")
 	anyway := cmd.Flags().Bool("anyway", false, "also if somebody else has taken or finished an entry")
@@ -266,7 +266,7 @@ func newInboxDoneCommand() *cobra.Command {
 		Long: `Finish entries. If an entry is about another institution's listing, others see that one more
 institution has done and found this, but not which (risknet feedback).`,
 		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
-	file := entriesFlag(cmd)
+	file := addEntryFileFlag(cmd)
 	action := cmd.Flags().String("action", "", "what you did: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	result := cmd.Flags().String("result", "", "confirmed, wrong, or the `number` of a handling result of the PCAC (risknet codes)")
 	person := cmd.Flags().String("by", "", "who has handled them (default: the person who took them)")
@@ -346,7 +346,7 @@ If a table of merchants has a column of credit codes, you are asked about each m
 code is in a case without its number; see risknet link.`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
 		Args:    cobra.MaximumNArgs(1)}
-	customers := customerFlags(cmd, "kind of the identifiers")
+	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers")
 	partial := cmd.Flags().Bool("partial", false, "leave out the lines that cannot be read, and watch the rest")
 	none := cmd.Flags().Bool("none", false, "stop watching identifiers of this kind; give no file")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -354,28 +354,28 @@ code is in a case without its number; see risknet link.`,
 			return usagef("file: is missing; name a file of identifiers, or use --none without a file to stop watching this kind")
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			kind, err := customers.kindOrDefault()
+			kind, err := fileFlags.kindOrDefault()
 			if err != nil {
 				return err
 			}
-			identifiers := &customerList{}
+			customers := &customerList{}
 			if !*none {
-				if identifiers, err = customers.read(cmd, c, args[0], false); err != nil {
+				if customers, err = fileFlags.read(cmd, c, args[0], false); err != nil {
 					return err
 				}
-				if identifiers.errorCount > 0 && !*partial {
+				if customers.errorCount > 0 && !*partial {
 					return fmt.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct them, or add --partial to watch the rest",
-						countText(identifiers.errorCount, "line"), args[0], identifiers.errorSummary())
+						countText(customers.errorCount, "line"), args[0], customers.errorSummary())
 				}
-				identifiers.noteSkippedLines(cmd, args[0])
+				customers.noteSkippedLines(cmd, args[0])
 			}
-			n, err := c.WatchTokens(cmd.Context(), kind, identifiers.tokens)
+			n, err := c.WatchTokens(cmd.Context(), kind, customers.tokens)
 			if err != nil {
 				return err
 			}
 			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
 			if kind == risk.KindMerchant {
-				if out.Questions, err = identifiers.watchCreditCodes(cmd, c); err != nil {
+				if out.Questions, err = customers.watchCreditCodes(cmd, c); err != nil {
 					return err
 				}
 			}

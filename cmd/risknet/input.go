@@ -20,8 +20,8 @@ const (
 	// maxInputBytes limits files that are streamed row by row. It allows about a hundred million
 	// lines.
 	maxInputBytes = 4 << 30
-	// maxIDFileBytes limits files of identifiers, for which one token per identifier stays in
-	// memory. A node can watch two million identifiers.
+	// maxIDFileBytes limits files of identifiers, because a hash of every identifier stays in
+	// memory. It is enough for two million identifiers, the most that a node can watch.
 	maxIDFileBytes = 128 << 20
 	// maxBytesInMemory limits files whose rows all stay in memory.
 	maxBytesInMemory = 16 << 20
@@ -76,16 +76,17 @@ type input struct {
 
 func newInput(ctx context.Context, in io.ReadCloser, name string, limit int64) *input {
 	i := &input{ReadCloser: in, ctx: ctx, name: name, limit: limit, remaining: limit}
-	context.AfterFunc(ctx, i.exitIfLate)
+	context.AfterFunc(ctx, i.exitIfStuck)
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(softMemoryLimit)
 	}
 	return i
 }
 
-// exitIfLate exits the process if the input is still open after stopTimeout. The command may be
-// blocked on standard input or unpacking a workbook. Every command is safe to kill at any time.
-func (i *input) exitIfLate() {
+// exitIfStuck runs after an interrupt. It exits the process if the input is still open after
+// stopTimeout, for example because a read of standard input blocks. Every command is safe to kill
+// at any time.
+func (i *input) exitIfStuck() {
 	time.Sleep(stopTimeout)
 	if !i.closed.Load() {
 		fmt.Fprintln(os.Stderr, "risknet: interrupted")

@@ -9,8 +9,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Reading yuan as fen would make amounts a hundred times too small, and the advice too mild.
-func TestFileWithUnclearAmountsIsRefusedBeforeTheFirstCheck(t *testing.T) {
+// The amounts could be in yuan or in fen (0.01 yuan). Reading yuan as fen would make payments look
+// a hundred times smaller and less risky.
+func TestAmbiguousAmountsAreRefusedUpFront(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "payments.csv")
 	if err := os.WriteFile(path, []byte("device,amount,currency\n"+strings.Repeat("d,600,CNY\n", 3000)+"d,12.5,CNY\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -41,11 +41,11 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		return err
 	}
 	var flagErr error // set if the inspection given by flags, not by a file, is rejected
-	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(r client.Reject) error {
+	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(result client.Reject) error {
 		if o.file != "" {
-			return rejects.add(r)
+			return rejects.add(result)
 		}
-		flagErr = errors.New(r.Reason)
+		flagErr = errors.New(result.Reason)
 		return nil
 	}}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -53,30 +53,30 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		if err := c.PrepareInspections(cmd.Context(), importer, signer.Reporter); err != nil {
 			return err
 		}
-		r, err := importer.Run(cmd.Context(), rows)
-		noteRows(cmd, rows)
+		result, err := importer.Run(cmd.Context(), rows)
+		noteSkippedRows(cmd, rows)
 		noteZone(cmd, c, rows.AssumedZone())
 		if o.file != "" {
-			noteUndated(cmd, r.Undated, "time (巡检日期)")
+			noteUndated(cmd, result.Undated, "time (巡检日期)")
 		}
 		if err := errors.Join(err, rejects.close(), flagErr); err != nil {
-			noteUndo(cmd, r)
+			noteUndo(cmd, result)
 			return err
 		}
-		if r.Unlisted != nil {
-			for _, line := range r.Unlisted.Lines(importer.Keys) {
+		if result.Unlisted != nil {
+			for _, line := range result.Unlisted.Lines(importer.Keys) {
 				note(cmd, "%s", line)
 			}
 		}
-		out := inspectionsJSON{Read: r.Read, Listed: r.Accepted, Changed: r.Revised + r.Extended, Unchanged: r.Unchanged + r.Ended - r.Lifted, Ended: r.Lifted,
-			Rejected: r.Rejected, RejectsFile: rejects.name(), Size: r.Size, Undo: r.Undo()}
+		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
+			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.Undo()}
 		if err := emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
-			printUndo(w, r)
+			printUndo(w, result)
 		}); err != nil {
 			return err
 		}
-		return allRejectedError(r, rejects)
+		return allRejectedError(result, rejects)
 	})
 }
 

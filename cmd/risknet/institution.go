@@ -103,7 +103,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			opening, receipt, err := client.Admit(cmd.Context(), signer, admission)
 			if err != nil {
-				return admissionDraft{err, opening}
+				return admissionDraftError{err, opening}
 			}
 			out := admittedJSON{*name, role.String(), opening.Reporter.String(), fmt.Sprintf("%x", opening.Salt), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {

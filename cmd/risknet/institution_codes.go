@@ -52,24 +52,24 @@ func newInstitutionCodeJSON(institution *risk.InstitutionCode) institutionCodeJS
 	return out
 }
 
-const noCodesYet = "there are no codes yet; the hub adds them with institution code add"
+const noCodesMessage = "there are no codes yet; the hub adds them with institution code add"
 
 func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
-	var lines []table.Row
+	var rows []table.Row
 	for _, institution := range out.Institutions {
 		var otherNames []string
 		for _, name := range institution.Names[1:] {
 			otherNames = append(otherNames, name.Name+retiredText(name))
 		}
-		lines = append(lines, table.Row{institution.Code + retiredText(institution.Names[0]), strings.Join(otherNames, ", "), strings.Join(institution.Kinds, ", ")})
+		rows = append(rows, table.Row{institution.Code + retiredText(institution.Names[0]), strings.Join(otherNames, ", "), strings.Join(institution.Kinds, ", ")})
 	}
 	return emit(cmd, out, func(w io.Writer) {
-		if len(lines) > 0 {
-			printTable(w, table.Row{"code", "other names", "kinds"}, lines)
+		if len(rows) > 0 {
+			printTable(w, table.Row{"code", "other names", "kinds"}, rows)
 		}
 		switch {
 		case out.Version == 0:
-			fmt.Fprintln(w, noCodesYet)
+			fmt.Fprintln(w, noCodesMessage)
 		case out.Closed:
 			fmt.Fprintln(w, "the directory is closed: imports refuse other codes")
 		default:
@@ -104,7 +104,7 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 					out.Institutions = append(out.Institutions, newInstitutionCodeJSON(&directory.List[i]))
 				}
 				if len(directory.List) == 0 && !directory.Closed {
-					return emit(cmd, out, func(w io.Writer) { fmt.Fprintln(w, noCodesYet) })
+					return emit(cmd, out, func(w io.Writer) { fmt.Fprintln(w, noCodesMessage) })
 				}
 				return emitInstitutionCodes(cmd, out)
 			})
@@ -204,9 +204,9 @@ func readInstitutionCodes(path string) ([][]string, error) {
 		return nil, fmt.Errorf("file: %w", err)
 	}
 	defer file.Close()
-	lines := csv.NewReader(file)
-	lines.FieldsPerRecord, lines.TrimLeadingSpace = -1, true
-	records, err := lines.ReadAll()
+	reader := csv.NewReader(file)
+	reader.FieldsPerRecord, reader.TrimLeadingSpace = -1, true
+	records, err := reader.ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("file: %s: %w; write one institution a line, with commas between its names", path, err)
 	}

@@ -111,8 +111,9 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	})
 }
 
-// noteNodesWithoutReporter warns about an institution's nodes that lack its reporting id, because
-// they cannot enforce its purposes. If institution is empty, it considers all nodes.
+// noteNodesWithoutReporter warns about nodes that are not configured with their institution's id
+// (the reporter id). Such nodes cannot enforce the purposes for which it may use the data. If
+// institution is not empty, only its nodes are considered.
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())
 	if err != nil {

@@ -22,7 +22,7 @@ func TestIntegratingGuide(t *testing.T) {
 	t.Parallel()
 	blocks := readBlocks(t, integratingGuide)
 	if root := os.Getenv("RISKNET_CLEAN_ROOT"); root != "" {
-		comparePrintedOutputs(t, integratingGuide, blocks, runBlocksInRoot(t, root, blocks))
+		compareWithPage(t, integratingGuide, blocks, runBlocksInRoot(t, root, blocks))
 		return
 	}
 	for _, program := range []string{"curl", "python3"} {
@@ -30,7 +30,7 @@ func TestIntegratingGuide(t *testing.T) {
 			t.Skip(err)
 		}
 	}
-	comparePrintedOutputs(t, integratingGuide, blocks, runBlocks(t, blocks))
+	compareWithPage(t, integratingGuide, blocks, runBlocks(t, blocks))
 }
 
 // runBlocksInRoot runs the blocks in a chroot and returns the output of each.
@@ -40,7 +40,7 @@ func runBlocksInRoot(t *testing.T, root string, blocks []guideBlock) []string {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
 	start := time.Now()
-	out, err := runCommand(newRootDirCommand(ctx, root, buildScript(blocks)))
+	out, err := runCommand(newChrootCommand(ctx, root, buildScript(blocks)))
 	if err != nil {
 		t.Fatalf("%v after %s:\n%s", err, time.Since(start), out)
 	}
@@ -48,8 +48,8 @@ func runBlocksInRoot(t *testing.T, root string, blocks []guideBlock) []string {
 	return splitOutput(out, len(blocks))
 }
 
-// newRootDirCommand returns a command that runs script in a chroot with an empty environment,
+// newChrootCommand returns a command that runs script in a chroot with an empty environment,
 // starting in the clone.
-func newRootDirCommand(ctx context.Context, root, script string) *exec.Cmd {
+func newChrootCommand(ctx context.Context, root, script string) *exec.Cmd {
 	return exec.CommandContext(ctx, "chroot", root, "env", "-i", "HOME=/root", "PATH=/usr/local/go/bin:/usr/bin:/bin", "bash", "-c", "cd /risknet\n"+script)
 }

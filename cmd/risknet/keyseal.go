@@ -41,11 +41,11 @@ institution says that the key is new.`,
 				return fmt.Errorf("%w\n%s is written and not in use; remove it", err, *file)
 			}
 			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
-				profilePath := *file
-				if path, err := filepath.Abs(*file); err == nil { // in a profile, a relative path would start at the profile's directory
-					profilePath = path
+				keyPath := *file
+				if path, err := filepath.Abs(*file); err == nil { // a relative path would be resolved against the profile
+					keyPath = path
 				}
-				fmt.Fprintf(w, "others now encrypt texts for you with the key in %s\nadd it to your profile, before older ones: sealing_keys: [%s]\n", *file, profilePath)
+				fmt.Fprintf(w, "others now encrypt texts for you with the key in %s\nadd it to your profile, before older ones: sealing_keys: [%s]\n", *file, keyPath)
 			})
 		})
 	}

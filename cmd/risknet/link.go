@@ -24,6 +24,9 @@ const linkJSONHelp = `
 JSON: [{"id","state","value","acquirer","case_listing","code","listing","reason","delivered","from",
 "own_code"}]; the state is asked, no, yes, entered, refused or ended.`
 
+// linkJSON is a proposed link between a merchant and a fraud case. A reported merchant that moves
+// to another acquirer gets a new number. That acquirer is asked whether the new number belongs to
+// the case.
 type linkJSON struct {
 	ID          string `json:"id"`
 	State       string `json:"state"`
@@ -40,7 +43,7 @@ type linkJSON struct {
 	link *apiv1.MerchantLink
 }
 
-func linkRow(link *apiv1.MerchantLink, names client.IdentifiersByToken) *linkJSON {
+func newLinkJSON(link *apiv1.MerchantLink, names client.IdentifiersByToken) *linkJSON {
 	if link == nil {
 		return nil
 	}
@@ -48,16 +51,16 @@ func linkRow(link *apiv1.MerchantLink, names client.IdentifiersByToken) *linkJSO
 		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsOwnCode: link.IsOwnCode, link: link}
 }
 
-func linkRows(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*linkJSON {
+func newLinksJSON(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*linkJSON {
 	rows := []*linkJSON{}
 	for _, link := range links {
-		rows = append(rows, linkRow(link, names))
+		rows = append(rows, newLinkJSON(link, names))
 	}
 	return rows
 }
 
-// text describes a link on one line, with the commands that accept or reject it. A link connects
-// the new number of a merchant that has changed acquirers to the case in which it was reported.
+// text describes a link on one line. If the link needs a decision, it adds the commands that accept
+// or reject it.
 func (j *linkJSON) text() string {
 	subject := inLocale("merchant", "商户")
 	if j.Value != "" {
@@ -82,25 +85,25 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 	})
 }
 
-// shownQuestions is the maximum number of questions that a command prints beside its result. Each
-// question asks whether a merchant belongs to a reported case.
-const shownQuestions = 20
+// maxShownQuestions is the maximum number of questions that a command prints beside its result.
+// Each question asks whether a merchant belongs to a reported case.
+const maxShownQuestions = 20
 
-// questionLines returns a line for each of the first shownQuestions questions, and a line that
+// questionLines returns a line for each of the first maxShownQuestions questions, and a line that
 // counts the rest.
 func questionLines(rows []*linkJSON) (lines []string) {
-	for _, row := range rows[:min(len(rows), shownQuestions)] {
+	for _, row := range rows[:min(len(rows), maxShownQuestions)] {
 		lines = append(lines, row.text())
 	}
-	if more := len(rows) - shownQuestions; more > 0 {
+	if more := len(rows) - maxShownQuestions; more > 0 {
 		lines = append(lines, fmt.Sprintf(inLocale("and %d more: risknet link list", "另有 %d 项：risknet link list"), more))
 	}
 	return lines
 }
 
-// noteLinkQuestions prints the open questions after checks with the purpose onboarding. If it
-// cannot fetch them, it only warns, because the checks succeeded and the questions also appear in
-// the inbox.
+// noteLinkQuestions prints the open questions after a check of a new merchant (purpose
+// "onboarding"). If it cannot fetch them, it only warns, because the check succeeded and the
+// questions also appear in the inbox.
 func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
 	if purpose != risk.PurposeOnboarding || o.file == "" && (!o.question.NamesKind(risk.KindMerchant) || !o.question.NamesKind(risk.KindCompany)) {
@@ -110,7 +113,7 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	if err != nil && !client.LacksLinks(err) {
 		note(cmd, inLocale("warning: questions about merchants that have moved are not shown; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
 	}
-	for _, line := range questionLines(linkRows(questions, nil)) {
+	for _, line := range questionLines(newLinksJSON(questions, nil)) {
 		note(cmd, "%s", line)
 	}
 }
@@ -123,16 +126,16 @@ watch, and from checks with --purpose onboarding. The hub sees the requests of a
 		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
 	all := cmd.Flags().Bool("all", false, "also list links that no longer need a decision")
 	names := cmd.Flags().String("names", "", "`file` of your merchants, to show their numbers; it stays on this machine")
-	customers := customerFlags(cmd, "kind of the identifiers in --names")
+	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			identifiers, states := &customerList{}, []string{"asked", "yes"}
+			customers, states := &customerList{}, []string{"asked", "yes"}
 			if *names != "" {
 				var err error
-				if identifiers, err = customers.read(cmd, c, *names, true); err != nil {
+				if customers, err = fileFlags.read(cmd, c, *names, true); err != nil {
 					return err
 				}
-				identifiers.noteSkippedLines(cmd, *names)
+				customers.noteSkippedLines(cmd, *names)
 			}
 			if *all {
 				states = nil
@@ -141,19 +144,20 @@ watch, and from checks with --purpose onboarding. The hub sees the requests of a
 			if err != nil {
 				return err
 			}
-			return emitLinks(cmd, linkRows(links, identifiers.names))
+			return emitLinks(cmd, newLinksJSON(links, customers.names))
 		})
 	}
 	return cmd
 }
 
-// newLinkDecision sets up cmd to call decide for each link given as an argument. It continues after an error.
+// newLinkDecision sets up cmd to call decide for each link given as an argument. It continues after
+// an error.
 func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
 	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			var links []*apiv1.MerchantLink
-			var faults []error
+			var errs []error
 			for _, id := range ids {
 				link, err := decide(c, cmd.Context(), id)
 				switch {
@@ -162,13 +166,13 @@ func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx conte
 				case len(ids) == 1:
 					return err
 				default:
-					faults = append(faults, fmt.Errorf("%s: %w", id, err))
+					errs = append(errs, fmt.Errorf("%s: %w", id, err))
 				}
 			}
 			if len(links) > 0 {
-				faults = append(faults, emitLinks(cmd, linkRows(links, nil)))
+				errs = append(errs, emitLinks(cmd, newLinksJSON(links, nil)))
 			}
-			return errors.Join(faults...)
+			return errors.Join(errs...)
 		})
 	}
 	return cmd

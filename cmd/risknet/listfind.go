@@ -96,8 +96,9 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	return req, err
 }
 
-// findReporter resolves an institution's name, label or reporting id to its reporting id. Names are
-// looked up in the hub's openings.txt and verified against the ledger.
+// findReporter returns the id under which an institution reports. name may be that id, the
+// institution's name, or an alias such as "institution C". Names are looked up in the file
+// openings.txt and verified against the ledger.
 func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, error) {
 	if _, err := risk.ParseID(name); err == nil || name == "" {
 		return name, nil
@@ -201,26 +202,26 @@ in list get. With -o ndjson the cursor is on stderr.`,
 
 func emitFound(cmd *cobra.Command, out findJSON) error {
 	if format, _ := formatOf(cmd); format == "ndjson" {
-		noteNext(cmd, out.Next)
+		noteNextCursor(cmd, out.Next)
 		return emit(cmd, out.Listings, nil)
 	}
 	return emit(cmd, out, func(w io.Writer) {
-		var lines []table.Row
+		var rows []table.Row
 		for _, l := range out.Listings {
-			lines = append(lines, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
-		if len(lines) > 0 {
+		if len(rows) > 0 {
 			printTable(w, headerInLocale(table.Row{"id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"},
-				table.Row{"编号", "主体类型", "类型", "等级", "名单", "建议", "状态", "来源", "报送机构", "报送时间", "截止时间"}), lines)
+				table.Row{"编号", "主体类型", "类型", "等级", "名单", "建议", "状态", "来源", "报送机构", "报送时间", "截止时间"}), rows)
 		}
-		fmt.Fprintln(w, inLocale(countText(len(lines), "listing"), formatCount(len(lines))+" 条名单记录"))
+		fmt.Fprintln(w, inLocale(countText(len(rows), "listing"), formatCount(len(rows))+" 条名单记录"))
 		if out.Next != "" {
 			fmt.Fprintln(w, inLocale("for the next page add: ", "查看下一页请加：")+"--after "+out.Next)
 		}
 	})
 }
 
-func noteNext(cmd *cobra.Command, next string) {
+func noteNextCursor(cmd *cobra.Command, next string) {
 	if next != "" {
 		note(cmd, inLocale("to go on add: --after %s", "继续查看请加：--after %s"), next)
 	}
@@ -239,7 +240,7 @@ func (o *findOptions) exportFound(cmd *cobra.Command, c *client.Client) error {
 	err = out.finish(err)
 	_, isCallError := errors.AsType[*client.CallError](err)
 	if next != o.after && (err == nil || isCallError || errors.Is(err, context.Canceled)) {
-		noteNext(cmd, next)
+		noteNextCursor(cmd, next)
 	}
 	return err
 }

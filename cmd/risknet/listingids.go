@@ -53,8 +53,8 @@ type changedListings struct {
 	changed, ended []string
 }
 
-// listingCommand applies a change, such as lifting, to any number of listings. It calls send once
-// per batch.
+// listingCommand applies a change, such as removal from the blacklist, to any number of listings.
+// It calls send once per batch.
 type listingCommand struct {
 	cmd  *cobra.Command
 	c    *client.Client
@@ -62,9 +62,9 @@ type listingCommand struct {
 	send func(batch ...risk.ListingID) (*apiv1.Receipt, error)
 }
 
-// run applies the change to all ids. If there are several, it first verifies that each exists and,
-// with ownOnly, that each belongs to the caller. The hub may change any listing. A listing that has
-// already ended is an error only if it is the sole id.
+// run applies the change to all ids. If there are several, it first verifies that they all exist.
+// With ownOnly, they must also belong to the caller, unless the caller is the hub (the network's
+// administrator). A listing that has already ended is an error only if it is the sole id.
 func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changedListings, err error) {
 	if len(ids) > 1 {
 		if err := l.verifyListings(ids, ownOnly); err != nil {
@@ -121,12 +121,12 @@ func startProgress(cmd *cobra.Command, label string, total int) (showProgress fu
 	return progress.update, progress.finish
 }
 
-const shownIDs = 20
+const maxShownIDs = 20
 
-// shortList joins the first shownIDs ids and counts the rest.
+// shortList joins the first maxShownIDs ids and counts the rest.
 func shortList(ids []string) string {
-	if omitted := len(ids) - shownIDs; omitted > 0 {
-		return strings.Join(ids[:shownIDs], ", ") + " and " + formatCount(omitted) + " more"
+	if omitted := len(ids) - maxShownIDs; omitted > 0 {
+		return strings.Join(ids[:maxShownIDs], ", ") + " and " + formatCount(omitted) + " more"
 	}
 	return strings.Join(ids, ", ")
 }

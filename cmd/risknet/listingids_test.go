@@ -59,7 +59,7 @@ func TestIDsAreReadFromAllFormats(t *testing.T) {
 	}
 }
 
-func TestErrorNamesTheWrongID(t *testing.T) {
+func TestReadIDsReportsErrorLocation(t *testing.T) {
 	for name, test := range map[string]struct {
 		text      string
 		arguments []string
@@ -83,7 +83,7 @@ func TestErrorNamesTheWrongID(t *testing.T) {
 	}
 }
 
-func TestIDsThatLostTheirZerosAreRefused(t *testing.T) {
+func TestReadIDsRefusesStrippedZeros(t *testing.T) {
 	plainIDs, quotedIDs := "", "Listing,Kind\n"
 	for item := range minIDsForZeroTest + 10 {
 		if item%10 != 0 {
@@ -92,7 +92,7 @@ func TestIDsThatLostTheirZerosAreRefused(t *testing.T) {
 		}
 	}
 	if ids, _, err := readListings(plainIDs, "-"); err == nil || !strings.Contains(err.Error(), "ends in 0, so a spreadsheet has written 41.10 as 41.1") {
-		t.Errorf("%d ids, %v", len(ids), err)
+		t.Errorf("without zeros: got %d ids, %v; want an error about the spreadsheet", len(ids), err)
 	}
 	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsForZeroTest {
 		t.Errorf("with a zero: %d ids, %v", len(ids), err)
@@ -104,6 +104,6 @@ func TestIDsThatLostTheirZerosAreRefused(t *testing.T) {
 
 func TestFirstPageOfResultsCausesAWarning(t *testing.T) {
 	if _, notes, err := readListings(`{"listings":[{"id":"41.0"}],"next":"c1"}`, "-"); err != nil || !strings.Contains(notes, "there are more") {
-		t.Errorf("%q, %v", notes, err)
+		t.Errorf("got notes %q, %v; want a warning about more pages", notes, err)
 	}
 }

@@ -19,11 +19,11 @@ type liftedListingsJSON struct {
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }
 
-// liftOptions holds the flags of `risknet list lift`.
+// liftOptions holds the flags of `risknet list lift`, which ends (lifts) blacklist entries.
 type liftOptions struct {
-	listings           *listingIDFlags
-	kind, reason, note string
-	liftsAlone, yes    bool
+	listings            *listingIDFlags
+	kind, reason, note  string
+	keepRestOfCase, yes bool
 }
 
 func newListLiftCommand() *cobra.Command {
@@ -42,7 +42,7 @@ back, and the network refuses the same report from then on.
 	kind := kindFlag(cmd, "the argument is an identifier of this kind")
 	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "withdrawn, or error if the listing was wrong")
 	cmd.Flags().StringVar(&o.note, "note", "", "why, in words")
-	cmd.Flags().BoolVar(&o.liftsAlone, "alone", false, "leave the other identifiers of its case listed")
+	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "leave the other identifiers of its case listed")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.kind = *kind
@@ -56,7 +56,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return usageError{err}
 	}
-	if o.liftsAlone {
+	if o.keepRestOfCase {
 		if reason == risk.LiftError {
 			return bilingualUsage("误报适用于整个案件，请去掉 --alone 或 --reason error", "alone: an error concerns the whole case; leave out --alone or --reason error")
 		}
@@ -106,8 +106,8 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 }
 
 // undoArgument returns the argument for `risknet list undo` that restores the listings. It returns
-// "" if the network's protocol lacks undo. It also returns "" if the hub lifted listings by id,
-// because they may belong to another institution.
+// "" if the network's protocol lacks undo. It also returns "" if the hub (the network's
+// administrator) lifted listings by id, because those listings may belong to another institution.
 func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result *client.ListingOutcomes) string {
 	if o.kind == "" && c.Profile().Role() == "hub" {
 		return ""

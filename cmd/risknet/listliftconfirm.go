@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxUnconfirmedLifts is how many listings may be lifted without confirmation.
+// maxUnconfirmedLifts is how many listings may be lifted (ended early) without confirmation.
 const maxUnconfirmedLifts = 20
 
 // confirmLift asks for confirmation if the command might end more listings than the user expects.
@@ -43,9 +43,9 @@ func listingIDTexts(ids []risk.ListingID) (texts []string) {
 	return texts
 }
 
-// areFromSeveralImports reports whether the listings come from different lists or were reported at
-// different times. A long import that contains an identifier twice can cause a false positive,
-// which merely costs a prompt.
+// areFromSeveralImports reports whether the listings come from different lists, or were reported
+// more than risk.ImportPause apart. A long import that contains an identifier twice can cause a
+// false positive, which merely costs a prompt.
 func areFromSeveralImports(listings []*apiv1.Listing) bool {
 	for i, l := range listings {
 		for _, other := range listings[:i] {

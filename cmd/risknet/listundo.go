@@ -114,9 +114,9 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.update)
 		progress.finish()
 		if err != nil {
-			return addUndoChinese(err)
+			return translateUndoError(err)
 		}
-		out := expectedUndo(plan)
+		out := newUndoJSON(plan)
 		changeCount := o.countChanges(plan)
 		printNothing := func(w io.Writer) { fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理")) }
 		if o.dryRun {
@@ -147,22 +147,22 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 
 // setReporter determines whose changes to undo, and verifies that the caller may undo them. It
 // returns the network's protocol version.
-func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *client.Author, changes *client.UndoRange) (protocol uint32, err error) {
+func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *client.Author, undoRange *client.UndoRange) (protocol uint32, err error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return 0, err
 	}
-	name, err := findReporter(cmd, c, o.reporter)
+	reporterID, err := findReporter(cmd, c, o.reporter)
 	if err != nil {
 		return 0, err
 	}
-	changes.Reporter = signer.Reporter
-	if name != "" {
-		if changes.Reporter, err = risk.ParseID(name); err != nil {
+	undoRange.Reporter = signer.Reporter
+	if reporterID != "" {
+		if undoRange.Reporter, err = risk.ParseID(reporterID); err != nil {
 			return 0, usagef("reporter: %v; see institution list", err)
 		}
 	}
-	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, changes.Reporter != signer.Reporter
+	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, undoRange.Reporter != signer.Reporter
 	switch {
 	case isOtherReporter && !isHub:
 		return 0, bilingual.Errorf("只有清算机构可以撤回其他机构的变更：请联系清算机构", "reporter: only the hub can undo changes of another institution; ask the hub")

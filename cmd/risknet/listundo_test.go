@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// If the protocol lacks undo, --as-errors can still end the new listings, but each counts as an
-// error.
+// If the protocol lacks undo, --as-errors can still end the new listings, but each then counts as a
+// false report.
 func TestUndoNeedsProtocolWithUndo(t *testing.T) {
 	plan := &client.UndoPlan{NewListings: client.CodeCount{12: 3000}}
 	for _, test := range []struct {

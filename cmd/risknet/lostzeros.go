@@ -15,22 +15,22 @@ import (
 const minIDsForZeroTest = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
-// treats the id 41.10 as a number and writes 41.1, which is a different listing. The other columns
-// cannot resolve the ambiguity, because all listings of an import can share a kind, code and level.
+// treats the id 41.10 as a number and writes 41.1, which is a different listing. For a table with
+// too few ids to tell, it asks the node whether an id with more zeros exists.
 func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	locations := map[risk.ListingID]string{}
 	var ids []risk.ListingID
-	for _, given := range f.ids {
-		id, err := risk.ParseItemID(given.text)
-		if err != nil || strings.HasSuffix(given.text, "0") {
+	for _, rawID := range f.ids {
+		id, err := risk.ParseItemID(rawID.text)
+		if err != nil || strings.HasSuffix(rawID.text, "0") {
 			return nil // not a listing id, or the zeros are intact
 		}
-		if given.isUnquoted && locations[id] == "" {
-			locations[id], ids = given.location, append(ids, id)
+		if rawID.isUnquoted && locations[id] == "" {
+			locations[id], ids = rawID.location, append(ids, id)
 		}
 	}
 	if len(ids) >= minIDsForZeroTest {
-		return fmt.Errorf("file: none of the %s ids of %s ends in 0, so a spreadsheet has written 41.10 as 41.1; %s", formatCount(len(ids)), f.name, zerosAdvice)
+		return fmt.Errorf("file: none of the %s ids of %s ends in 0, so a spreadsheet has written 41.10 as 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
 	}
 	if !f.isTable {
 		return nil
@@ -47,17 +47,18 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		return nil
 	}
 	return withNode(cmd, func(c *client.Client) error {
+		// An unknown listing has an empty reporter.
 		_, reporters, err := c.SealingKeys(cmd.Context(), fullIDs...)
 		if err != nil {
 			return err
 		}
 		for i, reporter := range reporters {
 			if id := shortIDs[fullIDs[i]]; reporter != "" {
-				return fmt.Errorf("file: %s: %s may stand for %s, because no id there ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], zerosAdvice)
+				return fmt.Errorf("file: %s: %s may stand for %s, because no id there ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], lostZerosHint)
 			}
 		}
 		return nil
 	})
 }
 
-const zerosAdvice = "use the original file, or write each id with an apostrophe, as '41.1; nothing was sent"
+const lostZerosHint = "use the original file, or write each id with an apostrophe, as '41.1; nothing was sent"

@@ -137,7 +137,7 @@ func TestFormatOfAFileOfChecksIsDetected(t *testing.T) {
 		{text: "ip,amount\n1.2.3.4,5\n", kind: "ip", want: client.FormatCSV},
 		{text: "ip\n{}", format: "csv", want: client.FormatCSV},
 	} {
-		o := checkOptions{table: &tableFlags{lists: true, columns: c.columns, format: c.format}}
+		o := checkOptions{table: &tableFlags{acceptsLists: true, columns: c.columns, format: c.format}}
 		o.setKind(c.kind)
 		if rows, err := o.table.openQuietly(strings.NewReader(c.text), o.openRows); err != nil || rows.Format() != c.want {
 			t.Errorf("%+v: %v", c, err)

@@ -20,14 +20,15 @@ func newManCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := cmd.Root()
 			root.DisableAutoGenTag = true
-			listSubcommands(root)
+			addSubcommandIndex(root)
 			return doc.GenManTree(root, &doc.GenManHeader{Source: "risknet", Manual: "risknet"}, args[0])
 		},
 	}
 }
 
-// listSubcommands adds a list of subcommands to the man page of each command, in the same groups as in the help.
-func listSubcommands(cmd *cobra.Command) {
+// addSubcommandIndex adds a list of subcommands to the man page of cmd and of each descendant. The
+// list has the same groups as the help.
+func addSubcommandIndex(cmd *cobra.Command) {
 	if !cmd.HasAvailableSubCommands() {
 		return
 	}
@@ -50,6 +51,6 @@ func listSubcommands(cmd *cobra.Command) {
 	writeGroup("")
 	cmd.Long = text.String()
 	for _, child := range cmd.Commands() {
-		listSubcommands(child)
+		addSubcommandIndex(child)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestMatchingRangeOrDomainIsNamed(t *testing.T) {
+func TestMatchedRange(t *testing.T) {
 	for _, test := range []struct {
 		kind             risk.Kind
 		raw, scope, want string

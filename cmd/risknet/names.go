@@ -16,9 +16,9 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// knownNames maps reporting ids to institution names. Only the hub and the auditor have the file
-// that proves the names; see [client.NamedOpening]. Members see labels such as "institution C"
-// instead.
+// knownNames maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
+// (the network's administrator) and the auditor know the names; see [client.NamedOpening]. Members
+// see labels such as "institution C" instead.
 type knownNames map[string]string
 
 func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
@@ -84,14 +84,15 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wantLetters)
 }
 
+// listing converts l to its output form, with the reporter's name if that is known.
 func (n knownNames) listing(l *apiv1.Listing) listingJSON {
 	out := listingOf(l)
 	out.Name = n[l.Reporter]
 	return out
 }
 
-// nameReporters adds the name of the reporter to the text of each reason, if the name is known.
-func nameReporters(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Reason) {
+// addReporterNames adds the name of the reporter to the text of each reason, if the name is known.
+func addReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Reason) {
 	names, err := reporterNames(cmd, c)
 	if err != nil {
 		note(cmd, "the names of reporters are not shown: %v", err)
@@ -139,12 +140,12 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			if err != nil {
 				return err
 			}
-			out, lines := []nameJSON{}, []table.Row{}
+			out, rows := []nameJSON{}, []table.Row{}
 			for _, institution := range institutions {
 				row := nameJSON{institution.Reporter, client.InstitutionName(openings, institution), institution.Role, institution.Stage}
-				out, lines = append(out, row), append(lines, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
+				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
 			}
-			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, lines) }); err != nil {
+			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, rows) }); err != nil {
 				return err
 			}
 			for _, opening := range openings {

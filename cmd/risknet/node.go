@@ -31,7 +31,7 @@ func newNodeRunCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			// The files of a node and its fault socket are accessible to its own user alone, whatever the
 			// umask was at the start.
-			keepPrivate()
+			setPrivateUmask()
 			cfg, err := node.LoadConfig(config)
 			if err != nil {
 				return err

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A draft is a command that still needs signatures. It is stored in a file or on a hub node. The
-// name of a draft on a node begins with nodeDraftPrefix.
+// A draft is a command that still needs signatures. It is stored in a file, or on a node of the hub
+// (the network's administrator). The name of a draft on a node begins with nodeDraftPrefix.
 const nodeDraftPrefix = "node:"
 
 func isNodeDraft(file string) bool { return strings.HasPrefix(file, nodeDraftPrefix) }
@@ -37,7 +37,7 @@ func readDraft(file string) (*client.CommandDraft, error) {
 	return d, nil
 }
 
-// openNodeDrafts gives access to the drafts on the hub's node. It requires one of the hub's signing
+// openNodeDrafts opens the draft store on the hub's node. It requires one of the hub's signing
 // keys.
 func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*client.DraftStore, error) {
 	keys, err := signingKeys(c.Profile(), keyFiles)
@@ -120,7 +120,7 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 				if err != nil {
 					return err
 				}
-				out, lines := []nodeDraftJSON{}, []table.Row{}
+				out, rows := []nodeDraftJSON{}, []table.Row{}
 				for _, stored := range drafts {
 					row := newNodeDraftJSON(stored)
 					out = append(out, row)
@@ -128,14 +128,14 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 					if row.Error != "" {
 						text = row.Error
 					}
-					lines = append(lines, table.Row{row.File, text, strings.Join(row.ToSign, ", "), row.EndsAt, oneLine(row.Comment)})
+					rows = append(rows, table.Row{row.File, text, strings.Join(row.ToSign, ", "), row.EndsAt, oneLine(row.Comment)})
 				}
 				return emit(cmd, out, func(w io.Writer) {
-					if len(lines) == 0 {
+					if len(rows) == 0 {
 						fmt.Fprintln(w, "no drafts")
 						return
 					}
-					printTable(w, table.Row{"draft", "command", "to be signed by", "until", "comment"}, lines)
+					printTable(w, table.Row{"draft", "command", "to be signed by", "until", "comment"}, rows)
 				})
 			})
 		}}

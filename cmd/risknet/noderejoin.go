@@ -19,7 +19,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rejoinJSON describes the commands that are in a node's ledger but that the network has lost.
+// rejoinJSON describes the commands that one node still has, but that the network lost when it was
+// restored from a backup.
 type rejoinJSON struct {
 	Node        string               `json:"node"`
 	Commands    int                  `json:"commands"` // total for all institutions
@@ -78,11 +79,11 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 func (out *rejoinJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "%s holds %s that the network lacks; %s of its own institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
 	if len(out.OwnCommands) > 0 {
-		var lines []table.Row
+		var rows []table.Row
 		for _, g := range out.groupByDay() {
-			lines = append(lines, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.Items, g.Lifts})
+			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.Items, g.Lifts})
 		}
-		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, lines)
+		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
 	}
 	for _, o := range out.Others {
 		fmt.Fprintf(w, "%s of institution %s, the first at %s. Tell it to report again what it has reported since; the hub knows who it is.\n",
@@ -101,7 +102,8 @@ func (out *rejoinJSON) print(w io.Writer) {
 	}
 }
 
-// groupByDay merges commands that share a day, kinds, codes and sources, and sums their counts.
+// groupByDay merges the commands of one day that have the same type, kinds, codes and sources. It
+// sums their counts.
 func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 	for _, c := range out.OwnCommands {
 		isSameGroup := func(group *missingCommandJSON) bool {

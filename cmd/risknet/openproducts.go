@@ -11,9 +11,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleOpenProducts lists the products, such as in-app payment, that a suspended institution still
-// has permits for. If revoke is true, it revokes the permits. Suspension alone does not revoke
-// them, because permits are granted to the institution's code rather than to its reporting id.
+// handleOpenProducts prints the products, such as in-app payment, for which a suspended institution
+// still has permits. If revoke is true, it revokes the permits. Suspension alone does not revoke
+// them, because a permit belongs to the institution's public code, while a suspension applies to
+// its pseudonym in the ledger.
 func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)

@@ -13,28 +13,30 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// orderStateColumns are the optional columns in which a table of orders says that an order has no money, or less.
+// orderStateColumns are the optional columns that show whether a purchase order was paid or
+// refunded.
 var orderStateColumns = []listfile.Field{
 	{Name: "result", PreferredTitles: "交易状态 trade_state trade_status", Titles: "支付状态 payment_status", FallbackTitles: "订单状态 order_status"},
 	{Name: "refunded_amount", PreferredTitles: "累计退款金额 已退款金额", Titles: "退款金额 refund_amount", FallbackTitles: "已退金额 refund_fee"},
 }
 
-// The cures for a line whose order is partly refunded.
+// These errors tell the user how to fix a line with a partly refunded order.
 var (
-	holdRefundCure   = bilingual.Errorf("请将金额改为仍需止付的部分，并清空该行的状态和退款金额", "enter the amount that is still to be held, and clear the status and the refund in this line")
-	escrowRefundCure = bilingual.Errorf("请清空该行的状态和退款金额，纳入订单后用 risknet escrow refunded 登记退款",
+	holdRefundHint   = bilingual.Errorf("请将金额改为仍需止付的部分，并清空该行的状态和退款金额", "enter the amount that is still to be held, and clear the status and the refund in this line")
+	escrowRefundHint = bilingual.Errorf("请清空该行的状态和退款金额，纳入订单后用 risknet escrow refunded 登记退款",
 		"clear the status and the refund in this line, add the order, and then record the refund with risknet escrow refunded")
 )
 
-// orderStates finds the lines of a table whose orders were never paid, or were paid back in full.
+// orderStates finds the lines of a table to leave out, because their orders were never paid or were
+// fully refunded.
 type orderStates struct {
-	cure    error
-	leftOut map[int]bool // by line number
-	unknown []string     // the first states that are not recognised, quoted
+	refundHint error        // holdRefundHint or escrowRefundHint
+	leftOut    map[int]bool // by line number
+	unknown    []string     // the first few unrecognised states, quoted
 }
 
-// read records whether a row is left out. It returns an error if only a part of the order may have been refunded,
-// because neither taking the whole order nor leaving it out would be right.
+// read records whether a row is left out. It returns an error if the order may be partly refunded,
+// because it would be wrong either to use the full amount or to leave the order out.
 func (s *orderStates) read(columns []client.Column, row *client.Row, amount int64, currency string) error {
 	cells := map[string]string{}
 	for i, c := range columns {
@@ -49,14 +51,14 @@ func (s *orderStates) read(columns []client.Column, row *client.Row, amount int6
 	}
 	switch result := listfile.ParsePaymentResult(state); {
 	case refunded != 0 && refunded != amount:
-		return bilingual.Errorf("该订单已有退款，且与金额不等；%v", "refunded_amount: the order has a refund that differs from its amount; %w", s.cure)
+		return bilingual.Errorf("该订单已有退款，且与金额不等；%v", "refunded_amount: the order has a refund that differs from its amount; %w", s.refundHint)
 	case refunded != 0, result == "refunded", result == "unpaid", result == "declined", result == "charged_back":
 		if s.leftOut == nil {
 			s.leftOut = map[int]bool{}
 		}
 		s.leftOut[row.Line] = true
 	case mentionsRefund(state):
-		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if it was everything, remove the line; otherwise %w", state, s.cure)
+		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if it was everything, remove the line; otherwise %w", state, s.refundHint)
 	case result == "" && state != "" && len(s.unknown) < maxShownErrors && !slices.Contains(s.unknown, strconv.Quote(state)):
 		s.unknown = append(s.unknown, strconv.Quote(state))
 	}
@@ -65,13 +67,14 @@ func (s *orderStates) read(columns []client.Column, row *client.Row, amount int6
 
 // mentionsRefund reports whether a state says that a refund was made or is under way.
 func mentionsRefund(state string) bool {
-	has := func(words ...string) bool {
+	containsAny := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.ToLower(state), word) })
 	}
-	return has("退款", "refund") && !has("未退款", "无退款", "退款失败", "退款关闭", "no refund", "not refunded")
+	return containsAny("退款", "refund") && !containsAny("未退款", "无退款", "退款失败", "退款关闭", "no refund", "not refunded")
 }
 
-// report names the lines that are left out. It returns an error if none of the table's orders remains.
+// report prints the numbers of the lines that are left out, and any unrecognised states. It returns
+// an error if no order remains.
 func (s *orderStates) report(cmd *cobra.Command, file string, remaining int) error {
 	if len(s.unknown) > 0 {
 		note(cmd, "orders with these unrecognised states are treated as paid: %s", strings.Join(s.unknown, ", "))

@@ -32,24 +32,24 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 				t.Errorf("%s, %q: got %q, %q, %v", command, c.table, orders, notes, err)
 			}
 		}
-		defaults, asked, added := member2Defaults, "", ""
+		defaults, heldOrders, addedOrders := member2Defaults, "", ""
 		lines, notes, err := readHoldFileWithColumns(t, c.table, &defaults)
 		for _, l := range lines {
-			asked += l.request.GetOrder()
+			heldOrders += l.request.GetOrder()
 		}
-		compare("hold ask", asked, notes, err)
+		compare("hold ask", heldOrders, notes, err)
 
-		add := &escrowAdd{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &tableFlags{}}
-		if err := os.WriteFile(add.path, []byte(c.table), 0o600); err != nil {
+		escrowOptions := &escrowAddOptions{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &tableFlags{}}
+		if err := os.WriteFile(escrowOptions.path, []byte(c.table), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		cmd, out := &cobra.Command{}, &bytes.Buffer{}
 		cmd.SetErr(out)
 		cmd.SetContext(t.Context())
-		orders, err := add.readTable(cmd)
+		orders, err := escrowOptions.readTable(cmd)
 		for _, o := range orders {
-			added += o.Order
+			addedOrders += o.Order
 		}
-		compare("escrow add", added, out.String(), err)
+		compare("escrow add", addedOrders, out.String(), err)
 	}
 }

@@ -114,7 +114,7 @@ all details.`,
 				req.Direction = direction(*received)
 			}
 			var err error
-			if req.Partner, err = findListedPartner(cmd.Context(), c, req.Partner, func() (bool, error) {
+			if req.Partner, err = resolvePartnerFilter(cmd.Context(), c, req.Partner, func() (bool, error) {
 				matches, err := findWarnings(cmd.Context(), c, &apiv1.ListWarningsRequest{Partner: req.Partner}, "")
 				return len(matches) > 0, err
 			}); err != nil {
@@ -166,11 +166,11 @@ func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 		fmt.Fprintln(w, "there is no such warning")
 		return
 	}
-	var lines []table.Row
+	var rows []table.Row
 	for _, warning := range warnings {
-		lines = append(lines, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningState(warning)})
+		rows = append(rows, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningState(warning)})
 	}
-	printTable(w, table.Row{"id", "", "partner", "orders", "state"}, lines)
+	printTable(w, table.Row{"id", "", "partner", "orders", "state"}, rows)
 }
 
 // findWarningID resolves text, a warning id or an order number, to the id of a received warning. If

@@ -10,7 +10,7 @@ import (
 
 // An outcome says how a payment ended, such as approved or charged_back. It concerns either
 // authorization or fraud, and replaces only earlier outcomes of the same kind. A file may be sorted
-// oldest first or newest first. So if two lines about one payment have equal or missing times, we
+// in either direction. So if two lines about one payment have the same time, or both lack one, we
 // cannot tell which is later. If such lines conflict, neither is recorded.
 
 // fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
@@ -23,8 +23,8 @@ type lineOutcome struct {
 	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
 }
 
-// findContradictions indexes the whole file before any outcome is sent.
-func (o *outcomeOptions) findContradictions(file io.ReadSeeker) (fileOutcomes, error) {
+// indexOutcomes indexes the whole file before any outcome is sent.
+func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (fileOutcomes, error) {
 	outcomes := fileOutcomes{}
 	rows, err := o.table.openQuietly(file, o.openRows)
 	if err != nil {

@@ -42,18 +42,18 @@ func refusedLines(t *testing.T, file, standardInput string) string {
 	cmd.SetContext(t.Context())
 	cmd.SetIn(strings.NewReader(standardInput))
 	cmd.SetErr(io.Discard)
-	lines, outcomes, closeFile, err := openOutcomes(cmd, &o)
+	rows, outcomes, closeFile, err := openOutcomes(cmd, &o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer closeFile()
 	var refused []string
 	for {
-		row, err := lines.Next()
+		row, err := rows.Next()
 		if err != nil {
 			return strings.Join(refused, " ")
 		}
-		outcome, err := o.readRow(lines.Columns, &row)
+		outcome, err := o.readRow(rows.Columns, &row)
 		if err != nil {
 			t.Fatal(err)
 		}

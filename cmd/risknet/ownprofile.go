@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// warnedOfCertificate prevents a second warning if a command connects twice.
-var warnedOfCertificate sync.Once
+// certificateWarningOnce prevents a second warning if a command connects twice.
+var certificateWarningOnce sync.Once
 
 // loadProfile loads the profile given by --profile. It fails if the profile's certificate has
 // expired.
@@ -37,12 +37,12 @@ func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 	case certErr.HasExpired:
 		return certErr
 	}
-	warnedOfCertificate.Do(func() { note(cmd, "warning: %v", certErr) })
+	certificateWarningOnce.Do(func() { note(cmd, "warning: %v", certErr) })
 	return nil
 }
 
-// verifyNetwork returns an error if the author would sign for a different network than the
-// profile's. It compares network IDs, because two networks can share a name and a CA.
+// verifyNetwork returns an error if author would sign for a network other than the one in the
+// client's profile. It compares network IDs, because two networks can share a name and a CA.
 func verifyNetwork(c *client.Client, author *client.Author) error {
 	return c.OwnNetwork(author.Network)
 }

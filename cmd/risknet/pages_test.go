@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// inlineCommand matches a command in the running text or a table of a page. Other tests cover code
-// blocks.
+// inlineCommand matches a command in the prose or tables of a documentation page. Other tests cover
+// code blocks.
 var inlineCommand = regexp.MustCompile("`risknet ([^`\n]+)`")
 
 func TestCommandsMentionedInDocsExist(t *testing.T) {
@@ -31,7 +31,7 @@ func TestCommandsMentionedInDocsExist(t *testing.T) {
 		for _, match := range inlineCommand.FindAllStringSubmatch(string(text), -1) {
 			count++
 			if problem := findUnknownWord(strings.Fields(match[1])); problem != "" {
-				t.Errorf("%s names `risknet %s`: %s", page, match[1], problem)
+				t.Errorf("%s mentions `risknet %s`: %s", page, match[1], problem)
 			}
 		}
 	}

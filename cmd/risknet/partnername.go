@@ -42,8 +42,8 @@ func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, erro
 }
 
 // find returns the canonical name of the institution that text refers to, or "" if there is none.
-// The text may be the name in any letter case, an alias or code from the directory, or a unique
-// substring of these.
+// The text may be the name, an alias or a code, in any letter case. It may also be a substring that
+// matches only one institution.
 func (n *partnerNames) find(text string) (string, error) {
 	if slices.Contains(n.institutions, text) {
 		return text, nil
@@ -104,10 +104,9 @@ func findPartner(cmd *cobra.Command, c *client.Client, text string) (string, err
 	return cmp.Or(name, text), err
 }
 
-// findListedPartner resolves the --partner filter of a list of holds or warnings. An unknown name
-// is accepted if hasRecords finds records for it, because the institution may have left the
-// network.
-func findListedPartner(ctx context.Context, c *client.Client, name string, hasRecords func() (bool, error)) (string, error) {
+// resolvePartnerFilter resolves the --partner flag of a list command. An unknown name is accepted
+// if hasRecords finds records for it, because the institution may have left the network.
+func resolvePartnerFilter(ctx context.Context, c *client.Client, name string, hasRecords func() (bool, error)) (string, error) {
 	if name == "" {
 		return "", nil
 	}

@@ -25,6 +25,8 @@ type partnerJSON struct {
 	Departure   string            `json:"departure,omitempty"` // suspended or exited
 }
 
+// partnerRecordJSON counts holds (requests to delay a payout) and warnings by outcome. The help of
+// `partner list` explains the outcomes.
 type partnerRecordJSON struct {
 	Holds        uint32 `json:"holds"`
 	Open         uint32 `json:"open"`
@@ -40,6 +42,7 @@ type partnerRecordJSON struct {
 	Withdrawn    uint32 `json:"withdrawn"`
 }
 
+// acceptanceJSON is the limit up to which a partner's holds are allowed automatically.
 type acceptanceJSON struct {
 	Currency string `json:"currency"`
 	Amount   int64  `json:"amount"` // minor units
@@ -113,11 +116,11 @@ func (r partnerRecordJSON) String() string {
 	if r.Holds+r.Warnings == 0 {
 		return "nothing yet"
 	}
-	withCounts := func(total string, parts ...any) string {
+	withCounts := func(total string, countsAndLabels ...any) string {
 		var texts []string
-		for i := 0; i < len(parts); i += 2 {
-			if n := parts[i].(uint32); n > 0 {
-				texts = append(texts, fmt.Sprint(n, " ", parts[i+1]))
+		for i := 0; i < len(countsAndLabels); i += 2 {
+			if n := countsAndLabels[i].(uint32); n > 0 {
+				texts = append(texts, fmt.Sprint(n, " ", countsAndLabels[i+1]))
 			}
 		}
 		if len(texts) == 0 {
@@ -145,7 +148,7 @@ number of hours. --none ends that.
 Holds with a reference of police or a court always need a person. The setting applies to requests
 from now on.`,
 		Example: "  risknet partner accept member-1 --amount-decimal 1000.00 --currency CNY --hours 24\n  risknet partner accept member-1 --currency CNY --none", Args: cobra.ExactArgs(1)}
-	amount := addMoneyFlags(cmd, "amount", "the largest hold")
+	amount := addAmountFlags(cmd, "amount", "the largest hold")
 	addFormFlags(cmd, fields.AcceptanceForm)
 	none := cmd.Flags().Bool("none", false, "a person decides about each hold in this currency")
 	requireFlags(cmd, "currency")

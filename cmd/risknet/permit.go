@@ -22,6 +22,7 @@ func newPermitCommand() *cobra.Command {
 		withDraft(newPermitProductCommand()))
 }
 
+// permitJSON is an acquirer's permission to offer a payment product to its merchants.
 type permitJSON struct {
 	Product  string   `json:"product"`
 	Acquirer string   `json:"acquirer"`
@@ -101,8 +102,8 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 	return cmd
 }
 
-// loadPendingRequests returns the product requests that the hub has not answered. The hub sees all
-// of them; a member sees only its own.
+// loadPendingRequests returns the requests for permits that the hub (the network's administrator)
+// has not answered. The hub sees all of them. A member sees only its own.
 func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit, error) {
 	switch c.Profile().Role() {
 	case node.RoleHub:
@@ -130,12 +131,12 @@ func newOpenRequestJSON(request *client.WaitingPermit) openRequestJSON {
 }
 
 func (out *permitsJSON) print(w io.Writer) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, p := range out.Permits {
-		lines = append(lines, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), p.State, p.lastDay, p.Reason})
+		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), p.State, p.lastDay, p.Reason})
 	}
-	if len(lines) > 0 {
-		printTable(w, table.Row{"product", "acquirer", "state", "until", "reason"}, lines)
+	if len(rows) > 0 {
+		printTable(w, table.Row{"product", "acquirer", "state", "until", "reason"}, rows)
 	} else {
 		fmt.Fprintln(w, "nothing is open to an acquirer yet")
 	}
@@ -175,18 +176,18 @@ your reporting id beside your code. permit list shows the hub's decision.
 
 JSON: {"product","acquirer","node"}; the node is the hub's that keeps the request.`,
 		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
-	product, acquirer := addPermitFlags(cmd, false)
+	products, acquirers := addPermitFlags(cmd, false)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			code, err := findAcquirer(cmd, c, (*acquirer)[0])
+			code, err := findAcquirer(cmd, c, (*acquirers)[0])
 			if err != nil {
 				return err
 			}
-			nodeName, err := c.AskPermit(cmd.Context(), (*product)[0], code)
+			nodeName, err := c.AskPermit(cmd.Context(), (*products)[0], code)
 			if err != nil {
 				return err
 			}
-			return emit(cmd, permitAskedJSON{(*product)[0], code, nodeName}, func(w io.Writer) {
+			return emit(cmd, permitAskedJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
 				fmt.Fprintf(w, "the hub has the request at %s, and decides; see permit list --acquirer %s\n", nodeName, code)
 			})
 		})

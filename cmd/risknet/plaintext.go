@@ -24,8 +24,9 @@ type escapingWriter struct {
 // any colour codes in their text are escaped.
 var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
-// colourBytes is the length of a colour code with its mark, such as ESC [ 32 ;123456789 m.
-const colourBytes = 4 + 11
+// maxColourLength is the maximum length of a colour code with its mark, such as ESC [ 32 ;123456789
+// m.
+const maxColourLength = 4 + 11
 
 // Write escapes and writes text. A trailing incomplete character or colour code is buffered until
 // the next call, but still counts as written.
@@ -71,7 +72,7 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 			out, text = append(append(out, text[:colourLen]...), 'm'), text[colourLen+len(colourMark):]
 			continue
 		}
-		if !isLast && (text[0] == 0x1b && len(text) < colourBytes || text[0] == '\r' && len(text) == 1 || !utf8.FullRune(text)) {
+		if !isLast && (text[0] == 0x1b && len(text) < maxColourLength || text[0] == '\r' && len(text) == 1 || !utf8.FullRune(text)) {
 			return out, text
 		}
 		r, size := utf8.DecodeRune(text)
@@ -112,6 +113,6 @@ func colourLength(text []byte) int {
 	if text[0] != 0x1b {
 		return 0
 	}
-	index := bytes.Index(text[:min(len(text), colourBytes)], []byte(colourMark))
+	index := bytes.Index(text[:min(len(text), maxColourLength)], []byte(colourMark))
 	return max(index, 0)
 }

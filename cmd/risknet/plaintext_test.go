@@ -45,6 +45,6 @@ func TestEscapingKeepsTheMeaningOfJSON(t *testing.T) {
 	_, _ = writer.Write(document)
 	var decoded string
 	if err := json.Unmarshal([]byte(out.String()), &decoded); err != nil || decoded != text {
-		t.Errorf("%s gives %q: %v", &out, decoded, err)
+		t.Errorf("%s decodes to %q (%v), want the original text", &out, decoded, err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithPolicyRollback is the first protocol version in which the network retains the
-// previous sharing policy.
+// firstProtocolWithPolicyRollback is the first protocol version in which the network retains its
+// previous policy for weighing fraud reports.
 const firstProtocolWithPolicyRollback = 8
 
 type policyRollbackJSON struct {

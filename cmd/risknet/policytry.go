@@ -61,7 +61,7 @@ JSON: as rules try, and "unknown", the payments for which it is not known.`,
 	return cmd
 }
 
-// previewPolicy calculates which payments of the last day a sharing policy would have stopped.
+// previewPolicy calculates which of the last day's payments would have been stopped under policy.
 func previewPolicy(cmd *cobra.Command, policy *risk.Policy) *client.DraftTrial {
-	return tryRequestOnPastDay(cmd, explain.PolicyHash(policy), &apiv1.TryRulesRequest{Policy: policy.Encode()})
+	return runTrialOnLastDay(cmd, explain.PolicyHash(policy), &apiv1.TryRulesRequest{Policy: policy.Encode()})
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// An import can keep working long after it has read its file, for example to lift a million
-// listings, so the later stages must show progress too.
+// An import can keep working long after it has read its file, for example to remove a million old
+// entries, so the later stages must show progress too.
 func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	if isTerminal(os.Stderr) {
 		t.Skip("stderr is a terminal and gets a bar")
@@ -24,7 +24,7 @@ func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	m.start, m.lastShown = m.start.Add(-2*lineEvery), m.lastShown.Add(-2*lineEvery)
 	update(50)
 	if got := output.String(); !strings.Contains(got, "lift: 50, ") || !strings.Contains(got, "25%, 30s left") {
-		t.Errorf("got progress %q", got)
+		t.Errorf("got progress %q, want 50 done, 25%% and 30s left", got)
 	}
 }
 

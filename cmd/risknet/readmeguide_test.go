@@ -15,14 +15,15 @@ import (
 	"time"
 )
 
-// TestReadmeGuide runs the first command of the README, waits for the links to the console, and interrupts the command
-// as Ctrl-C does. RISKNET_CLEAN_ROOT can name another root directory for the command; see [TestIntegratingGuide].
+// TestReadmeGuide runs the first command of the README, waits for the links to the console, and
+// interrupts the command as Ctrl-C does. If RISKNET_CLEAN_ROOT is set, the command runs in that
+// chroot; see [TestIntegratingGuide].
 func TestReadmeGuide(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
 	command := exec.CommandContext(ctx, "bash", "-c", "cd ../..\n"+readmeCommands[0])
 	if root := os.Getenv("RISKNET_CLEAN_ROOT"); root != "" {
-		command = newRootDirCommand(ctx, root, readmeCommands[0])
+		command = newChrootCommand(ctx, root, readmeCommands[0])
 	}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }

@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refusalsJSON counts the payments that were refused because of one rule, or because of listings
-// with one risk code. It also counts how those payments turned out.
+// refusalsJSON counts the payments that were refused for one cause: a rule, or blacklist entries
+// (listings) with one risk code. It also counts how many of them turned out to be fraudulent or
+// good.
 type refusalsJSON struct {
 	Rule string `json:"rule,omitempty"`
 	Code uint32 `json:"code,omitempty"` // risk code of the listings
@@ -115,9 +116,9 @@ func (h *hitsJSON) printRefusals(w io.Writer) {
 	}
 }
 
-// refusalsAnswerText summarizes the refusal counts that a member sent to the hub. Small counts are
-// reported only as "few". The summary says how many rules and risk codes were reported with a
-// number, and how many as "few".
+// refusalsAnswerText summarizes the refusal counts that a member sent to the hub. Members send the
+// word "few" instead of a small count. The summary says how many causes have a number, and how many
+// have "few".
 func refusalsAnswerText(list []refusalsJSON) string {
 	withCount := 0
 	for _, r := range list {

@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 )
 
-// rejectsTitles holds the first three column titles of a rejects file. The file collects the lines
-// that an import rejected, and can be corrected and imported in turn. If the original list was a
-// table, the file has a fourth column. Its title is the table's header line, and its cells are
+// rejectsTitles holds the first three column titles of a rejects file. That file collects the lines
+// that an import rejected, so that the user can correct and import them. If the input was a table,
+// a fourth column preserves its header line: the line is the column's title, and the cells are
 // empty.
 var rejectsTitles = []string{"line", "reason", "input"}
 
@@ -113,7 +113,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 				return file, nil
 			}
 		}
-		return &openedRejects{buffered, file}, nil
+		return &readCloser{buffered, file}, nil
 	}
 	if format, _ := cmd.Flags().GetString("format"); client.Format(format).Source() != "" {
 		return file, usagef("file: has the rejects of a published list, which lack other data of the list; import the list itself again")
@@ -127,7 +127,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 	}
 	records := csv.NewReader(buffered)
 	records.Comma, records.LazyQuotes, records.FieldsPerRecord = rune(match[1][0]), true, -1
-	return &openedRejects{&rejectsReader{in: records, line: 1}, file}, nil
+	return &readCloser{&rejectsReader{in: records, line: 1}, file}, nil
 }
 
 // verifyRejectsPath returns an error if writing the rejects file would overwrite an input file.
@@ -148,7 +148,7 @@ func verifyRejectsPath(cmd *cobra.Command, paths []string, rejectsPath string) e
 	return nil
 }
 
-type openedRejects struct {
+type readCloser struct {
 	io.Reader
 	io.Closer
 }

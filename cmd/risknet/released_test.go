@@ -41,7 +41,7 @@ func releasedFiles(t *testing.T, name string) map[string]string {
 
 func splitLines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
-func TestCommandsAndFlagsOfEachReleaseAreThere(t *testing.T) {
+func TestReleasedCommandsAndFlagsStillExist(t *testing.T) {
 	for path, text := range releasedFiles(t, "commands.txt") {
 		for _, problem := range findIncompatibilities(newRootCommand(), splitLines(text)) {
 			t.Errorf("%s\n(%s)", problem, path)
@@ -156,15 +156,15 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 		path, flag, isFlag := strings.Cut(line, " --")
 		name, _, _ := strings.Cut(flag, " ")
 		if isFlag && strings.HasSuffix(flag, " required") && slices.Contains(released, path) && !wasRequired[path+" --"+name] {
-			problems = append(problems, path+" --"+name+" is required and was not: scripts call it without; give it a default")
+			problems = append(problems, path+" --"+name+" is required and was not: scripts omit it; give it a default")
 		}
 	}
 	return problems
 }
 
-// flagIncompatibility compares a flag with its description in an earlier release. The description
-// is given in words, in the form "NAME [-SHORTHAND] TYPE [required]". flagIncompatibility describes
-// any change that would break scripts, or returns "".
+// flagIncompatibility compares a flag with its description in an earlier release, and describes any
+// change that would break scripts. It returns "" if there is none. words holds the fields of the
+// description "NAME [-SHORTHAND] TYPE [required]".
 func flagIncompatibility(f *pflag.Flag, words []string) string {
 	if f == nil {
 		return "is gone and scripts use it: keep it beside its successor, with MarkDeprecated or MarkHidden"
@@ -259,7 +259,7 @@ func routeNames() (list []string) {
 // findInSource returns the distinct first submatches of pattern in the product's source files.
 func findInSource(t *testing.T, pattern string) (list []string) {
 	t.Helper()
-	expression := regexp.MustCompile(pattern)
+	re := regexp.MustCompile(pattern)
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -271,7 +271,7 @@ func findInSource(t *testing.T, pattern string) (list []string) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
-		for _, match := range expression.FindAllSubmatch(text, -1) {
+		for _, match := range re.FindAllSubmatch(text, -1) {
 			list = append(list, string(match[1]))
 		}
 		return err
@@ -287,7 +287,7 @@ func findInSource(t *testing.T, pattern string) (list []string) {
 func TestFreeze(t *testing.T) {
 	dir := os.Getenv("RISKNET_FREEZE")
 	if dir == "" {
-		t.Skip("run released/freeze to write down a release")
+		t.Skip("run released/freeze to record a release")
 	}
 	namesByFile := publicNames(t)
 	namesByFile["commands.txt"] = listCommands(newRootCommand())

@@ -27,9 +27,9 @@ func newReportCommand() *cobra.Command {
 	return newNoun("report", "Close days and report a month of payments", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
-// closeOptions holds the flags of `risknet report close`. An institution closes a day by reporting
-// that day's final payment totals.
-type closeOptions struct {
+// reportCloseOptions holds the flags of `risknet report close`. An institution closes a day by
+// reporting that day's final payment totals.
+type reportCloseOptions struct {
 	files           []string
 	emptyDays       []string // days on which there was no payment
 	table           *tableFlags
@@ -55,7 +55,7 @@ type rowFaultJSON struct {
 }
 
 func newReportCloseCommand() *cobra.Command {
-	o := &closeOptions{}
+	o := &reportCloseOptions{}
 	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Close the days of your own payments",
 		Long: `Add up the payments of your own settlement files by day, and close these days. The payments stay on
 this machine. Only their sums go to your node and to the hub, encrypted for you, the hub and the
@@ -92,7 +92,7 @@ midnight of this machine's time zone (TZ).`,
 	return cmd
 }
 
-func (o *closeOptions) run(cmd *cobra.Command) error {
+func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 	settlement, err := o.newSettlement()
 	if err != nil {
 		return err
@@ -159,11 +159,11 @@ func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figure
 	for i := range days {
 		days[i].Figures = namer.Rename(days[i].Figures)
 	}
-	noteWallets(cmd, namer)
+	noteWalletWarning(cmd, namer)
 	return nil
 }
 
-func noteWallets(cmd *cobra.Command, namer *client.WalletNamer) {
+func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
 	if warning := namer.Warning(); warning != "" {
 		note(cmd, "warning: %s", warning)
 	}
@@ -171,7 +171,7 @@ func noteWallets(cmd *cobra.Command, namer *client.WalletNamer) {
 
 // compareWithClosed returns what closing each day would change. If no node answers, it returns only
 // the totals from the files.
-func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.CloseDayResult {
+func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.CloseDayResult {
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
@@ -193,7 +193,7 @@ func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day)
 
 // newSigner returns a signer for the command that records the hashes of closed days in the ledger.
 // It returns nil if the network's protocol is too old for that command.
-func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.Author, error) {
+func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.Author, error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return nil, err
@@ -213,8 +213,8 @@ func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.
 	return signer, err
 }
 
-// addEmptyDays adds the days without payments, which the user names with --none.
-func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
+// addEmptyDays adds the days without payments that were given with --none.
+func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	for _, date := range o.emptyDays {
 		if _, err := time.Parse(time.DateOnly, date); err != nil {
 			return nil, bilingualUsage("%q 不是有效日期，请按 2026-10-01 填写", "none: %q is not a date like 2026-10-01", date)
@@ -228,7 +228,7 @@ func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	return days, nil
 }
 
-func (o *closeOptions) newSettlement() (*client.SettlementReader, error) {
+func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
 	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
@@ -246,7 +246,7 @@ func (o *closeOptions) newSettlement() (*client.SettlementReader, error) {
 	return settlement, nil
 }
 
-func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.SettlementReader, path string) error {
+func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.SettlementReader, path string) error {
 	file, _, _, err := openInput(cmd, path)
 	if err != nil {
 		return err
@@ -259,7 +259,7 @@ func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.Settlement
 		return err
 	}
 	err = settlement.ReadPayments(rows)
-	noteRows(cmd, rows)
+	noteSkippedRows(cmd, rows)
 	noteZone(cmd, nil, rows.AssumedZone())
 	return err
 }
@@ -276,7 +276,7 @@ func printRowFaults(w io.Writer, faults []rowFaultJSON) {
 
 func (j *closedDaysJSON) print(w io.Writer) {
 	printRowFaults(w, j.Faults)
-	var lines []table.Row
+	var rows []table.Row
 	for _, day := range j.Days {
 		state := day.State
 		if day.Version > 1 {
@@ -288,10 +288,10 @@ func (j *closedDaysJSON) print(w io.Writer) {
 		if day.LacksWalletNames {
 			state += " (closed without names of wallets; --correct adds them)"
 		}
-		lines = append(lines, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
+		rows = append(rows, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
 	}
-	if len(lines) > 0 {
-		printTable(w, table.Row{"day", "payments", "amount", ""}, lines)
+	if len(rows) > 0 {
+		printTable(w, table.Row{"day", "payments", "amount", ""}, rows)
 	}
 	fmt.Fprintf(w, "%s read", countText(j.Read, "row"))
 	if j.Twice > 0 {
@@ -366,8 +366,8 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG name
 }
 
 // reportLanguage returns the language for a report written to path, or to the terminal if path is
-// empty. HTML pages and workbooks go to the regulator, so they default to Chinese unless the --lang
-// value or the locale says otherwise.
+// empty. HTML pages and workbooks go to the regulator, so they are in Chinese unless --lang or the
+// locale selects another language.
 func reportLanguage(langFlag, path string) (figures.Language, error) {
 	switch langFlag {
 	case "":
@@ -413,11 +413,11 @@ func printMonth(w io.Writer, month *figures.Month, lang figures.Language) {
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintln(w, t.Title)
-		var lines []table.Row
+		var rows []table.Row
 		for _, cells := range t.Rows {
-			lines = append(lines, newTableRow(cells))
+			rows = append(rows, newTableRow(cells))
 		}
-		printColumns(w, t.Texts, newTableRow(t.Head), lines)
+		printColumns(w, t.Texts, newTableRow(t.Head), rows)
 		if t.Note != "" {
 			fmt.Fprintln(w, t.Note)
 		}

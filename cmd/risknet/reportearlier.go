@@ -12,10 +12,10 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// earlierOptions holds the flags of `risknet report earlier`, with which the hub enters totals for
-// the time before daily reporting began.
-type earlierOptions struct {
-	closeOptions
+// reportEarlierOptions holds the flags of `risknet report earlier`. The network's administrator
+// uses that command to enter payment totals for the time before daily reporting began.
+type reportEarlierOptions struct {
+	reportCloseOptions
 	file   string
 	totals figures.EarlierTotals
 }
@@ -34,7 +34,7 @@ type earlierTotalsJSON struct {
 }
 
 func newReportEarlierCommand() *cobra.Command {
-	o := &earlierOptions{}
+	o := &reportEarlierOptions{}
 	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payments from before the first closed day, for the totals since launch",
 		Long: `Enter the number and the amount of all payments from the launch until the day before institutions
 began to close days. The hub does this once. The reports of the hub and the auditors add these
@@ -65,7 +65,7 @@ func openEarlierTotals(in io.Reader, options client.RowOptions) (*client.RowRead
 }
 
 // readTotals reads the file into o.totals, and returns the rows that cannot be read.
-func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) {
+func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) {
 	settlement, err := o.newSettlement()
 	if err != nil {
 		return nil, err
@@ -82,11 +82,11 @@ func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) 
 		return nil, err
 	}
 	o.totals.Figures, err = settlement.ReadTotals(rows)
-	noteRows(cmd, rows)
+	noteSkippedRows(cmd, rows)
 	return rowErrs, err
 }
 
-func (o *earlierOptions) enter(cmd *cobra.Command) error {
+func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 	if err := o.totals.ValidateDates(); err != nil {
 		return usageError{err}
 	}
@@ -109,7 +109,7 @@ func (o *earlierOptions) enter(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		noteWallets(cmd, namer)
+		noteWalletWarning(cmd, namer)
 		sums := figures.Day{Figures: change.Totals.Figures}
 		out.State, out.Version, out.Payments, out.Amounts, out.Figures, out.before = change.State, change.Totals.Version, sums.Payments(), sums.Amounts(), sums.Figures, change.Before
 		if !o.dryRun {

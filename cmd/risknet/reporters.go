@@ -12,8 +12,8 @@ import (
 )
 
 // findReporterIDs returns the reporting ids of the institutions that applied to join under the
-// given name. A reporting id is an institution's pseudonym in the ledger. The names come from
-// openings.txt, next to the hub's profile. isKnown reports whether that file contains the name.
+// given name. A reporting id is an institution's pseudonym in the ledger. The names come from the
+// file openings.txt next to the profile. isKnown reports whether that file contains the name.
 func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
 	profile, _ := cmd.Flags().GetString("profile")
 	openings, err := client.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))

@@ -53,12 +53,12 @@ func (n fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error 
 
 // Ten institutions report daily totals for a simulated month of at least a million payments. Their
 // files include duplicate and declined payments.
-func TestMonthOfTheHubIsTheSumOfAllMembers(t *testing.T) {
+func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	simulation := replay.DefaultWorld()
 	simulation.Customers, simulation.Terminals, simulation.Days, simulation.Start, simulation.Radius = 18_000, 400, 31, time.Date(2026, 12, 1, 0, 0, 0, 0, time.Local), 30
 	payments := simulation.Generate()
 	if len(payments) < 1_000_000 {
-		t.Fatalf("there are %d payments", len(payments))
+		t.Fatalf("got %d payments, want at least a million", len(payments))
 	}
 	const institutions = 10
 	rails := []string{"unionpay", "netsunion", "ecny"}
@@ -71,7 +71,7 @@ func TestMonthOfTheHubIsTheSumOfAllMembers(t *testing.T) {
 		files[i].WriteString("transaction_id,time,amount,rail,result\n")
 	}
 	for i, p := range payments {
-		rail, result, copies := rails[i%3], "approved", 1+i%97/96
+		rail, result, copies := rails[i%3], "approved", 1+i%97/96 // every 97th payment appears twice
 		if i%50 == 7 {
 			result = "declined"
 		} else {

@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rescueOptions holds the flags of `risknet key rescue`. If the hub loses too many of its keys, a
-// rescue lets the node operators approve new keys for the hub.
+// rescueOptions holds the flags of `risknet key rescue`. If the hub (the network's administrator)
+// loses too many of its keys, a rescue lets the node operators approve new ones.
 type rescueOptions struct {
 	keys           []string
 	request, agree string

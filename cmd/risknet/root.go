@@ -52,7 +52,7 @@ If something went wrong, docs/mistakes.md names the command that corrects it.`,
 	addCommands(root)
 	root.AddCommand(newManCommand())
 	explainArguments(root)
-	readDecimals(root)
+	wrapIntegerFlags(root)
 	return root
 }
 
@@ -214,7 +214,7 @@ func (d *durationValue) Type() string   { return "duration" }
 func (d *durationValue) Set(text string) error {
 	v, err := client.ParseDuration(text)
 	if err != nil && lacksUnit(text) {
-		return unitError(text, fmt.Errorf("%q has no unit; write %sd, %sh or %sm", text, text, text, text))
+		return translateMissingUnit(text, fmt.Errorf("%q has no unit; write %sd, %sh or %sm", text, text, text, text))
 	}
 	*d = durationValue(v)
 	return err
@@ -229,7 +229,7 @@ func (p *periodValue) Set(text string) error {
 	end, isPeriod, err := listfile.ParsePeriod(text, now)
 	switch {
 	case lacksUnit(text):
-		return unitError(text, fmt.Errorf("%q has no unit; write %sd or %sh", text, text, text))
+		return translateMissingUnit(text, fmt.Errorf("%q has no unit; write %sd or %sh", text, text, text))
 	case !isPeriod:
 		return p.durationValue.Set(text)
 	}

@@ -29,9 +29,8 @@ func noteWarnings(cmd *cobra.Command, file string, warnings []warningJSON) {
 	}
 }
 
-// noteRuleChanges prints and returns the differences between a new rule set and the active set. A
-// new set replaces the active set entirely, so an active rule that the new set omits is reported as
-// ending.
+// noteRuleChanges prints and returns the differences between a new rule set and the active set. The
+// new set replaces the active set entirely, so any rule that it omits is reported as removed.
 func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32, source []byte) []string {
 	if activeVersion == 0 {
 		note(cmd, "no rule set is in force now")

@@ -89,13 +89,13 @@ func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, s
 		}
 	}
 	noteRuleChanges(cmd, c, sets.Active, source)
-	trial := tryOnPastDay(cmd, source)
+	trial := tryRulesOnLastDay(cmd, source)
 	signer.AttachTrial(trial)
 	warnAboveStopLimit(cmd, stopLimit, sets.Active, trial)
 	return trial
 }
 
-// chooseVersion returns the rule set version that the argument names. The argument is either a
+// chooseVersion returns the rule set version that the argument selects. The argument is either a
 // version number or a file that was published earlier. Without an argument, chooseVersion returns
 // the newest version.
 func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32, err error) {

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// verifyApproval returns an error if the user has too few keys to activate a new rule set. Call it
-// before publishing, or the set would be published and then fail to activate.
-func verifyApproval(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) error {
+// verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set.
+// Call it before publishing, or the set would be published and then fail to activate.
+func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) error {
 	if writesDraft(cmd) {
 		return nil
 	}

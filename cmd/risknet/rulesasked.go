@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// hubQuestionJSON is a query from the hub about this institution's payments, with the answer that
-// its nodes gave.
+// hubQuestionJSON is a query from the hub (the network's administrator) about this institution's
+// payments, with the answer that the institution's nodes gave.
 type hubQuestionJSON struct {
 	At         string             `json:"at"`
 	Key        string             `json:"key"` // id of the hub key that signed the query
@@ -57,18 +57,18 @@ of the hub that signed the question, the text of the set, and the answer as the 
 			if len(result.Unreachable) > 0 {
 				note(cmd, "%s cannot be reached, so its questions are missing here", strings.Join(result.Unreachable, ", "))
 			}
-			out, lines, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
+			out, rows, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
 			for _, q := range result.Questions {
 				question := newHubQuestionJSON(q)
 				out = append(out, question)
-				lines = append(lines, table.Row{localTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
+				rows = append(rows, table.Row{localTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
 			}
 			return emit(cmd, out, func(w io.Writer) {
-				if len(lines) == 0 {
+				if len(rows) == 0 {
 					fmt.Fprintln(w, noQuestionsText(cmd, c))
 					return
 				}
-				printTable(w, table.Row{"time", "key of the hub", "question", "answer"}, lines)
+				printTable(w, table.Row{"time", "key of the hub", "question", "answer"}, rows)
 			})
 		})
 	}

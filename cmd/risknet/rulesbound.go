@@ -15,37 +15,37 @@ import (
 )
 
 // firstProtocolWithStages is the first protocol version that supports a staged rollout of rule
-// sets. That version also introduces the stop limit, which caps how many more payments a set may
-// stop than its predecessor. The limit is a share of all payments.
+// sets, and a configurable stop limit. The stop limit caps how many more payments a new set may
+// stop than its predecessor, as a share of all payments.
 const firstProtocolWithStages = 8
 
 // percentage is a share of all payments, stored in millionths. As a flag value, it is written like
 // "3%".
 type percentage uint32
 
-func (s *percentage) String() string { return explain.FormatMillionths(uint32(*s)) }
-func (s *percentage) Type() string   { return "percent" }
+func (p *percentage) String() string { return explain.FormatMillionths(uint32(*p)) }
+func (p *percentage) Type() string   { return "percent" }
 
-func (s *percentage) Set(text string) error {
+func (p *percentage) Set(text string) error {
 	number, hasPercent := strings.CutSuffix(norm.NFKC.String(text), "%") // NFKC converts full-width characters
 	integer, decimals, _ := strings.Cut(number, ".")
 	millionths, err := strconv.ParseUint(integer+(decimals + "0000")[:4], 10, 32)
 	if !hasPercent || err != nil || len(decimals) > 4 || millionths == 0 || millionths > 1_000_000 {
 		return errors.New("must be above 0% and at most 100%, with up to 4 decimals, such as 3%")
 	}
-	*s = percentage(millionths)
+	*p = percentage(millionths)
 	return nil
 }
 
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *percentage {
-	s := percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&s, "may-stop", "share of all payments that the set may stop in addition to the set before; above 1% this needs two keys")
-	return &s
+	limit := percentage(risk.DefaultStopLimit)
+	cmd.Flags().Var(&limit, "may-stop", "share of all payments that the set may stop in addition to the set before; above 1% this needs two keys")
+	return &limit
 }
 
-// stopLimitText returns a sentence for the activation prompt that compares the stop limit with the
-// trial result.
+// stopLimitText returns a sentence for the activation prompt. It compares the stop limit with the
+// result of a trial on past payments.
 func stopLimitText(stopLimit percentage, previousVersion uint32, trial *client.DraftTrial) string {
 	if previousVersion == 0 {
 		return ""

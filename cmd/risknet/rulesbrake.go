@@ -123,16 +123,16 @@ func (brake *brakeJSON) print(w io.Writer) {
 		fmt.Fprintln(w, "this node knows no payers yet, so it cannot count; it learns them from payments that it allows")
 	}
 	fmt.Fprintf(w, "counted at this node: %s of known payers; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
-	var lines []table.Row
+	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := "as it is"
 		if r.BrakedSince != "" {
 			status = fmt.Sprintf("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
 		}
-		lines = append(lines, table.Row{r.Rule, formatCount(r.Stopped), status})
+		rows = append(rows, table.Row{r.Rule, formatCount(r.Stopped), status})
 	}
-	if len(lines) > 0 {
-		printTable(w, table.Row{"rule", "payers stopped", "runs"}, lines)
+	if len(rows) > 0 {
+		printTable(w, table.Row{"rule", "payers stopped", "runs"}, rows)
 	}
 	for _, n := range brake.OtherNodes {
 		fmt.Fprintf(w, "%s runs these as in rule set %d since %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))

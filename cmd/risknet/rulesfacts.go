@@ -56,11 +56,11 @@ are shown. Programs get every fact.`,
 }
 
 func printFacts(w io.Writer, facts []factJSON) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, f := range facts {
-		lines = append(lines, table.Row{f.Name, f.Type, f.EN, f.ZH})
+		rows = append(rows, table.Row{f.Name, f.Type, f.EN, f.ZH})
 	}
-	printTable(w, table.Row{"fact", "type", "meaning", "中文"}, lines)
+	printTable(w, table.Row{"fact", "type", "meaning", "中文"}, rows)
 	if len(facts) == 1 && len(facts[0].Values) > 0 {
 		fmt.Fprintf(w, "values: %s\n", strings.Join(facts[0].Values, ", "))
 	}
@@ -77,16 +77,16 @@ func printFactGroups(w io.Writer, factCount int) {
 		if n < 0 {
 			n = len(groups)
 		}
-		var lines []table.Row
+		var rows []table.Row
 		for _, g := range groups[:n] {
 			name := g.Name
 			if len(g.Subjects) > 0 {
 				name = "SUBJECT." + name
 			}
-			lines = append(lines, table.Row{name, g.Type, g.Doc, g.Chinese})
+			rows = append(rows, table.Row{name, g.Type, g.Doc, g.Chinese})
 		}
 		fmt.Fprintln(w, heading)
-		printTable(w, table.Row{"fact", "type", "meaning", "中文"}, lines)
+		printTable(w, table.Row{"fact", "type", "meaning", "中文"}, rows)
 		fmt.Fprintln(w)
 		groups = groups[n:]
 	}

@@ -30,7 +30,7 @@ type historyJSON struct {
 	MayStop float64 `json:"may_stop,omitempty"`
 }
 
-func (h *historyJSON) addInForce(sets *apiv1.RuleSetsResponse) {
+func (h *historyJSON) addActiveDetails(sets *apiv1.RuleSetsResponse) {
 	h.MayStop = float64(sets.MayStop) / 10_000
 	if sets.ActiveSinceMs != 0 {
 		h.Since = timeText(sets.ActiveSinceMs)
@@ -40,7 +40,7 @@ func (h *historyJSON) addInForce(sets *apiv1.RuleSetsResponse) {
 	}
 }
 
-func (h *historyJSON) addStage(s *apiv1.StagedRules) {
+func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
 	h.Stage, h.StageSince, h.Institutions, h.MayStop = s.Stage, timeText(s.SinceMs), s.Institutions, float64(s.MayStop)/10_000
 }
 
@@ -53,20 +53,20 @@ func newRulesHistoryCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				out, lines := []historyJSON{}, []table.Row{}
+				out, rows := []historyJSON{}, []table.Row{}
 				for _, set := range sets.RuleSets {
 					row := historyJSON{Version: set.Version, State: set.State, Author: set.Author, PublishedAt: timeText(set.PublishedAtMs), Hash: fmt.Sprintf("%x", set.Hash)}
 					if set.Version == sets.Active {
-						row.addInForce(sets)
+						row.addActiveDetails(sets)
 					}
 					if sets.Staged != nil && set.Version == sets.Staged.Version {
-						row.addStage(sets.Staged)
+						row.addStageDetails(sets.Staged)
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.Version, paint(row.State), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
+					rows = append(rows, table.Row{row.Version, paint(row.State), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
 				}
 				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, table.Row{"version", "state", "author", "published", "hash"}, lines)
+					printTable(w, table.Row{"version", "state", "author", "published", "hash"}, rows)
 					if sets.Staged != nil {
 						fmt.Fprintf(w, "rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
 					}

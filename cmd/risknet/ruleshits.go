@@ -21,7 +21,7 @@ type hitsJSON struct {
 	coverageJSON
 	InForce uint32        `json:"in_force"`
 	Rules   []ruleHitJSON `json:"rules"`
-	Staged  []ruleHitJSON `json:"staged,omitempty"` // rules that the staged set changes, such as "large@3"
+	Staged  []ruleHitJSON `json:"staged,omitempty"` // for the set being rolled out, as "RULE@VERSION"
 
 	Refusals []refusalsJSON       `json:"refusals,omitempty"`
 	Network  *networkRefusalsJSON `json:"network_refusals,omitempty"`
@@ -98,14 +98,14 @@ func newHitsJSON(r *apiv1.HitsResult) *hitsJSON {
 
 func (h *hitsJSON) print(w io.Writer) {
 	h.coverageJSON.print(w)
-	var lines []table.Row
+	var rows []table.Row
 	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {
 		if r.Live.Payments > 0 {
-			lines = append(lines, append(tallyRow(r.Rule, &r.Live), advisedText(r.ByAdvice)))
+			rows = append(rows, append(tallyRow(r.Rule, &r.Live), advisedText(r.ByAdvice)))
 		}
 		if r.Shadow.Payments > 0 {
-			lines = append(lines, append(tallyRow(r.Rule+" (shadow)", &r.Shadow), ""))
+			rows = append(rows, append(tallyRow(r.Rule+" (shadow)", &r.Shadow), ""))
 		}
 		switch {
 		case r.Live.Payments+r.Shadow.Payments > 0:
@@ -115,11 +115,11 @@ func (h *hitsJSON) print(w io.Writer) {
 			rulesWithoutHits = append(rulesWithoutHits, r.Rule)
 		}
 	}
-	if len(lines) > 0 {
-		slices.SortStableFunc(lines, func(a, b table.Row) int {
+	if len(rows) > 0 {
+		slices.SortStableFunc(rows, func(a, b table.Row) int {
 			return int(int64(b[1].(countJSON).Payments) - int64(a[1].(countJSON).Payments))
 		})
-		printTable(w, append(tallyHeader("rule"), "advised"), lines)
+		printTable(w, append(tallyHeader("rule"), "advised"), rows)
 	}
 	for _, group := range []struct {
 		name string
@@ -140,7 +140,7 @@ func (h *hitsJSON) print(w io.Writer) {
 // staged set is the rule set that is being rolled out. For a changed rule, the active version's
 // counts come first for comparison.
 func (h *hitsJSON) printStaged(w io.Writer) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, r := range h.Staged {
 		id, version, _ := strings.Cut(r.Rule, "@")
 		if index := slices.IndexFunc(h.Rules, func(o ruleHitJSON) bool { return o.Rule == id }); index >= 0 {
@@ -148,16 +148,16 @@ func (h *hitsJSON) printStaged(w io.Writer) {
 			if h.Rules[index].Mode == rules.Shadow.String() {
 				activeTally = &h.Rules[index].Shadow
 			}
-			lines = append(lines, tallyRow(fmt.Sprintf("%s, rule set %d", id, h.InForce), activeTally))
+			rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %d", id, h.InForce), activeTally))
 		}
-		lines = append(lines, tallyRow(fmt.Sprintf("%s, rule set %s in shadow", id, version), &r.Shadow))
+		rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %s in shadow", id, version), &r.Shadow))
 		if r.Live.Payments+uint64(r.Live.Few) > 0 {
-			lines = append(lines, tallyRow(fmt.Sprintf("%s, rule set %s in force", id, version), &r.Live))
+			rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %s in force", id, version), &r.Live))
 		}
 	}
-	if len(lines) > 0 {
+	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		printTable(w, tallyHeader("new or changed"), lines)
+		printTable(w, tallyHeader("new or changed"), rows)
 	}
 }
 

@@ -50,12 +50,13 @@ JSON: {"rule","version","until"}, without until if the rule is on.`,
 		if *turnOn {
 			duration = 0
 		}
-		return turnRuleOff(cmd, args[0], duration, *yes)
+		return switchRule(cmd, args[0], duration, *yes)
 	}
 	return withDraft(cmd)
 }
 
-func turnRuleOff(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
+// switchRule turns a rule off for the given duration, or back on if the duration is zero.
+func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if err := requireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
 			return err
@@ -99,8 +100,8 @@ func turnRuleOff(cmd *cobra.Command, id string, duration time.Duration, yes bool
 	})
 }
 
-// noteRulesOff lists the rules that are off in a newly activated set. Such rules exist if the set
-// was active before, and they were turned off at that time.
+// noteRulesOff lists the disabled rules of a newly activated set. A set can have such rules if it
+// was active before.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
 		note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, timeText(rule.UntilMs), rule.Rule)

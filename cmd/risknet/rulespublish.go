@@ -46,9 +46,9 @@ add.`,
 		}
 		out := publicationJSON{State: "published", Hash: program.Hash().String(), Rules: len(program.Rules()), Warnings: warningsOf(program)}
 		noteWarnings(cmd, args[0], out.Warnings)
-		activeVersion, summary := noteReplacement(cmd, source)
+		activeVersion, summary := noteChangesFromActive(cmd, source)
 		out.Summary = summary
-		trial := tryOnPastDay(cmd, source)
+		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
 			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), activeVersion, trial)
@@ -59,7 +59,7 @@ add.`,
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			signer.AttachTrial(trial)
 			if *activate {
-				if err := verifyApproval(cmd, c, signer, source); err != nil {
+				if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
 					return err
 				}
 			}
@@ -117,9 +117,9 @@ func (p publicationJSON) print(w io.Writer) {
 // the prompt.
 const activeRulesTimeout = 10 * time.Second
 
-// noteReplacement prints how source differs from the active set. It returns the active version and
-// the differences, or zero and no differences if no node answers.
-func noteReplacement(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
+// noteChangesFromActive prints how source differs from the active set. It returns the active
+// version and the differences, or zero and no differences if no node answers.
+func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
 	c, err := dial(cmd)
 	if err != nil {
 		return 0, []string{}
@@ -159,7 +159,7 @@ whole set would have had on the payments of the last day.`,
 		if err := validateDraftFlag(cmd, *activate || *dryRun); err != nil {
 			return err
 		}
-		addition, err := readAddition(cmd, args[0])
+		addition, err := readRulesToAdd(cmd, args[0])
 		if err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ whole set would have had on the payments of the last day.`,
 			out.Version, out.State = out.Before, "active"
 			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "rule set %d has these rules already\n", out.Before) })
 		}
-		trial := tryOnPastDay(cmd, source)
+		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
 			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), out.Before, trial)
@@ -191,7 +191,7 @@ whole set would have had on the payments of the last day.`,
 	return cmd
 }
 
-func readAddition(cmd *cobra.Command, path string) ([]byte, error) {
+func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
 	if path != "-" {
 		return ruleSource(path)
 	}
@@ -258,7 +258,7 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 			return fmt.Errorf("rules: rule set %d came into force in place of %d meanwhile, and nothing was sent; run the command again to add to that one", sets.Active, out.Before)
 		}
 		if activate {
-			if err := verifyApproval(cmd, c, signer, source); err != nil {
+			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
 				return err
 			}
 		}

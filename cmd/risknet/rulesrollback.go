@@ -15,8 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithApproval is the first protocol that requires two people to approve a new rule
-// set. It also lets the hub restore any earlier set and turn off individual rules.
+// firstProtocolWithApproval is the first protocol version that requires two people to approve a new
+// rule set. From that version on, any earlier set can be restored, and individual rules can be
+// turned off.
 const firstProtocolWithApproval = 5
 
 // rollbackCooldown is the period after a rollback during which another rollback must specify a

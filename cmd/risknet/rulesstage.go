@@ -174,10 +174,10 @@ func (s ruleStageJSON) print(w io.Writer) {
 	printDisplaced(w, s.Ended)
 }
 
-// displacedVersion returns the version whose rollout would end if the rule set next were staged or
+// displacedVersion returns the version whose staged rollout would end if nextVersion were staged or
 // activated, or zero if there is none. Only one set can be staged at a time.
-func displacedVersion(sets *apiv1.RuleSetsResponse, next uint32) uint32 {
-	if staged := sets.Staged.GetVersion(); staged != next && next != sets.Active {
+func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
+	if staged := sets.Staged.GetVersion(); staged != nextVersion && nextVersion != sets.Active {
 		return staged
 	}
 	return 0
@@ -185,8 +185,8 @@ func displacedVersion(sets *apiv1.RuleSetsResponse, next uint32) uint32 {
 
 // displacementWarning returns a sentence for the prompt if another set's rollout would end, and ""
 // otherwise.
-func displacementWarning(sets *apiv1.RuleSetsResponse, next uint32) string {
-	if displaced := displacedVersion(sets, next); displaced != 0 {
+func displacementWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
+	if displaced := displacedVersion(sets, nextVersion); displaced != 0 {
 		return fmt.Sprintf(" This ends the stage of rule set %d.", displaced)
 	}
 	return ""

@@ -30,15 +30,15 @@ func addTrialFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool("no-trial", false, "do not run the set over the payments of the last day first")
 }
 
-// tryOnPastDay runs a trial of a rule set on the last day's payments. It returns the result, or the
-// reason why there is none.
-func tryOnPastDay(cmd *cobra.Command, source []byte) *client.DraftTrial {
-	return tryRequestOnPastDay(cmd, sha256.Sum256(source), &apiv1.TryRulesRequest{Source: source})
+// tryRulesOnLastDay runs a trial of a rule set on the last day's payments. It returns the result,
+// or the reason why there is none.
+func tryRulesOnLastDay(cmd *cobra.Command, source []byte) *client.DraftTrial {
+	return runTrialOnLastDay(cmd, sha256.Sum256(source), &apiv1.TryRulesRequest{Source: source})
 }
 
-// tryRequestOnPastDay is like tryOnPastDay, but accepts a request for either a rule set or a
-// sharing policy. The hash identifies that set or policy.
-func tryRequestOnPastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRequest) *client.DraftTrial {
+// runTrialOnLastDay is like tryRulesOnLastDay, but accepts a request for either a rule set or a
+// network policy. The hash identifies that set or policy.
+func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRequest) *client.DraftTrial {
 	out := &client.DraftTrial{Set: hash.String(), Text: explain.NotTried}
 	if noTrial, _ := cmd.Flags().GetBool("no-trial"); noTrial {
 		out.Text += ": " + "--no-trial was given"

@@ -64,27 +64,27 @@ payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
 // rules rather than a whole set, they are merged into the active set. readTrialSource also prints
 // the differences from the active set, because a rule omitted by accident would let more payments
 // through.
-func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
+func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
 	read := readAnySource
-	if name == "-" {
-		read = readAddition
+	if arg == "-" {
+		read = readRulesToAdd
 	}
-	source, err := read(cmd, name)
+	source, err := read(cmd, arg)
 	if err != nil {
 		return nil, err
 	}
 	if rules.IsRulesOnly(source) {
-		merged, err := mergeWithActive(cmd, name, source)
+		merged, err := mergeWithActive(cmd, arg, source)
 		return []byte(merged.Source), err
 	}
 	compile := rules.Compile
-	if _, err := strconv.ParseUint(name, 10, 32); err != nil { // a file rather than a version number
+	if _, err := strconv.ParseUint(arg, 10, 32); err != nil { // a file rather than a version number
 		compile = func(source []byte) (*rules.Program, error) { return rules.CompileNew(source) }
 	}
 	if _, err := compile(source); err != nil {
-		return nil, noteProblems(cmd, err, name)
+		return nil, noteProblems(cmd, err, arg)
 	}
-	noteReplacement(cmd, source)
+	noteChangesFromActive(cmd, source)
 	return source, nil
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// paidOrder is an order in a settlement system.
+// paidOrder is a purchase order in a settlement system.
 type paidOrder struct {
 	paidBy    string
 	amount    int64
@@ -31,9 +31,9 @@ type holdJSON struct {
 	Received bool   `json:"received"`
 }
 
-// settlementSystem implements the script command `settle ORDERS.csv ANSWERS`, which simulates an
-// acquirer's settlement system. It polls the node for holds, which are requests not to pay out an
-// order yet, and answers them based on the orders in the file. It exits after ANSWERS answers.
+// settlementSystem implements the script command `settle ORDERS.csv COUNT`, which simulates an
+// acquirer's settlement system. It polls the node for holds (requests to delay a payout), and
+// answers them based on the orders in the file. It exits after COUNT answers.
 func settlementSystem() {
 	if err := settleHolds(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "settle:", err)

@@ -10,7 +10,7 @@ import (
 )
 
 // TestShadowGuide runs the commands in docs/shadow.md. They need an institution in the "shadow"
-// stage, in which it runs a node but does not yet act on the answers.
+// stage, which runs a node but does not yet act on the results of its checks.
 func TestShadowGuide(t *testing.T) {
 	runWholeGuideWithSetup(t, admissionCommands(t), shadowPage, 6)
 }
@@ -26,7 +26,7 @@ func admissionCommands(t *testing.T) string {
 	}
 	_, section, found := strings.Cut(string(page), "\n## Let an institution in\n")
 	if !found {
-		t.Fatal("docs/operations.md does not say how an institution is let in")
+		t.Fatal("docs/operations.md has no section on admitting an institution")
 	}
 	commands := ""
 	for _, b := range guideBlocks(section) {
@@ -37,7 +37,7 @@ func admissionCommands(t *testing.T) string {
 	lines := slices.Collect(strings.Lines(commands))
 	last := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, "--to shadow") })
 	if last < 0 {
-		t.Fatal("docs/operations.md brings no institution to shadow")
+		t.Fatal("docs/operations.md has no command with --to shadow")
 	}
 	commands = strings.ReplaceAll(strings.Join(lines[:last+1], ""), "127.0.0.1:140", "127.0.0.1:143")
 	return "set -euo pipefail\nrisknet testnet up --dir net --nodes 3\nexport RISKNET_PROFILE=net/profiles/hub.yaml\n" +

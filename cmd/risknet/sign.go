@@ -144,8 +144,8 @@ func (o *signOptions) openDraft(cmd *cobra.Command, file string) (*openedDraft, 
 	return opened, nil
 }
 
-// describe verifies that the draft is for the profile's network, and describes its commands. If it returns
-// an error, the draft must not be signed.
+// describe verifies that the draft is for the profile's network, and describes its commands in
+// d.out. If it returns an error, the draft must not be signed.
 func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	network, err := d.client.Network(cmd.Context())
 	if err != nil {
@@ -166,7 +166,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	if err != nil {
 		return err
 	}
-	deeds, err := explainer.Draft(cmd.Context(), d.draft)
+	effects, err := explainer.Draft(cmd.Context(), d.draft)
 	if err != nil {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
@@ -174,16 +174,16 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	_, comment := client.ParseOpenings(d.draft.Comment)
 	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
-	for i := range deeds {
-		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&deeds[i]))
+	for i := range effects {
+		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&effects[i]))
 	}
 	return explainer.VerifyExpectedSubjects()
 }
 
 func (d *draftJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "%s, in the name of %s:\n", d.File, d.Author)
-	for _, deed := range d.Commands {
-		deed.print(w)
+	for _, effect := range d.Commands {
+		effect.print(w)
 	}
 	if d.Comment != "" {
 		fmt.Fprintf(w, "comment of the author, which is not signed: %q\n", oneLine(d.Comment))

@@ -16,13 +16,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tableFlags holds the flags common to all commands that read a table. Each command specifies the
-// fields that it expects in the table through an openTable function.
+// tableFlags holds the flags common to all commands that read a table.
 type tableFlags struct {
 	columns             []string
 	format, sheet, zone string
-	// lists is true if the command also accepts a plain list with one identifier per line.
-	lists bool
+	// acceptsLists is true if the command also accepts a plain list with one identifier per line.
+	acceptsLists bool
 	// defaultFormat applies if the format cannot be detected from the content. Empty means CSV.
 	defaultFormat client.Format
 }
@@ -36,7 +35,7 @@ const (
 
 // addTableFlags adds the common table flags. The formats string is the usage text of --format.
 func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
-	f := &tableFlags{lists: formats != tableFormats}
+	f := &tableFlags{acceptsLists: formats != tableFormats}
 	cmd.Flags().StringArrayVar(&f.columns, "column", nil, columnHelp)
 	cmd.Flags().StringVar(&f.format, "format", "", formats)
 	cmd.Flags().StringVar(&f.sheet, "sheet", "", "read the sheet with this `name`, or all (default: the first sheet with a table)")
@@ -53,11 +52,11 @@ func (f *tableFlags) refuseUnusedZone(path string) error {
 	return nil
 }
 
-// openTable opens a file as a table with the fields of one command.
-type openTable func(io.Reader, client.RowOptions) (*client.RowReader, error)
+// A tableOpener opens a file as a table with the fields that one command expects.
+type tableOpener func(io.Reader, client.RowOptions) (*client.RowReader, error)
 
 // open opens a table and reports on standard error how it is interpreted.
-func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows openTable) (*client.RowReader, error) {
+func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows tableOpener) (*client.RowReader, error) {
 	rows, err := f.openQuietly(in, openRows)
 	if err != nil {
 		return nil, err
@@ -75,7 +74,7 @@ func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows openTable) 
 
 // openQuietly is like open but prints nothing. It serves the first pass over a file that is read
 // twice.
-func (f *tableFlags) openQuietly(in io.Reader, openRows openTable) (*client.RowReader, error) {
+func (f *tableFlags) openQuietly(in io.Reader, openRows tableOpener) (*client.RowReader, error) {
 	o, err := f.options()
 	if err != nil {
 		return nil, err
@@ -94,7 +93,7 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 	} else if options.Format, err = client.ParseFormat(f.format); err != nil {
 		return options, usageError{err}
 	}
-	if !f.lists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
+	if !f.acceptsLists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
 		return options, usagef("format: %s has no columns, and this command needs several; use csv or ndjson", options.Format)
 	}
 	if options.Sheet = f.sheet; f.zone != "" {
@@ -146,8 +145,8 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	}
 }
 
-// noteRows reports the rows that were skipped. Call it after the last row.
-func noteRows(cmd *cobra.Command, rows *client.RowReader) {
+// noteSkippedRows reports the rows that were skipped. Call it after the last row.
+func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	skipped := rows.SkippedByReason()
 	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
 		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)

@@ -22,7 +22,7 @@ import (
 
 // tableReader describes how a command reads tables, with a valid example.
 type tableReader struct {
-	openRows     openTable
+	openRows     tableOpener
 	acceptsLists bool // the command also accepts plain lists of identifiers
 	table        []string
 }
@@ -48,14 +48,14 @@ var tableReaders = func() map[string]tableReader {
 		}, false, []string{"交易时间,订单号,交易金额(元),币种,店员", "2026-12-20 16:33:45,K-101,12.50,CNY,王", "2026-12-20 16:46:14,K-102,88.00,CNY,李"}},
 		"risknet report earlier": {openEarlierTotals, false, []string{"清算渠道,支付方式,累计笔数,累计金额(元),填表人员", "银联,小程序,1200,12.50,王", "网联,app,3400,88.00,李"}},
 		"risknet attest add":     {openInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},
-		"risknet escrow add":     {(&escrowAdd{}).openRows, false, []string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,member-1,500.00,CNY,王", "T-4200002,member-1,80.50,CNY,李"}},
+		"risknet escrow add":     {(&escrowAddOptions{}).openRows, false, []string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,member-1,500.00,CNY,王", "T-4200002,member-1,80.50,CNY,李"}},
 		"risknet hold ask":       {(&holdDefaults{}).openRows, false, []string{"订单号,合作机构,金额,币种,风险类型,经办人员", "T-4200001,member-2,500.00,CNY,12,王", "T-4200002,member-2,80.50,CNY,12,李"}},
 	}
 }()
 
 func TestTableReadersIsComplete(t *testing.T) {
-	var visit func(*cobra.Command)
-	visit = func(cmd *cobra.Command) {
+	var walk func(*cobra.Command)
+	walk = func(cmd *cobra.Command) {
 		// The replay command is exempt, because it reads only one research data format.
 		if path := cmd.CommandPath(); cmd.Flags().Lookup("column") != nil && path != "risknet replay" {
 			if _, isListed := tableReaders[path]; !isListed {
@@ -68,10 +68,10 @@ func TestTableReadersIsComplete(t *testing.T) {
 			}
 		}
 		for _, verb := range cmd.Commands() {
-			visit(verb)
+			walk(verb)
 		}
 	}
-	visit(newRootCommand())
+	walk(newRootCommand())
 }
 
 // read reads a table as the command would. It returns each row's cells by field, and the standard
@@ -79,7 +79,7 @@ func TestTableReadersIsComplete(t *testing.T) {
 func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string, notes string, err error) {
 	cmd, out := &cobra.Command{}, &bytes.Buffer{}
 	cmd.SetErr(out)
-	f.lists = r.acceptsLists
+	f.acceptsLists = r.acceptsLists
 	reader, err := f.open(cmd, strings.NewReader(text), r.openRows)
 	if err != nil {
 		return nil, "", err
@@ -88,7 +88,7 @@ func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string,
 	for {
 		row, err := reader.Next()
 		if errors.Is(err, io.EOF) {
-			noteRows(cmd, reader)
+			noteSkippedRows(cmd, reader)
 			return rows, out.String(), nil
 		}
 		if err != nil || row.Fault != "" {
@@ -127,7 +127,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 				t.Errorf("%s, %s: %v, %v\nwant %v", path, name, rows, err, want)
 			}
 			if name == "a workbook" && !strings.Contains(notes, "十一月") {
-				t.Errorf("%s: the other sheet is not named: %q", path, notes)
+				t.Errorf("%s: the notes do not mention the other sheet: %q", path, notes)
 			}
 		}
 	}
@@ -151,7 +151,7 @@ func TestHiddenRowsAreReported(t *testing.T) {
 
 // The message about unused columns suggests --column flags. Following that advice must not drop any
 // column that was read before.
-func TestColumnAdviceKeepsOtherColumns(t *testing.T) {
+func TestSuggestedColumnFlagsKeepOtherColumns(t *testing.T) {
 	unusedPattern := regexp.MustCompile(`columns that are not used: ([^;]+);`)
 	flagPattern := regexp.MustCompile(`--column '([^']+)'`)
 	for path, command := range tableReaders {

@@ -55,8 +55,8 @@ their profile is in DIR/profiles. Start a running console again, so that it foll
 }
 
 // followTestClock makes this process use the clock of the profile's network, if that is a test
-// network whose clock was set ahead. It does nothing for commands that start networks or nodes.
-// They may inherit a profile from the environment, but that profile does not apply to them.
+// network whose clock was set ahead. It does nothing for commands that start networks or nodes,
+// because a profile inherited from the environment does not apply to them.
 func followTestClock(cmd *cobra.Command) error {
 	profile, _ := cmd.Flags().GetString("profile")
 	path := cmd.CommandPath()

@@ -109,9 +109,8 @@ func resolveReportTime(flag, text string, now time.Time) string {
 	return text
 }
 
-// millisText formats t as Unix milliseconds. A number is parsed back as milliseconds only if it has
-// at least 12 digits. The smallest such number is in March 1973, so earlier times are clamped to
-// it.
+// millisText formats t as Unix milliseconds. Times before March 1973 are clamped, because the time
+// parser treats a number as milliseconds only if it has at least 12 digits.
 func millisText(t time.Time) string {
 	return strconv.FormatInt(max(t.UnixMilli(), 100_000_000_000), 10)
 }

@@ -8,5 +8,5 @@ const trialsPage = "../../docs/trials.md"
 // [TestTutorials].
 func TestPageOfTrials(t *testing.T) {
 	t.Parallel()
-	compareOutputs(t, trialsPage, readBlocks(t, trialsPage))
+	runAndComparePage(t, trialsPage, readBlocks(t, trialsPage))
 }

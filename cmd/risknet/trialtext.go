@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// coverageJSON describes which past payments were examined in a trial or in a count of rule hits. A
-// trial replays past payments against a rule set.
+// coverageJSON describes which past payments a trial or `rules hits` examined. A trial replays past
+// payments against a rule set.
 type coverageJSON struct {
 	From         string        `json:"from"`
 	To           string        `json:"to"`
@@ -35,8 +35,8 @@ type missingJSON struct {
 	Why  string `json:"why"`
 }
 
-// countJSON is a number of payments. Members report small counts only as "few"; Few is the number
-// of members that did so.
+// countJSON is a number of payments. For privacy, a member institution reports the word "few"
+// instead of a small count. Few is the number of members that did so.
 type countJSON struct {
 	Payments uint64 `json:"payments"`
 	Few      uint32 `json:"few,omitempty"`
@@ -82,7 +82,7 @@ type trialJSON struct {
 	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
 	Stopped  changeJSON         `json:"stopped"`           // passing payments that the new set would stop
 	Released changeJSON         `json:"released"`          // payments that only the active set stops
-	Blind    []tallyJSON        `json:"blind"`             // by rule: payments for which a counter it reads was not yet kept
+	Blind    []tallyJSON        `json:"blind"`             // by rule: payments older than a counter that it needs
 	Unknown  *countJSON         `json:"unknown,omitempty"` // payments that a policy trial could not evaluate
 	Examples []trialExampleJSON `json:"examples"`
 
@@ -166,30 +166,30 @@ func (t *trialJSON) print(w io.Writer) {
 		return
 	}
 	fmt.Fprintln(w, "\npayments that would be stopped, such as:")
-	var lines []table.Row
+	var rows []table.Row
 	for _, e := range t.Examples {
-		lines = append(lines, table.Row{localTime(e.atMs), paint(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})
+		rows = append(rows, table.Row{localTime(e.atMs), paint(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})
 	}
-	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, lines)
+	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, rows)
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
 // count is zero or known only as "few".
 func (c *changeJSON) printBreakdown(w io.Writer, title string) {
-	var lines []table.Row
+	var rows []table.Row
 	for _, group := range []struct {
 		name    string
 		tallies []tallyJSON
 	}{{"rule", c.ByRule}, {"advice", c.ByAdvice}, {"channel", c.ByChannel}, {"amount", c.ByAmount}} {
 		for _, t := range group.tallies {
 			if t.Payments > 0 {
-				lines = append(lines, tallyRow(group.name+" "+t.Name, &t))
+				rows = append(rows, tallyRow(group.name+" "+t.Name, &t))
 			}
 		}
 	}
-	if len(lines) > 0 {
+	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		printTable(w, tallyHeader(title), lines)
+		printTable(w, tallyHeader(title), rows)
 	}
 }
 

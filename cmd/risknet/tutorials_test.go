@@ -39,19 +39,19 @@ func TestTutorials(t *testing.T) {
 	for _, name := range tutorials {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			compareOutputs(t, tutorialPath(name), readBlocks(t, tutorialPath(name)))
+			runAndComparePage(t, tutorialPath(name), readBlocks(t, tutorialPath(name)))
 		})
 	}
 }
 
-// compareOutputs runs a page's blocks and compares the actual output with the documented output.
+// runAndComparePage runs a page's blocks and compares the actual output with the documented output.
 // With -rewrite, it updates the page in both languages.
-func compareOutputs(t *testing.T, path string, blocks []guideBlock) {
+func runAndComparePage(t *testing.T, path string, blocks []guideBlock) {
 	t.Helper()
-	comparePrintedOutputs(t, path, blocks, runBlocks(t, blocks))
+	compareWithPage(t, path, blocks, runBlocks(t, blocks))
 }
 
-func comparePrintedOutputs(t *testing.T, path string, blocks []guideBlock, actual []string) {
+func compareWithPage(t *testing.T, path string, blocks []guideBlock, actual []string) {
 	t.Helper()
 	updatedBlocks := slices.Clone(blocks)
 	for i, b := range blocks {
@@ -83,7 +83,7 @@ func readBlocks(t *testing.T, path string) []guideBlock {
 	}
 	blocks := guideBlocks(string(text))
 	if len(blocks) < 5 {
-		t.Fatalf("%d blocks were found in %s; the search is broken", len(blocks), path)
+		t.Fatalf("found only %d blocks in %s", len(blocks), path)
 	}
 	return blocks
 }
@@ -95,7 +95,7 @@ func runBlocks(t *testing.T, blocks []guideBlock) []string {
 	stopNetworkAtEnd(t, dir)
 	script := buildScript(blocks)
 	if !strings.Contains(script, buildCommand) {
-		t.Fatalf("the page does not say %s", buildCommand)
+		t.Fatalf("the page lacks the command %s", buildCommand)
 	}
 	script = strings.Replace(script, buildCommand, "", 1)
 	out, err := runGuide(await.Context(t), dir, script)
@@ -236,7 +236,7 @@ func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 	}
 }
 
-func TestPageMatchesPrintedOutput(t *testing.T) {
+func TestMatchesOutput(t *testing.T) {
 	for name, test := range map[string]struct {
 		documented, actual string
 		want               bool

@@ -2,4 +2,4 @@
 
 package main
 
-func keepPrivate() {} // these systems have no umask, and cannot run a node
+func setPrivateUmask() {} // these systems have no umask, and cannot run a node

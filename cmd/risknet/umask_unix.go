@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// keepPrivate makes new files accessible only to their owner.
-func keepPrivate() { syscall.Umask(0o077) }
+// setPrivateUmask makes new files accessible only to their owner.
+func setPrivateUmask() { syscall.Umask(0o077) }

@@ -9,7 +9,8 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// undoHintsJSON holds information that the user needs before confirming an undo.
+// undoHintsJSON holds information that the user needs before confirming `list undo`, which reverts
+// imports of blacklist entries (listings).
 type undoHintsJSON struct {
 	Imports         []undoneImportJSON `json:"imports"`
 	UndoFirst       []string           `json:"first"`       // ledger ranges to undo first, newest first
@@ -24,11 +25,11 @@ type undoneImportJSON struct {
 
 func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
 	out := undoHintsJSON{Imports: []undoneImportJSON{}, UndoFirst: []string{}, RepeatedReports: plan.RepeatedReports}
-	for _, item := range plan.Imports {
-		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", item.From, item.To), item.At.UTC().Format(time.RFC3339), item.Listings})
+	for _, entry := range plan.Imports {
+		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.Listings})
 	}
-	for _, item := range plan.UndoFirst {
-		out.UndoFirst = append(out.UndoFirst, fmt.Sprintf("%d-%d", item.From, item.To))
+	for _, entry := range plan.UndoFirst {
+		out.UndoFirst = append(out.UndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
 	}
 	return out
 }

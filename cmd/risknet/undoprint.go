@@ -18,7 +18,7 @@ import (
 type undoJSON struct {
 	Reporter  string         `json:"reporter"`
 	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // new listings ended; with --suspend or --resume, all changed
+	Ended     int            `json:"ended"`     // with --suspend or --resume: listings affected
 	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
 	Returned  int            `json:"returned"`  // lifted listings that are back in force
 	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
@@ -28,8 +28,8 @@ type undoJSON struct {
 	Size uint64 `json:"size"`
 }
 
-// expectedUndo returns the counts that the plan predicts. A dry run prints them.
-func expectedUndo(plan *client.UndoPlan) *undoJSON {
+// newUndoJSON returns the counts that the plan predicts. A dry run prints them.
+func newUndoJSON(plan *client.UndoPlan) *undoJSON {
 	out := &undoJSON{Reporter: plan.Reporter.String(), Range: fmt.Sprintf("%d-%d", plan.From, plan.To), Ended: plan.NewListings.Total(), Restored: plan.RevisedListings.Total(), Returned: plan.LiftedListings.Total(),
 		Unchanged: plan.AlreadyUndone, Left: maps.Clone(plan.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: newUndoHintsJSON(plan)}
 	for _, counts := range []client.CodeCount{plan.NewListings, plan.RevisedListings, plan.LiftedListings} {
@@ -153,12 +153,12 @@ var undoRefusals = map[risk.Refusal][2]string{
 	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
 }
 
-// addUndoChinese adds a Chinese translation to a NothingChangedError. Other errors are returned
+// translateUndoError adds a Chinese translation to a NothingChangedError. Other errors are returned
 // unchanged.
-func addUndoChinese(err error) error {
-	changedErr, ok := errors.AsType[*client.NothingChangedError](err)
+func translateUndoError(err error) error {
+	unchangedErr, ok := errors.AsType[*client.NothingChangedError](err)
 	switch {
-	case ok && !changedErr.OtherReporter.IsZero():
+	case ok && !unchangedErr.OtherReporter.IsZero():
 		return bilingual.Errorf("该范围内的变更属于其他机构：请由该机构自行撤回，或联系清算机构", "%w", err)
 	case ok:
 		return bilingual.Errorf("该范围内本机构没有变更任何名单记录：请使用 list import 结束时给出的范围，或用 --since 指定时间", "%w", err)

@@ -92,7 +92,8 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 	return err
 }
 
-// unknownCommandError replaces cobra's error for an unknown command. It returns any other error unchanged.
+// unknownCommandError replaces cobra's error for an unknown command. It returns any other error
+// unchanged.
 func unknownCommandError(root *cobra.Command, err error) error {
 	text, isUnknown := strings.CutPrefix(err.Error(), "unknown command ")
 	quoted, quoteErr := strconv.QuotedPrefix(text)
@@ -118,7 +119,8 @@ func lacksUnit(text string) bool {
 	return err == nil && text != "0"
 }
 
-func unitError(text string, err error) error {
+// translateMissingUnit adds a Chinese text to err, an error about a duration without a unit.
+func translateMissingUnit(text string, err error) error {
 	return bilingual.Errorf("时长缺少单位：请写成 %[2]sd（天）、%[2]sh（小时）等", "%[1]w", err, text)
 }
 
