@@ -39,11 +39,11 @@ func newAttestAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE", Short: "Add the result of an identity check or of inspections",
 		Long: `If a payer has passed an identity check (远程核身), your nodes do not ask for another one
 (step_up) from this payer on this device. This lasts 24 hours at most, and nodes of other
-institutions do not know of it. Name the device, and each identifier of the payer that your
+institutions do not know of it. Give the device and each identifier of the payer that your
 payments contain. Stricter advice stays, and newer listings or old data can still lead to
 step_up. If a later check fails, the earlier one is no longer valid.
 
-A payer who pays with a card at a terminal or in a store has no device. Name the terminal or the
+A payer who pays with a card at a terminal or in a store has no device. Give the terminal or the
 store instead, and the payment with --transaction-id, --amount and --currency. The identity check
 is then valid for this one payment.
 
@@ -72,7 +72,7 @@ again changes nothing.`,
 	flags.StringVar(&o.file, "file", "", "read inspections from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = addTableFlags(cmd, tableFormats)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.BoolVar(&o.strict, "strict", false, "reject inspections whose notes have a personal number, instead of masking it")
+	flags.BoolVar(&o.strict, "strict", false, "reject inspections whose notes contain a personal number, instead of masking it")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.validate(cmd); err != nil {
 			return err

@@ -29,10 +29,10 @@ func newAuditMessagesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "messages [ID|ORDER]", Short: "Verify the messages of two institutions about holds and order warnings",
 		Long: `Reads holds and order warnings from a node of either institution, then from all nodes of both, and
 compares the messages of the two institutions. Each message and each receipt is verified. The keys
-come from the ledger, which is verified first (see audit verify for --keep). The ledger itself has
+come from the ledger, which is verified first (see audit verify for --keep). The ledger itself stores
 no part of a hold or warning.
 
-Ends with 1 if a signature is wrong, or if an institution lacks a message that it has signed or
+Exits with 1 if a signature is wrong, or if an institution lacks a message that it has signed or
 confirmed. If no node of one institution answers, the output says so, because it then shows only the
 messages of the other one.
 
@@ -44,7 +44,7 @@ That needs no node if --keep names the directory with which the file was made.`,
 	flags := cmd.Flags()
 	flags.StringVar(&o.stateDir, "keep", "", "continue from the last run of audit verify, or of this command, with this `directory`")
 	flags.StringVar(&o.outFile, "out", "", "new `file` for the messages and receipts")
-	flags.StringVar(&o.fileToVerify, "verify", "", "verify this `file` of --out instead")
+	flags.StringVar(&o.fileToVerify, "verify", "", "verify this `file`, written by --out, instead of reading from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.id = strings.Join(args, ""); o.id != "" && !isHoldID(o.id) {
 			var err error
@@ -176,9 +176,9 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 		}
 	}
 	if exchange.Network != signers.Network {
-		return fmt.Errorf("verify: %s is of network %s, and the ledger is of %s", o.fileToVerify, exchange.Network, signers.Network)
+		return fmt.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, signers.Network)
 	}
-	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "the file has others")
+	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "the file contains only other holds and warnings")
 	if err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 	for _, r := range exchange.Readings {
 		if r.Error != "" && parties[r.Institution] && !unreachable[r.Institution] && !reportedNodes[r.Node] {
 			reportedNodes[r.Node] = true
-			note(cmd, "%s of %s did not answer, and another node of it did: %s", r.Node, r.Institution, r.Error)
+			note(cmd, "%s of %s did not answer, but another of its nodes did: %s", r.Node, r.Institution, r.Error)
 		}
 	}
 	if invalidCount > 0 {

@@ -110,7 +110,7 @@ func filterValidCertificates(cmd *cobra.Command, c *client.Client, certs []issue
 func readCertificate(file string) (*x509.Certificate, error) {
 	pemData, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w; name a PEM file", err)
+		return nil, fmt.Errorf("%w; specify a PEM file", err)
 	}
 	cert, err := parseCertificate(pemData)
 	if err != nil {
@@ -122,7 +122,7 @@ func readCertificate(file string) (*x509.Certificate, error) {
 func parseCertificate(pemData []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(pemData)
 	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("has no PEM certificate; name the right file")
+		return nil, errors.New("contains no PEM certificate; check the file name")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

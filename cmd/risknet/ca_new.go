@@ -55,7 +55,7 @@ func newCA(oldFile, dir string, now time.Time) (newCAJSON, error) {
 		return newCAJSON{}, fmt.Errorf("ca: %w", err)
 	}
 	if !cert.IsCA {
-		return newCAJSON{}, fmt.Errorf("ca: %s is not the certificate of a CA; name the network's", oldFile)
+		return newCAJSON{}, fmt.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
 	}
 	out := newCAJSON{Network: strings.Join(cert.Subject.Organization, " "), Certificate: filepath.Join(dir, "ca.pem"),
 		Key: filepath.Join(dir, "ca.key"), Until: now.AddDate(10, 0, 0).UTC().Format(time.DateOnly)}

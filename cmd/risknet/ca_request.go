@@ -46,7 +46,7 @@ certificate, as tls.key and request.pem in DIR. The key stays there. Send reques
 the hub, and tell the hub the fingerprint in another way, such as by telephone. The hub
 sends back a certificate (ca issue --request). Save it beside the key as tls.pem.
 
-To renew a certificate, name its key with --key. You can also make a new key in another
+To renew a certificate, pass its key with --key. You can also make a new key in another
 directory, and replace both files. Running programs with the Go client read them without
 a restart. After a theft you need a new key, because a certificate is revoked together
 with its key.
@@ -152,11 +152,11 @@ func validateIdentity(id node.Identity) error {
 // copied from the request.
 func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
 	if len(o.hosts) > 0 {
-		return issuedJSON{}, usagef("host: is for the certificate of a node, which needs no request")
+		return issuedJSON{}, usagef("host: applies only to node certificates, which are not issued by request")
 	}
 	text, err := settings.ReadFile(o.request, settings.MaxBytes) // an editor may have saved it in another encoding
 	if err != nil {
-		return issuedJSON{}, fmt.Errorf("request: %w; name the file that ca request made", err)
+		return issuedJSON{}, fmt.Errorf("request: %w; specify the file written by ca request", err)
 	}
 	request, err := node.ParseCertificateRequest(text)
 	if err != nil {

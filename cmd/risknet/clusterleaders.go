@@ -19,7 +19,7 @@ func severalLeadersWarning(nodes []*apiv1.StatusRow) string {
 	if len(leaders) < 2 {
 		return ""
 	}
-	return strings.Join(leaders, " and ") + " lead at the same time. If that lasts longer than a few seconds, there are two networks under one name, and each lacks the commands of the other. Choose the network that goes on. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each, and start them"
+	return strings.Join(leaders, " and ") + " lead at the same time. If that lasts longer than a few seconds, there are two networks under one name, and each lacks the commands of the other. Choose which network to keep. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each, and start them"
 }
 
 // hasTwoNetworksAlarm reports whether some node has already raised the alarm about a split network.

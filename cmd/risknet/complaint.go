@@ -74,7 +74,7 @@ func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
 
 func newComplaintListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List complaints, the most urgent first",
-		Long: `List complaints, the most urgent first. Without flags, the list has only open ones. A member sees
+		Long: `List complaints, the most urgent first. By default only open ones are shown. A member sees
 complaints about its own listings, and those that it has passed to the hub. The hub and the auditor
 see all.`,
 		Example: "  risknet complaint list\n  risknet --profile hub.yaml complaint list --state confirmed,referred", Args: cobra.NoArgs}

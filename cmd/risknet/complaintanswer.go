@@ -33,7 +33,7 @@ type complaintAnswerOptions struct {
 }
 
 func (o *complaintAnswerOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.note, "note", "", "why; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
+	cmd.Flags().StringVar(&o.note, "note", "", "your reasons; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
 	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
 }
 
@@ -101,9 +101,9 @@ func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or continue complaints that you filed",
 		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing only
-asks for a verification from then on, and ends 14 days later. An import is no answer.
+asks for a verification from then on, and ends 14 days later. An import does not count as an answer.
 
-  --concede         the listing was wrong, and ends. It counts as one error of your reports, late as two.
+  --concede         the listing was wrong, and ends. It counts as one false report, or two if you are late.
                     Your node withdraws your holds on the merchant's orders with the same risk type
   --confirm BASIS   the listing is right, and the hub decides. BASIS is identity_checked, facts_checked,
                     with_police or not_cured

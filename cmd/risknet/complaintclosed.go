@@ -43,7 +43,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 			params.Periods = append(params.Periods, period)
 		}
 		if last := len(params.Periods) - 1; last >= 0 && params.Periods[last].To <= wallclock.Now().UnixMilli() {
-			return bilingualUsage("%s 已经结束，请填写今后的日期", "period: %s is over; name future days", args[last])
+			return bilingualUsage("%s 已经结束，请填写今后的日期", "period: %s is over; specify future days", args[last])
 		}
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			receipt, err := signer.Do(cmd.Context(), params, nil, nil)

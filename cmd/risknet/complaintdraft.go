@@ -48,7 +48,7 @@ func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, 
 		for _, s := range chosenKeys {
 			ids = append(ids, s.Key)
 		}
-		return nil, usagef("cosigner: name the auditor's key that signs, of %s", strings.Join(idTexts(ids), ", "))
+		return nil, usagef("cosigner: choose the auditor's key that signs, from %s", strings.Join(idTexts(ids), ", "))
 	}
 	return chosenKeys, nil
 }

@@ -43,7 +43,7 @@ type complaintOpenOptions struct {
 func newComplaintOpenCommand() *cobra.Command {
 	o := &complaintOpenOptions{}
 	cmd := &cobra.Command{Use: "open --decision ID --ground GROUND", Short: "Object to the listings that stopped a payment",
-		Long: `Object to the listings in an answer that your institution gave. Run this command at your own
+		Long: `Object to the listings in the answer to one of your checks. Run this command at your own
 institution, because others do not have its answers.
 
 The hub opens the complaints, so that nobody else learns which institution objects. They go to the
@@ -76,7 +76,7 @@ Grounds:
 	cmd.MarkFlagsMutuallyExclusive("own", "request")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.decision != "" && len(args) > 0 {
-			return bilingualUsage("--decision 与名单记录编号只能二选一，请去掉其中一项", "decision: has the listings already; give the answer, or the ids of listings")
+			return bilingualUsage("--decision 与名单记录编号只能二选一，请去掉其中一项", "decision: already determines the listings; give either --decision or listing ids")
 		}
 		o.listings = append(o.listings, args...)
 		return o.run(cmd)
@@ -208,7 +208,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 			return nil, fmt.Errorf("paper: %w", err)
 		}
 		if info, err := f.Stat(); err == nil && info.Size() == 0 {
-			note(cmd, "paper %s is empty; see that it is the right file", filepath.Base(file))
+			note(cmd, "paper %s is empty; check that it is the right file", filepath.Base(file))
 		}
 		paper, err := client.NewPaper(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {

@@ -24,8 +24,8 @@ type textSharer struct {
 func newComplaintShareCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "share [ID]...", Short: "Encrypt the texts of complaints for your newest key, or for an auditor",
 		Long: `Encrypt the texts of complaints again, for the newest sealing key of your institution and for the
-hub. Run this after risknet key seal, while sealing_keys of the profile names both keys. Then you
-can remove the older key. Without an ID, the command takes all open complaints whose texts your
+hub. Run this after risknet key seal, while sealing_keys of the profile lists both keys. Then you
+can remove the older key. Without an ID, the command selects all open complaints whose texts your
 newest key does not decrypt.
 
 As the hub, you can let others read the texts with --with: an auditor that had no sealing key yet
@@ -67,7 +67,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 		return nil, usagef("with: only the hub lets others read the texts")
 	}
 	if len(institutions) > client.MaxReaders-2 {
-		return nil, usagef("with: names %d institutions; at most %d are possible at a time", len(institutions), client.MaxReaders-2)
+		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {
 		reporter, err := findReporter(cmd, c, name)

@@ -13,7 +13,7 @@ import (
 func newComplaintTakeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "take [FILE]", Short: "Open the complaints that institutions have sent to the hub",
 		Long: `Open the complaints that institutions have sent to the hub: those that wait at the hub's node, or
-those in a file of risknet complaint open --request. The ledger then says that the hub has opened
+those in a file from risknet complaint open --request. The ledger then says that the hub has opened
 them, and not which institution objects.`,
 		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json", Args: cobra.MaximumNArgs(1)}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

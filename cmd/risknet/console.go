@@ -27,7 +27,7 @@ func newConsoleCommand() *cobra.Command {
 		Long: `Opens pages in the browser, in Chinese and English, for people who do not use a shell: check a
 payment, find out why one was refused, record how it ended, see the state of the nodes.
 
-This command serves the pages, on this machine only, and under your profile. Identifiers become
+This command serves the pages on this machine only, using your profile. Identifiers become
 tokens here. The link works once, for one browser. Ctrl-C ends the console.
 
 PATH opens one page. Each page shows its PATH at the bottom, so that you can give it to a

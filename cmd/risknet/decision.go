@@ -207,7 +207,7 @@ was checked several times, the newest answer is shown and the others are listed.
 
 Identifiers are not kept, so none are shown.`,
 		Example: "  risknet decision show --transaction T-1\n  risknet decision show 0193f0e2a1b2deadbeef000000000007 -o json", Args: cobra.MaximumNArgs(1)}
-	transaction := cmd.Flags().String("transaction", "", "the payment's own number, as in the check")
+	transaction := cmd.Flags().String("transaction", "", "transaction id of the payment, as given in the check")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
 			return bilingualUsage("请填写查询编号，或用 --transaction 填写交易号", "id: name the decision, or its payment with --transaction")
@@ -256,7 +256,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	}
 	noteGaps(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
-		return nil, nil, fmt.Errorf("transaction: no answer about %q is kept; see risknet decision list for the time in question", transaction)
+		return nil, nil, fmt.Errorf("transaction: no answer about %q is kept; search by time with risknet decision list", transaction)
 	}
 	return decisions[0], decisions[1:], nil
 }

@@ -26,7 +26,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.since, "since", "", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	f.StringVar(&o.from, "from", "", "the same as --since")
 	f.StringVar(&o.to, "to", "", "before this `time`, or until the end of this day")
-	f.StringVar(&o.request.TransactionId, "transaction", "", "about the payment with this number")
+	f.StringVar(&o.request.TransactionId, "transaction", "", "about the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "with this advice or a stricter one: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	f.StringVar(&o.request.Rule, "rule", "", "for which this rule was a reason")
 	f.StringVar(&o.request.Listing, "listing", "", "for which this listing was a reason")
@@ -41,7 +41,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 
 func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
-		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: means the same as --from; give one of both")
+		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: means the same as --from; give only one of them")
 	}
 	var err error
 	if o.request.FromMs, o.request.ToMs, err = parsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
@@ -88,7 +88,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 	limit := cmd.Flags().Uint32("limit", 50, "number of answers on a page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > maxPageSize {
-			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; go on with --after", formatCount(maxPageSize))
+			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; use --after for more", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			req, err := o.buildRequest(cmd, c)

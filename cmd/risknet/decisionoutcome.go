@@ -36,14 +36,14 @@ func newDecisionOutcomeCommand() *cobra.Command {
 		Long: `Record an outcome of a payment, or of the payments in a file: how its authorization ended
 (approved, declined), or what was found out later (charged_back, confirmed_fraud,
 confirmed_good). One does not replace the other. Outcomes stay in your institution. An outcome is
-recorded for each answer about the payment in the last 180 days, on all your nodes. To record the
+recorded for each answer about the payment in the last 180 days, on all your nodes. Recording the
 same outcome again changes nothing, so you can run an interrupted file again.
 
-If several payments have the same number, also name a subject of the payment, or when it was
+If several payments have the same number, also give a subject of the payment, or when it was
 made.
 
 A file is CSV, XLSX or NDJSON with a column for transaction_id or decision_id. It also has a
-column for result, unless you name one result for all payments. The columns time and note are
+column for result, unless you give one result for all payments. The columns time and note are
 optional, and so are transaction_date, payer and payee, such as payee.merchant, which tell
 payments with the same number apart.`,
 		Example: "  risknet decision outcome charged_back --transaction T-1\n" +
@@ -51,7 +51,7 @@ payments with the same number apart.`,
 			"  risknet decision outcome --file outcomes.csv\n" +
 			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time", Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
-	f.StringVar(&o.outcome.TransactionId, "transaction", "", "the payment's own number, as in the check")
+	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id of the payment, as given in the check")
 	f.StringVar(&o.outcome.DecisionId, "decision", "", "id of one answer, instead of the payment")
 	f.StringArrayVar(&subjects, "subject", nil, "a subject of the payment, as `field=value` such as payee.merchant=…; may be repeated")
 	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
@@ -178,7 +178,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return fmt.Errorf("%w (%s of %s read are noted; run it again to go on)", err, formatCount(out.Noted), formatCount(out.Read))
+		return fmt.Errorf("%w (%s of %s read are noted; run it again to continue)", err, formatCount(out.Noted), formatCount(out.Read))
 	}
 	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())

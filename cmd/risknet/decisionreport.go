@@ -47,13 +47,13 @@ func newDecisionReportCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the subjects of your confirmed frauds to the network",
 		Long: `Reports subjects of payments with the outcome confirmed_fraud (see decision outcome) to the
 network. Your nodes keep no identifiers, so the command reads them from your own file of
-payments. The file is as for check --file, with a column for transaction_id. For each
-confirmed fraud in the file, the command reports only the subjects that you name with
+payments. The file has the format of check --file, plus a column for transaction_id. For each
+confirmed fraud in the file, the command reports only the subjects that you select with
 --subject, because the payer is often the victim.
 
 If a card was misused at a terminal or in a shop, the command finds out from your own answers
 and outcomes what is to blame. The place gets code 44 and proof 2, or proof 0 if the card was
-stolen elsewhere. The payer is not reported. The flags --code, --tier and --role replace that.
+stolen elsewhere. The payer is not reported. The flags --code, --tier and --role override this.
 
 The command first shows what it will report. It leaves out subjects that you have reported
 since the fraud was confirmed, so it can run every night. The flags for the contents of a

@@ -35,10 +35,10 @@ stopped until the next fraud is reported.
 A payment ended well if it passed after an identity check (see attest add), or if its outcome is
 confirmed_good. It also did if it was approved, and nobody disputed it within the time in which
 you learn of nine tenths of your frauds. So record the outcomes first (see decision outcome). The
-payer must have ten earlier payments, and must have paid at least half of his mean amount. The
+payer must have ten earlier payments, and must have paid at least half of their mean amount. The
 network learns no payment and no number of payments.
 
-Run the command every night. To say the same again changes nothing.`,
+Run the command every night. Repeating a report changes nothing.`,
 		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
 	dryRun := cmd.Flags().Bool("dry-run", false, "show the listings, and send nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

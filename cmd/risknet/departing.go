@@ -157,7 +157,7 @@ and asks for a confirmation.
 Under protocols before 4 a suspension cannot be undone. There, at a terminal, a live institution
 is only quarantined at first, and --for-good suspends it.
 
-The command also names the products that are still open to the institution's code (see risknet
+The command also lists the products that are still open to the institution's code (see risknet
 permit). --revoke-products revokes them.
 
 JSON: {"reporter","stage","size"}.`,
@@ -165,7 +165,7 @@ JSON: {"reporter","stage","size"}.`,
 			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes", Args: cobra.NoArgs}
 	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
 	cmd.Flags().StringVar(&o.comment, "comment", "", "one line for the ledger")
-	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend it also where that cannot be undone")
+	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend it even if that cannot be undone")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the products that are open to its code")
 	_ = cmd.MarkFlagRequired("reporter")
@@ -220,7 +220,7 @@ func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, ye
 	if !forGood && !isInteractive { // scripts always get the suspension they ask for
 		return suspended, nil
 	}
-	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none that is known")
+	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none known")
 	switch {
 	case canBeUndone:
 		return suspended, confirm(cmd, yes, "%s is %s, its nodes: %s. Once suspended, it can send nothing. You can undo that for a day. Suspend it?", institution, institution.Stage, nodes)

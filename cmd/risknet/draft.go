@@ -21,7 +21,7 @@ func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.String("draft", "", "write the command to this `file` instead of sending it, so that the holder of another key can sign it; node: keeps it on the hub's node")
 	flags.StringArray("cosigner", nil, "another `key` that has to sign, by its id or its public file; may be repeated (default: the only other key, or the other one of a network's first two)")
-	flags.String("why", "", "with --draft: a comment for whoever signs; it does not enter the ledger")
+	flags.String("why", "", "with --draft: a comment for the cosigner; it is not stored in the ledger")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		file, _ := cmd.Flags().GetString("draft")
@@ -193,7 +193,7 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk
 	case len(chosen) > 0 && missingCount <= 0:
 		return chosen, nil
 	case missingCount <= 0:
-		return nil, fmt.Errorf("draft: the %d keys of this profile are enough; leave out --draft, or name who is to sign with --cosigner", len(ownKeys))
+		return nil, fmt.Errorf("draft: the %d keys of this profile are enough; leave out --draft, or choose a cosigner with --cosigner", len(ownKeys))
 	case len(chosen) == 0 && len(otherKeys) == missingCount:
 		return otherKeys, nil
 	case len(chosen) == 0 && len(firstSigners) == missingCount:
@@ -201,7 +201,7 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk
 	case len(otherKeys) < len(chosen)+missingCount:
 		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add one with key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}
-	return nil, usagef("cosigner: %d more keys must sign; name them, out of %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
+	return nil, usagef("cosigner: %d more keys must sign; choose them from %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
 }
 
 // parseKeyID parses text as a key id, or else as the path of a private or public key file.

@@ -164,8 +164,8 @@ func newEscrowShowCommand() *cobra.Command {
 
 func newEscrowNoticeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notice ESCROW", Short: "Write a notice to the merchant",
-		Long: `Write a notice to the merchant: why its money is kept, until when, and the way out. After the end of
-the escrow, the notice says that it has ended. It names no reporter.
+		Long: `Write a notice to the merchant: why its money is kept, until when, and how to get it released. After the end of
+the escrow, the notice says that it has ended. It does not identify any reporter.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
@@ -197,7 +197,7 @@ If the listings expire earlier, you can decide from seven days before their expi
   return   the buyers get it back
   keep     it stays in the escrow, and you decide again by --until, at most 90 days ahead
 
-pay and return are for the named orders, or for all kept ones. They cannot be taken back, because your
+pay and return are for the named orders, or for all kept ones. They cannot be undone, because your
 settlement system gets its task at once.
 
 ` + escrowArgumentHelp,
@@ -237,7 +237,7 @@ settlement system gets its task at once.
 func newEscrowEndCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow by your own decision",
 		Long: `End an escrow by your own decision. All kept orders are then due to the merchant. An escrow also ends
-by itself with the listings of the merchant.
+automatically when the merchant's listings end.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'", Args: cobra.ExactArgs(1)}

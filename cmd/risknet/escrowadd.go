@@ -40,7 +40,7 @@ type escrowAddedJSON struct {
 
 func newEscrowAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add unsettled orders of the merchant to its escrow",
-		Long: `Add unsettled orders of the merchant to its escrow, each with all that its buyer has paid. Use the
+		Long: `Add unsettled orders of the merchant to its escrow, each with the total that its buyer has paid. Use the
 order number that the buyer's institution knows, too.
 
 With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the columns
@@ -56,7 +56,7 @@ or refunded are left out.
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; - is standard input")
 	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; other, if it has no node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "ISO 4217 `code`, such as CNY")
-	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "only say what would be added")
+	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "only show what would be added")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		orders, err := a.readOrders(cmd, args[1:])
 		if err != nil {

@@ -47,7 +47,7 @@ your node stores nothing of the answer.`,
 func newEscrowConfirmCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have received their orders",
 		Long: `Confirm to an acquirer that your customers have received their orders. The acquirer then pays the merchant,
-so ask your customer first: a confirmation cannot be taken back.
+so ask your customer first: a confirmation cannot be undone.
 
 Your node signs the confirmation. If the acquirer's node is down, your node sends it later. The exit code
 is 1 if the acquirer has refused an order; the other orders still count.`,

@@ -65,7 +65,7 @@ func newEscrowOrdersCommand() *cobra.Command {
 		Long: `List the orders in one escrow, or in all of them. ` + escrowArgumentHelp + `
 
 A settlement system reads the orders for which it has something to do (--to-do). In the JSON, the field
-to_do says what, and the field open has the amount in minor units:
+to_do gives the task, and the field open gives the amount in minor units:
 
   pay_out   record it (risknet escrow paid), then pay the merchant
   return    record it (risknet escrow returned), then return the money to the buyer
@@ -192,7 +192,7 @@ the carrier itself, because the merchant's word does not count.`,
 
 func newEscrowRefundedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "refunded ORDER...", Short: "Record that the merchant has refunded orders",
-		Long: `Record that the merchant has refunded orders. That ends them. For the refund of a part, give its amount
+		Long: `Record that the merchant has refunded orders. That ends them. For a partial refund, give its amount
 and its number; the rest of the order stays in the escrow.`,
 		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Refunded}
@@ -200,7 +200,7 @@ and its number; the rest of the order stays in the escrow.`,
 	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "the refunded part of one order"))
 }
 
-const expectedAmountHelp = "for one order: refuse unless this amount is open"
+const expectedAmountHelp = "for one order: fail unless exactly this amount is open"
 
 func newEscrowPaidCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record that you pay due orders out to the merchant",
@@ -214,7 +214,7 @@ func newEscrowReturnedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record that you return orders to their buyers, as a person has decided",
 		Long: `Record that you return the money of orders to their buyers, as a person has decided (escrow decide).
 Move the money only if the command succeeds. Money that you return under a partner's hold is recorded
-with risknet hold return, and the escrow counts it by itself.`,
+with risknet hold return, and the escrow counts it automatically.`,
 		Example: "  risknet escrow returned T-5 T-6"}
 	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }

@@ -147,9 +147,9 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	flags.BoolVar(&f.received, "received", false, "only requests of other institutions")
 	flags.BoolVar(&f.sent, "sent", false, "only your own requests")
 	flags.StringVar(&f.filter.Partner, "partner", "", "only with this `institution`")
-	flags.StringVar(&f.filter.Order, "order", "", "only of the order with this `number`")
-	flags.StringVar(&f.filter.Group, "group", "", "only of the group with this `id`")
-	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds that the end of the complaint with this `id` concerns")
+	flags.StringVar(&f.filter.Order, "order", "", "only for the order with this `number`")
+	flags.StringVar(&f.filter.Group, "group", "", "only in the group with this `id`")
+	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds affected by the outcome of the complaint with this `id`")
 	flags.StringSliceVar(&f.filter.States, "state", nil, "only in this `state`: "+strings.Join(partner.HoldStates, ", "))
 	flags.BoolVar(&f.filter.ToDo, "to-do", false, "only holds for which your settlement system has something to do")
 	flags.Uint64Var(&f.filter.After, "after", 0, "begin after the hold with this `cursor`")
@@ -283,7 +283,7 @@ func newHoldWatchCommand() *cobra.Command {
 have handled.
 
 A settlement system reads the holds for which it has something to do (--to-do). In the JSON, the
-field to_do says what:
+field to_do gives the task:
 
   look_up   nobody has allowed the hold yet: refuse it if you cannot hold the money, otherwise do nothing
   hold      hold the money, then confirm it: risknet hold place

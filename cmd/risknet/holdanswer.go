@@ -90,15 +90,15 @@ func newHoldAllowCommand() *cobra.Command {
 The system reads this from risknet hold watch, holds the money and confirms it. Without such a
 system, hold the money and confirm it yourself: risknet hold place.
 
-If you name several holds, one that cannot be allowed does not affect the others. risknet partner
-accept sets which holds need no person. --group allows all waiting orders of one merchant that the
+If you give several holds, one that cannot be allowed does not affect the others. risknet partner
+accept sets which holds are allowed automatically. --group allows all waiting orders of one merchant that the
 partner has asked for together.`, "  risknet hold allow "+exampleHold+"\n  risknet hold allow --group "+exampleHold, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
 	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal AMOUNT", "Confirm that the money is held",
 		`Confirm that the money is held, after your settlement system has done so; risknet moves no money.
-Name the institution whose customer paid the order, and the whole amount of the order. Money is held
+Give the institution whose customer paid the order, and the whole amount of the order. Money is held
 only for an order that a customer of the asking institution has paid, and never more than was paid.`,
 		"  risknet hold place "+exampleHold+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
@@ -148,7 +148,7 @@ type noticeJSON struct {
 func newHoldNoticeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Write a notice to the merchant",
 		Long: `Write a notice to the merchant whose money is held: how much and until when, why, and how to object.
-It does not name the institution that has asked.`,
+It does not identify the institution that requested the hold.`,
 		Example: "  risknet hold notice " + exampleHold + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
 	cmd.Flags().StringVar(&req.Language, "lang", "", "zh or en (default by LANG)")

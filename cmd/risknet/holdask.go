@@ -112,7 +112,7 @@ Money is held for 72 hours at most, so that the payer can go to the police. For 
 give the reference of police or a court with --reference and --until, here or later with risknet
 hold extend. If you ask again for the same order, you get the existing hold.
 
-Name the merchant with --merchant; otherwise your node looks for it in your stored answers about the
+Give the merchant with --merchant; otherwise your node looks for it in your stored answers about the
 order. If you lose a complaint about this merchant, your node withdraws the hold.
 
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
@@ -229,7 +229,7 @@ func isHoldID(text string) bool {
 func newHoldWithdrawCommand() *cobra.Command {
 	return &cobra.Command{Use: "withdraw ID|ORDER...", Short: "Withdraw your request for a hold", Example: "  risknet hold withdraw 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MinimumNArgs(1),
 		Long: `Withdraw your request for a hold that you do not need any more. The partner then releases the money.
-If you name several holds, one that cannot be withdrawn does not affect the others.`,
+If you give several holds, one that cannot be withdrawn does not affect the others.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
 				id, err := findHoldID(cmd.Context(), c, idOrOrder, partner.Withdraw)

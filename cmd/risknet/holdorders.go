@@ -168,7 +168,7 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefau
 	}
 	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
 		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
-			"since: asks for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
+			"since: requests holds for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid

@@ -99,10 +99,10 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
 	noteSkippedRows(cmd, rows)
 	if missingFile := rows.MissingFile(); missingFile != "" {
-		note(cmd, "%s is missing, which has most aliases; name it after the first file", missingFile)
+		note(cmd, "%s is missing, which has most aliases; pass it as the second file", missingFile)
 	}
 	if result.Elsewhere > 0 {
-		note(cmd, "%s that the file does not name were kept, because %s may name them", countText(result.Elsewhere, "listing"), rows.MissingFile())
+		note(cmd, "%s that are not in the file were kept, because %s may contain them", countText(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }
 

@@ -114,7 +114,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 			note(cmd, "%s", p.sentence())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
-			note(cmd, "the list names %s; its earlier imports named %s at most", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
+			note(cmd, "the list contains %s; its earlier imports contained %s at most", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
 		}
 		return nil
 	case p.dryRun: // nothing is sent, so nobody has to confirm it

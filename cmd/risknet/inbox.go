@@ -175,7 +175,7 @@ func (j inboxJSON) partnerText() string {
 
 func newInboxTailCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "tail", Short: "Print the entries of your institution's inbox",
-		Long: `Print the tasks of your institution: your merchants that were listed, suspended or cleared (name
+		Long: `Print the tasks of your institution: your merchants that were listed, suspended or cleared (register
 them with risknet inbox watch), your listings that somebody has lifted or suspended, complaints that
 wait for you, changed rules, and past payments whose payee is listed now.
 
@@ -250,7 +250,7 @@ func newInboxTakeCommand() *cobra.Command {
 	file := addEntryFileFlag(cmd)
 	person := cmd.Flags().String("by", os.Getenv("USER"), "who handles them")
 	unassign := cmd.Flags().Bool("back", false, "give them back, so that others can take them")
-	anyway := cmd.Flags().Bool("anyway", false, "also if somebody else has taken or finished an entry")
+	anyway := cmd.Flags().Bool("anyway", false, "even if somebody else has taken or finished an entry")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		state := "taken"
 		if *unassign {
@@ -264,13 +264,13 @@ func newInboxTakeCommand() *cobra.Command {
 func newInboxDoneCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "done ID...", Short: "Finish entries, and report what you did because of their listings",
 		Long: `Finish entries. If an entry is about another institution's listing, others see that one more
-institution has done and found this, but not which (risknet feedback).`,
+institution took this action and found this result, but not which (risknet feedback).`,
 		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
 	file := addEntryFileFlag(cmd)
 	action := cmd.Flags().String("action", "", "what you did: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	result := cmd.Flags().String("result", "", "confirmed, wrong, or the `number` of a handling result of the PCAC (risknet codes)")
 	person := cmd.Flags().String("by", "", "who has handled them (default: the person who took them)")
-	anyway := cmd.Flags().Bool("anyway", false, "also if somebody else has taken an entry, or finished it with another result")
+	anyway := cmd.Flags().Bool("anyway", false, "even if somebody else has taken an entry, or finished it with another result")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		actionTaken := risk.Advice(0)
 		if *action != "" {
@@ -335,12 +335,12 @@ func (j *watchedSubjectsJSON) print(w io.Writer) {
 
 func newInboxWatchCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "watch FILE --kind KIND", Short: "Name your merchants, so that the inbox reports when one is listed",
-		Long: `Name your merchants or other customers. The inbox of your node then reports when one is listed,
-suspended or cleared. The file is as for risknet list import: one identifier a line, or a table.
+		Long: `Register your merchants or other customers. The inbox of your node then reports when one is listed,
+suspended or cleared. The format is that of risknet list import: one identifier a line, or a table.
 
 The node gets tokens and no identifiers, and no other institution gets them. They replace the tokens
 of the same kind from before. If the file is empty or has a line that cannot be read, the earlier
-tokens stay. Name all customers again after a new token epoch.
+tokens stay. Register all customers again after a new token epoch.
 
 If a table of merchants has a column of credit codes, you are asked about each merchant whose credit
 code is in a case without its number; see risknet link.`,

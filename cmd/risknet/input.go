@@ -46,7 +46,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, 0, time.Time{}, fmt.Errorf("file: %w; name a file that can be read", err)
+		return nil, 0, time.Time{}, fmt.Errorf("file: %w; specify a readable file", err)
 	}
 	info, err := file.Stat()
 	if err == nil && !info.IsDir() && info.Size() > limit {
@@ -62,7 +62,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 }
 
 func tooLargeError(name string, limit int64) error {
-	return fmt.Errorf("file: %s has more than %s MiB, which is the most that this command reads; split it", name, formatCount(limit>>20))
+	return fmt.Errorf("file: %s has more than %s MiB, the limit for this command; split it", name, formatCount(limit>>20))
 }
 
 // input is a size-limited reader that fails once its context is canceled.

@@ -177,7 +177,7 @@ names, separated by commas.`,
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return usagef("code: is missing, or given beside --file; give an institution's code and its other names, or a file of them")
+			return usagef("code: is missing, or given together with --file; give an institution's code and its other names, or a file of them")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
@@ -262,7 +262,7 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 func newCodeCloseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "close", Short: "Make imports refuse codes that are not in the directory",
 		Long: `Declares that all codes in use are in the directory. From then on imports refuse records
-with other codes, and name the nearest code. Until then they only warn. Checks are
+with other codes, and suggest the nearest code. Until then they only warn. Checks are
 answered in both cases. --undo opens the directory again.`,
 		Example: "  risknet --profile hub.yaml institution code close --yes", Args: cobra.NoArgs}
 	undo := cmd.Flags().Bool("undo", false, "open it again")

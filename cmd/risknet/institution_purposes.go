@@ -31,7 +31,7 @@ transaction_screening, aml and investigation. institution list shows them. The c
 hub's threshold of keys, and protocol 8.
 
 If you take a purpose away, the institution's nodes refuse checks for it at once, also on open
-connections. A check that names no purpose is for transaction_screening, and so is SISMEMBER. At
+connections. A check without a purpose is for transaction_screening, and so is SISMEMBER. At
 least one purpose must remain. The institution's inbox tells it of the change.
 
 JSON: {"reporter","purposes","before","size"}; the change is visible from size on.`,
@@ -67,7 +67,7 @@ func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err erro
 	case added|removed == 0:
 		err = usagef("add: is missing; name a purpose with --add or --remove, or see the present ones with institution list")
 	case added&removed != 0:
-		err = usagef("remove: %s is also in --add; name it once", added&removed)
+		err = usagef("remove: %s is also in --add; give it only once", added&removed)
 	}
 	return added, removed, err
 }
@@ -121,7 +121,7 @@ func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution 
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
-			note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; have `reporter` written into its node.yaml", oneLine(row.Name), oneLine(row.Institution))
+			note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml", oneLine(row.Name), oneLine(row.Institution))
 		}
 	}
 }

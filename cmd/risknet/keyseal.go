@@ -22,7 +22,7 @@ func newKeySealCommand() *cobra.Command {
 		Long: `Make the key with which others encrypt the texts of complaints for your institution. FILE has
 the private key and stays here. The network gets the public key, which replaces an older one.
 
-Name FILE first in sealing_keys of the profile. Keep older keys there until the complaints that
+Put FILE first in sealing_keys of the profile. Keep older keys there until the complaints that
 are open now have ended, because nothing else decrypts their texts.
 
 With its key, an auditor reads all later complaints, answers and decisions. The inbox of every

@@ -15,7 +15,7 @@ import (
 )
 
 func newLinkCommand() *cobra.Command {
-	return newNoun("link", "Link the new number of a merchant that has moved to its case",
+	return newNoun("link", "Link a merchant's new number to the case in which it was reported",
 		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
 }
 
@@ -199,7 +199,7 @@ unless it takes back a yes that the hub has not entered yet.`,
 }
 
 func newLinkEnterCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "List the merchant of an acquirer's request, as the hub",
+	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request and list its merchant, as the hub",
 		Long: `Lists the new number as a link to its case, with one key of the hub. A link alone leads to step_up
 at most, and ends with its case. risknet list lift ends a wrong link.`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)

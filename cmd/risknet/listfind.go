@@ -58,7 +58,7 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 
 const reporterHelp = `--reporter takes a reporting id from institution list, or a name. The ledger has no names. Your own
 name is known from the profile. The hub keeps the others in the file openings.txt beside its
-profile, with a line REPORTER SALT NAME for each institution that it has admitted. Members read
+profile, with a line REPORTER SALT NAME for each institution that it has admitted. Members see
 letters in place of other names, and can use them too: --reporter "institution C".`
 
 // buildRequest converts the flags to a request.
@@ -115,7 +115,7 @@ func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, er
 	case !isKnown:
 		return "", bilingualUsage("找不到名为 %q 的报送机构，请填写 institution list 中的机构编号", "reporter: the reporting id of %q is not known here; give the id from institution list, or see --help", name)
 	case len(ids) != 1:
-		return "", fmt.Errorf("reporter: %d institutions have applied with the name %q in openings.txt; name one by its reporting id", len(ids), name)
+		return "", fmt.Errorf("reporter: %d institutions have applied with the name %q in openings.txt; choose one by its reporting id", len(ids), name)
 	}
 	return ids[0], nil
 }
@@ -223,7 +223,7 @@ func emitFound(cmd *cobra.Command, out findJSON) error {
 
 func noteNextCursor(cmd *cobra.Command, next string) {
 	if next != "" {
-		note(cmd, inLocale("to go on add: --after %s", "继续查看请加：--after %s"), next)
+		note(cmd, inLocale("to continue add: --after %s", "继续查看请加：--after %s"), next)
 	}
 }
 

@@ -18,7 +18,7 @@ type listingIDFlags struct{ file string }
 
 // listingsHelp is appended to the help of such commands. The %s is an example invocation.
 const listingsHelp = `
-You can name any number of listings, as arguments or in a --file; - is standard input. The file can be a
+You can give any number of listings, as arguments or in a --file; - is standard input. The file can be a
 list of ids, or the output of another command or of the console: risknet list find -o ndjson … | %s -`
 
 func addListingFlags(cmd *cobra.Command) *listingIDFlags {
@@ -76,7 +76,7 @@ func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changed
 	result.ListingOutcomes, err = client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
 	if err != nil {
 		if n := len(result.Outcomes); len(ids) > risk.MaxItems && n > 0 {
-			note(l.cmd, "%s of %s were sent before the interruption; run it again to go on", formatCount(n), countText(len(ids), "listing"))
+			note(l.cmd, "%s of %s were sent before the interruption; run it again to continue", formatCount(n), countText(len(ids), "listing"))
 		}
 		return result, err
 	}
@@ -163,7 +163,7 @@ func readIDs(cmd *cobra.Command, arguments []string, file string, fields ...stri
 		ids = append(ids, inputID{text: normalizeID(argument)})
 	}
 	if len(paths) > 1 {
-		return nil, usagef("file: is standard input already; name ids in one place")
+		return nil, usagef("file: is standard input already; give ids in only one place")
 	}
 	if len(paths)+len(ids) == 0 {
 		if len(fields) == 1 {

@@ -28,7 +28,7 @@ type liftOptions struct {
 
 func newListLiftCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings and their cases, by their ids or by an identifier",
-		Long: `End listings and their cases. Name listings by their ids, or your own listings by an
+		Long: `End listings and their cases. Select listings by their ids, or your own listings by an
 identifier.
 
 At a terminal, the command asks if your listings of an identifier come from several imports,
@@ -41,7 +41,7 @@ back, and the network refuses the same report from then on.
 	o := &liftOptions{listings: addListingFlags(cmd)}
 	kind := kindFlag(cmd, "the argument is an identifier of this kind")
 	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "withdrawn, or error if the listing was wrong")
-	cmd.Flags().StringVar(&o.note, "note", "", "why, in words")
+	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
 	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "leave the other identifiers of its case listed")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

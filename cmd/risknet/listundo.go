@@ -30,7 +30,7 @@ import ends with the command that undoes it. New listings end, changed listings 
 earlier contents back, and lifted listings are in force again. A longer expiry stays. If a
 complaint, the hub or an erasure has ended a listing, it stays ended.
 
-The command first says what it will do, and asks. If it is interrupted, run it again. The
+The command first shows what it will do, and asks for confirmation. If it is interrupted, run it again. The
 network keeps earlier contents for 7 days.
 
 The hub undoes the changes of another institution with --reporter and its threshold of keys.
@@ -43,11 +43,11 @@ With --suspend, one key takes the listings out of force at once, and --resume br
 	f.StringVar(&o.since, "since", "", "all changes since this `time`, from all lists: 18:00, 2h, 2026-12-31 or 2026-12-31T18:00")
 	f.BoolVar(&o.allSources, "all-sources", false, "also changes in FROM-TO that came from other lists than the first one")
 	f.StringVar(&o.reporter, "reporter", "", "for the hub: changes of this institution, by its reporting id or name")
-	f.BoolVar(&o.isAbuse, "abuse", false, "for the hub: it was no mistake, so each report counts as an error")
+	f.BoolVar(&o.isAbuse, "abuse", false, "for the hub: the changes were deliberate, so each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "for the hub: only take the listings out of force, with one key")
 	f.BoolVar(&o.resume, "resume", false, "for the hub: bring the suspended listings back into force")
 	f.BoolVar(&o.endsAsErrors, "as-errors", false, "before protocol 8: end the new listings, each as an error of this institution")
-	f.StringVar(&o.note, "note", "", "with --suspend and --resume: why, in words")
+	f.StringVar(&o.note, "note", "", "with --suspend and --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be done, and do nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runUndo(cmd, &o, args) }
@@ -80,7 +80,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		case err != nil:
 			return r, timeError("since", err)
 		case r.Since.After(now):
-			return r, bilingualUsage("%s 尚未到来，请填写过去的时间", "since: %s lies ahead; give a time in the past", timeWithZone(r.Since))
+			return r, bilingualUsage("%s 尚未到来，请填写过去的时间", "since: %s is in the future; give a time in the past", timeWithZone(r.Since))
 		}
 		note(cmd, inLocale("since %s, %s ago", "自 %s 起（%s前）"), timeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
 		return r, nil
@@ -135,7 +135,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		if writesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				note(cmd, "the draft does not hold %s; when it is signed and sent, run the same command again for them", countText(omitted, "listing"))
+				note(cmd, "the draft has no room for %s; when it is signed and sent, run the same command again for them", countText(omitted, "listing"))
 			}
 		}
 		if err := confirm(cmd, o.yes, "%s", inLocale("Do this on all nodes of the network?", "确认在全网节点执行？")); err != nil {
@@ -169,7 +169,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	case (o.suspend || o.resume) && !isHub:
 		return 0, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录", "suspend: only the hub suspends and resumes listings; leave it out to take your own changes back")
 	case o.isAbuse && !isOtherReporter:
-		return 0, usagef("abuse: is for the hub to say of another institution; name it with --reporter")
+		return 0, usagef("abuse: only the hub can use this, for another institution; select one with --reporter")
 	}
 	return network.Protocol, nil
 }
@@ -222,7 +222,7 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 	}
 	progress.finish()
 	if _, isDrafted := errors.AsType[*client.DraftedError](err); err != nil && !isDrafted {
-		note(cmd, "%s of %s done before the interruption%s; to go on, run: %s", formatCount(result.Done()), formatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
+		note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", formatCount(result.Done()), formatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
 	}
 	if err != nil {
 		return err

@@ -121,7 +121,7 @@ gives it only to the auditor. This command reads such a file, which stays on thi
 and verifies each line against the ledger.
 
 Other commands also show names if the file is called openings.txt and is beside the profile.
-Ends with 1 if a line does not match the ledger.
+Exits with 1 if a line does not match the ledger.
 
 JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 		Example: "  risknet --profile hub.yaml institution names\n  risknet --profile auditor.yaml institution names --openings from-the-hub.txt", Args: cobra.NoArgs}
@@ -151,7 +151,7 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			for _, opening := range openings {
 				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
 				if !isKnown { // the institution's admission may still await signatures
-					note(cmd, "the ledger has no institution %s yet, which is %s by this file", opening.Reporter, oneLine(opening.Name))
+					note(cmd, "the ledger has no institution %s yet; this file says that it is %s", opening.Reporter, oneLine(opening.Name))
 					continue
 				}
 				if !slices.ContainsFunc(institutions, opening.Matches) {

@@ -51,7 +51,7 @@ would end the hub's powers for good. Keep the CA's key and the spare keys offlin
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.Name, "name", "", "`name` of the network, such as risk.example (required)")
-	flags.StringVar(&o.Dir, "dir", "", "directory to make (required)")
+	flags.StringVar(&o.Dir, "dir", "", "directory to create (required)")
 	flags.StringVar(&o.Institution, "institution", "hub", "`name` of the hub")
 	flags.StringVar(&o.Node, "node", "n1", "`name` of the first node")
 	flags.StringVar(&o.Raft, "raft", "", "address for the other nodes, `host:port` (required)")

@@ -27,7 +27,7 @@ func newNodeMoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "move --node NAME", Short: "Change the addresses at which the other nodes find a node",
 		Long: `Changes the addresses in the record of a node, at which the other nodes find it. The
 node keeps its id, its keys and its data. Write the same addresses into listen in its
-node.yaml. Its certificate must name their host. If you leave an address out, it stays
+node.yaml. Its certificate must cover their host. If you leave an address out, it stays
 as it is. One hub key signs it.
 
 JSON: {"name","raft","api","http","size"}.`,

@@ -19,7 +19,7 @@ have no default are placeholders; risknet node join writes a file with the right
 		if !*example {
 			return usagef("example: is missing; write risknet node config --example")
 		}
-		note(cmd, "name, id, network, addresses and files are placeholders: replace them by your own")
+		note(cmd, "name, id, network, addresses and files are placeholders: replace them with your own")
 		out := struct {
 			YAML string `json:"yaml"`
 		}{node.ExampleConfig}

@@ -132,7 +132,7 @@ func newNodeRejoinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rejoin --config FILE --yes",
 		Short: "Let a node join again if it has commands that the network lacks",
-		Long: `After all voters were lost and the network has gone on from a backup, a node may have
+		Long: `After all voters were lost and the network was restored from a backup, a node may have
 commands that the network lacks. It then keeps its data, and its answers are stale. Stop
 the node, and run this command to see which commands of its institution are missing.
 With --yes it moves the data aside, and the node joins without data at its next start.
@@ -175,7 +175,7 @@ ready. If the command is interrupted, run it again.`,
 func newListRepublishCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "republish FILE",
-		Short: "Report again what the network has lost, with a file of risknet node rejoin",
+		Short: "Report again what the network has lost, with a file from risknet node rejoin",
 		Long: `Sign the reports and lifts in a file of "risknet node rejoin" again, and send them. The
 file has tokens and no identifiers. Listings that were lifted later are not reported.
 Sending a file twice changes nothing.`,

@@ -29,9 +29,9 @@ func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) err
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return fmt.Errorf("revoke-products: it is suspended, and nothing was revoked: the directory of institution codes does not say which code is of %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
+			return fmt.Errorf("revoke-products: it is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
 		case isCodeUnknown:
-			note(cmd, "if it has products, revoke them: the directory of institution codes does not say which code is of %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
+			note(cmd, "if it has products, revoke them: the directory of institution codes has no code for %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
 			return nil
 		case !revoke:
 			note(cmd, "its code %s still has %s; to take that away: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)

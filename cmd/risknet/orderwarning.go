@@ -194,11 +194,11 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	case 1:
 		return openWarnings[0].Id, nil
 	}
-	return "", fmt.Errorf("id: %d open warnings name order %q; name one by its id, such as %s of %s", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
+	return "", fmt.Errorf("id: %d open warnings mention order %q; choose one by its id, such as %s of %s", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the partner that somebody examines its warning", Example: "  risknet warning seen " + exampleHold, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the partner that somebody is examining its warning", Example: "  risknet warning seen " + exampleHold, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])

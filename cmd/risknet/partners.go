@@ -14,7 +14,7 @@ import (
 )
 
 func newPartnerCommand() *cobra.Command {
-	return newNoun("partner", "See how holds and warnings have ended, and accept holds without a person", newPartnerListCommand(), newPartnerAcceptCommand())
+	return newNoun("partner", "See how holds and warnings have ended, and accept holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
@@ -140,7 +140,7 @@ func (r partnerRecordJSON) String() string {
 }
 
 func newPartnerAcceptCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Set which holds of a partner need no person",
+	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Set which holds of a partner are allowed automatically",
 		Long: `Set which holds of a partner your settlement system may place without a person: up to an amount and
 a number of hours, in one currency. If the partner asks for more hours, the money is held for this
 number of hours. --none ends that.

@@ -174,7 +174,7 @@ func newPermitAskCommand() *cobra.Command {
 request to the hub, encrypted. It does not enter the ledger, because the ledger would then show
 your reporting id beside your code. permit list shows the hub's decision.
 
-JSON: {"product","acquirer","node"}; the node is the hub's that keeps the request.`,
+JSON: {"product","acquirer","node"}; node is the hub's node that stores the request.`,
 		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, false)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -200,7 +200,7 @@ JSON: {"product","acquirer","node"}; the node is the hub's that keeps the reques
 func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers *[]string) {
 	listHint := ""
 	if allowSeveral {
-		listHint = "; several with commas between"
+		listHint = "; separate several with commas"
 	}
 	products = cmd.Flags().StringSlice("product", nil, "`id` of the product: app, pay_score, palm or one that the hub has entered"+listHint+" (required)")
 	acquirers = cmd.Flags().StringSlice("acquirer", nil, "the acquirer's `code` or another name of it in the directory of institution codes"+listHint+" (required)")
@@ -268,7 +268,7 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		note(cmd, "warning: %v", err)
 	}
 	for _, change := range shortened {
-		note(cmd, "warning: %s was open to %s until %s, which is later; if that was a slip, grant it again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
+		note(cmd, "warning: %s was open to %s until %s, which is later; if that was a mistake, grant it again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
 	}
 	out := permitChangesJSON{Size: receipt.Leaf + 1}
 	for _, item := range changes {
@@ -317,7 +317,7 @@ func findShortenedPermits(ctx context.Context, c *client.Client, changes []risk.
 func newPermitGrantCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "grant --product ID --acquirer CODE --until DATE", Short: "Open a product to an acquirer until a date, as the hub",
 		Long: `Opens a product to an acquirer for its merchants, or changes the end of a permission. This needs
-one key of the hub. The permission ends by itself.
+one key of the hub. The permission ends automatically.
 
 JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 		Example: "  risknet --profile hub.yaml permit grant --product app --acquirer 0102 --until 2027-12-31\n" +
@@ -350,7 +350,7 @@ func addReasonFlag(cmd *cobra.Command) *string {
 func newPermitRefuseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "refuse --product ID --acquirer CODE --reason REASON", Short: "Refuse a product to an acquirer, as the hub, with a reason",
 		Long: `Refuses to open a product to an acquirer, or to extend it. A permission that exists then ends at
-its date. The reason is from a fixed list, because the ledger keeps it for ever. Each reason also
+its date. The reason is from a fixed list, because the ledger keeps it forever. Each reason also
 tells the acquirer what it can do.
 
 JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,

@@ -75,7 +75,7 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case previous == nil:
 		return fmt.Errorf("policy: the policy before %d was not kept, because %d came into force under a protocol older than 8, or this node runs an older program; put the earlier numbers in force with risknet policy set", active.Version, active.Version)
 	case previous.RolledBack && !hasFromFlag:
-		return fmt.Errorf("policy: policy %d was taken back, and %d is in force in its place; nothing was done. To bring %d back, say so: risknet policy rollback --from %d",
+		return fmt.Errorf("policy: policy %d was taken back, and %d is in force in its place; nothing was done. To bring %d back, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)
 	}
 	return nil

@@ -119,7 +119,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return file, usagef("file: has the rejects of a published list, which lack other data of the list; import the list itself again")
 	}
 	if o.sync {
-		note(cmd, inLocale("%s has only the rejects of a list, so --sync lifts nothing", "%s 只有名单中被拒收的行，因此 --sync 不撤销任何记录"), paths[0])
+		note(cmd, inLocale("%s has only the rejected lines of a list, so --sync lifts nothing", "%s 只有名单中被拒收的行，因此 --sync 不撤销任何记录"), paths[0])
 		o.sync = false
 	}
 	if start[0] == 0xEF {

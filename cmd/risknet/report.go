@@ -61,8 +61,8 @@ func newReportCloseCommand() *cobra.Command {
 this machine. Only their sums go to your node and to the hub, encrypted for you, the hub and the
 auditors.
 
-Name all files of a day at once. If a payment is in two of them, it counts once, by its
-transaction_id. But two payments with one transaction_id both count if the files name different
+Give all files of a day at once. If a payment is in two of them, it counts once, by its
+transaction_id. But two payments with one transaction_id both count if the files show different
 payees or payers. If a row cannot be read, no day is closed.
 
 A closed day does not change. To correct it, close it again with all its files and --correct: this
@@ -78,8 +78,8 @@ midnight of this machine's time zone (TZ).`,
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
 	o.table = addTableFlags(cmd, tableFormats)
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency of payments that name none")
-	f.StringVar(&o.rail, "rail", "", "rail of payments that name none")
+	f.StringVar(&o.currency, "currency", "CNY", "currency of payments that have none")
+	f.StringVar(&o.rail, "rail", "", "rail of payments that have none")
 	f.BoolVar(&o.correct, "correct", false, "replace closed days that would change")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be closed or change, and close nothing")
 	f.StringSliceVar(&o.emptyDays, "none", nil, "a `date` without any payment, such as 2026-10-01; may be repeated")
@@ -322,7 +322,7 @@ Further tables have sums since January, and the checks, listings and complaints 
 member sees its own payments; the hub and auditors see the payments of all members.
 
 The file of --out is a page that prints well (.html), a workbook (.xlsx) or a plain table (.csv).
-Pages and workbooks have charts. They are in Chinese, unless --lang or LANG names another language.`,
+Pages and workbooks have charts. They are in Chinese, unless --lang or LANG selects another language.`,
 		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")

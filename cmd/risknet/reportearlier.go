@@ -52,7 +52,7 @@ country, payer_country, wallet_name and currency, as in the files of risknet rep
 	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
 	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency of rows that name none")
+	f.StringVar(&o.currency, "currency", "CNY", "currency of rows that have none")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals that were entered before")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be entered, and enter nothing")
 	requireFlags(cmd, "file", "launched", "until")

@@ -69,6 +69,6 @@ func warnAboveStopLimit(cmd *cobra.Command, stopLimit percentage, previousVersio
 	if previousVersion == 0 || trial.Stopped == nil || *trial.Stopped <= uint32(stopLimit) {
 		return
 	}
-	note(cmd, "warning: the trial stopped %s more of all payments than rule set %d, and the bound is %s: in force, each node would replace the rules that stop too many payments by the earlier ones. If that many is right, raise the bound with --may-stop",
+	note(cmd, "warning: the trial stopped %s more of all payments than rule set %d, and the bound is %s: in force, each node would replace the rules that stop too many payments by the earlier ones. If that is intended, raise the bound with --may-stop",
 		formatRoundedPercent(*trial.Stopped), previousVersion, &stopLimit)
 }

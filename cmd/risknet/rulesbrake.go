@@ -47,7 +47,7 @@ func newRulesBrakeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "brake [off|on]", Short: "See which new rules your node runs as before, because they stopped too many payments",
 		Long: `For a day after a rule set has come into force, each node counts payers that only the new set
 stops. If there are too many, the node runs the rules that stop them as in the set before. All
-other rules go on. This command says whether the node watches the set, until when, what it has
+other rules keep running. This command says whether the node watches the set, until when, what it has
 counted, and which rules run as before.
 
 With off, all rules of the set in force run unchanged, at all nodes of your institution. With on,

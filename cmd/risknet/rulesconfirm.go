@@ -25,7 +25,7 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 		return err
 	}
 	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs || current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
-		return errors.New("rules: the set in force or its stage has changed since the question, and nothing was sent; see risknet rules history, then give the command again")
+		return errors.New("rules: the set in force or its stage has changed since the question, and nothing was sent; see risknet rules history, then run the command again")
 	}
 	return nil
 }

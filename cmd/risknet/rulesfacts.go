@@ -25,7 +25,7 @@ func newRulesFactsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "facts [NAME]", Short: "List the facts that a rule may use, and their values",
 		Long: `Lists the facts that a rule may use. Without a name, the facts that many subjects share
 are shown once. With one, such as payee or payment.channel, its facts and their values
-are shown. Programs get every fact.`,
+are shown. JSON output has every fact.`,
 		Example: "  risknet rules facts\n  risknet rules facts payment.channel\n  risknet rules facts payee --json", Args: cobra.MaximumNArgs(1)}
 	asJSON := cmd.Flags().Bool("json", false, "the same as -o json")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -49,7 +49,7 @@ With a profile of the hub, the command asks a node of each member. Members send 
 slightly changed, and "few" for fewer than 20 payments or 5 payees. Each member sees the question.
 
 The last lines say how the payments ended that were refused because of a rule or of listings with one
-code: how many ends are known, and which share of these was fraud. If several rules refuse a payment,
+code: how many outcomes are known, and which share of these was fraud. If several rules refuse a payment,
 the first reason with the strictest advice counts. At the hub, the lines have the sums of all members.
 The hub's nodes ask each member for them once a day.
 

@@ -27,8 +27,8 @@ const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond
 func newRulesOffCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "off ID", Short: "Turn one rule off for a day at most",
 		Long: `Makes every node ignore one rule of the set in force, for 24 hours or the number in --hours.
-Then the rule is on again by itself. Listings and all other rules stay in force. One key of the
-hub is enough for a day in a week; more needs the threshold of keys, like a new rule set.
+Then the rule turns on again automatically. Listings and all other rules stay in force. One key of the
+hub is enough for one day per week; more needs the threshold of keys, like a new rule set.
 
 Every member sees it: in risknet cluster status, rules history and audit tail, in the log of
 each node and in the metric risknet_rules_off. When a rule set with another text comes into

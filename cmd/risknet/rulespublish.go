@@ -82,7 +82,7 @@ add.`,
 // signature, which only activation needs.
 func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 	if writesDraft(cmd) && !activate {
-		return usagef("draft: to publish needs one key and puts nothing in force; leave out --draft, or add --activate to draft the activation")
+		return usagef("draft: publishing needs one key and puts nothing in force; leave out --draft, or add --activate to draft the activation")
 	}
 	return nil
 }

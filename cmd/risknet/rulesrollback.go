@@ -29,7 +29,7 @@ func newRulesRollbackCommand() *cobra.Command {
 		Long: `Brings back the rule set before the one in force. With VERSION it brings back any earlier
 one, which needs protocol 5. One key of the hub is enough.
 
-From protocol 5 on, a second rollback within 10 minutes must name VERSION or --from, so
+From protocol 5 on, a second rollback within 10 minutes must give VERSION or --from, so
 that two operators who see the same fault do not go back twice. Under an older protocol it
 goes back one more set.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes", Args: cobra.MaximumNArgs(1)}
@@ -123,7 +123,7 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 	if toVersion != 0 || sets.TookBack == 0 || elapsed >= rollbackCooldown {
 		return nil
 	}
-	return fmt.Errorf("rules: rule set %d was taken back %s ago, and %d is in force; nothing was done. To take back %d too, say so: risknet rules rollback --from %d",
+	return fmt.Errorf("rules: rule set %d was taken back %s ago, and %d is in force; nothing was done. To take back %d too, run: risknet rules rollback --from %d",
 		sets.TookBack, max(0, elapsed).Round(time.Second), sets.Active, sets.Active, sets.Active)
 }
 

@@ -30,7 +30,7 @@ question.
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
 "in_force","hash","passing","stopped","released","blind","examples"}. from and to are RFC 3339.
-stopped and released have "payments", "few" (institutions that say only that), counts by how
+stopped and released have "payments", "few" (institutions that gave no number), counts by how
 payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
 		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json", Args: cobra.ExactArgs(1)}
 	since := cmd.Flags().String("since", "24h", "of payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")

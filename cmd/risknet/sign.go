@@ -29,7 +29,7 @@ state of the network. Then it signs, and either person sends the draft (--send, 
 send). A draft is valid for 24 hours.
 
 A draft has tokens, which do not show the identifiers. Ask the first person for the identifier,
-and name it with --subject: the command compares it with the token.
+and pass it with --subject: the command compares it with the token.
 
 JSON: {"file","author","comment","commands":[{"id","kind","does","warnings","trial"}],"signed_by",
 "to_sign","ends_at","size","outcomes"}; size and outcomes are there after it was sent.`,
@@ -43,7 +43,7 @@ JSON: {"file","author","comment","commands":[{"id","kind","does","warnings","tri
 }
 
 func newDraftCommand() *cobra.Command {
-	return newNoun("draft", "Read and send commands that several persons sign", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
+	return newNoun("draft", "Read and send commands that several people sign", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
 }
 
 func newDraftShowCommand() *cobra.Command {

@@ -119,9 +119,9 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 		parts = append(parts, "read as "+form)
 	}
 	if len(rows.OtherSheets) > 0 {
-		hint := "--sheet NAME takes one of them"
+		hint := "--sheet NAME reads one of them"
 		if sheet, _ := cmd.Flags().GetString("sheet"); sheet != listfile.AllSheets {
-			hint += ", and --sheet all takes all with a table"
+			hint += ", and --sheet all reads every sheet with a table"
 		}
 		parts = append(parts, fmt.Sprintf("sheets that are not read: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
 	}

@@ -35,7 +35,7 @@ func parsePeriodFlags(endFlag, from, to string, now time.Time) (start, end int64
 		end = time.UnixMilli(end).AddDate(0, 0, 1).UnixMilli()
 	}
 	if end != 0 && end <= start || isTimeOfDay && end > now.Add(12*time.Hour).UnixMilli() {
-		return 0, 0, bilingualUsage("结束时间 %[2]s 早于开始时间 %[3]s，请对调", "%s: %s is before the beginning, %s; exchange them", endFlag, to, from)
+		return 0, 0, bilingualUsage("结束时间 %[2]s 早于开始时间 %[3]s，请对调", "%s: %s is before the start, %s; swap them", endFlag, to, from)
 	}
 	return start, end, nil
 }

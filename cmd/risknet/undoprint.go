@@ -87,7 +87,7 @@ func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 		printLine(plan.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", plan.RevisedListings)
 		printLine(plan.LiftedListings.Total(), "lifted listing", "puts %s back in force", "使 %s 条已撤销的记录重新生效", plan.LiftedListings)
 		if o.isAbuse {
-			printLine(plan.EndedByEarlierUndo(), "listing", "calls %s abuse that an undo has ended", "将 %s 条已撤回的记录认定为滥用", nil)
+			printLine(plan.EndedByEarlierUndo(), "listing", "marks %s from an earlier undo as abuse", "将 %s 条已撤回的记录认定为滥用", nil)
 		}
 	}
 	printLine(plan.AlreadyUndone, "listing", "leaves %s that an earlier undo has taken back", "此前已撤回 %s 条", nil)
