@@ -30,16 +30,16 @@ const (
 // activity summarizes what the institution's own nodes have recorded about one subject, such as a
 // merchant or a phone number.
 type activity struct {
-	days       [activityDays]stoppedCounts // the last element is today
-	stopped    int
-	hasMore    bool // there are older stopped payments, which were not counted
-	amounts    map[string]int64
-	frauds     int // stopped payments that were fraud or were charged back
-	fraudSums  map[string]int64
-	newest     []*apiv1.Decision
-	holds      []*apiv1.Hold // requests to withhold the money of these payments
-	exceptions []*apiv1.Override
-	errs       []error
+	days            [activityDays]stoppedCounts // the last element is today
+	stoppedCount    int
+	hasMore         bool // there are older stopped payments, which were not counted
+	amounts         map[string]int64
+	fraudCount      int // stopped payments that were fraud or were charged back
+	fraudSums       map[string]int64
+	newestDecisions []*apiv1.Decision
+	holds           []*apiv1.Hold // requests to withhold the money for these payments
+	exceptions      []*apiv1.Override
+	errs            []error
 }
 
 // stoppedCounts counts the stopped payments of a day by advice.
@@ -62,9 +62,9 @@ type activityCache struct {
 	backgroundValue[*activity]
 }
 
-// startActivity starts reading the activity of a subject in the background, unless the cached value
-// is still fresh. The returned function waits for the result.
-func (h *searchHandlers) startActivity(s *apiv1.Subject) func(time.Duration) (*activity, int64) {
+// startReadingActivity starts reading the activity of a subject in the background, unless the
+// cached value is still fresh. The returned function waits for the result.
+func (h *searchHandlers) startReadingActivity(s *apiv1.Subject) func(time.Duration) (*activity, int64) {
 	subject := encodeSubject(s)
 	cache := h.activities.find(func(entry *activityCache) bool { return entry.subject == subject })
 	if cache == nil {
@@ -80,19 +80,19 @@ func (h *searchHandlers) startActivity(s *apiv1.Subject) func(time.Duration) (*a
 
 func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subject) *activity {
 	result := &activity{amounts: map[string]int64{}, fraudSums: map[string]int64{}}
-	orders, today := map[string]bool{}, startOfDay(wallclock.Now())
+	orderIDs, today := map[string]bool{}, startOfDay(wallclock.Now())
 	next, err := h.node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			result.add(decision, today)
-			orders[decision.Payment.GetTransactionId()] = true
+			orderIDs[decision.Payment.GetTransactionId()] = true
 		}
 		return nil
 	})
 	result.hasMore, result.errs = next != "", append(result.errs, err)
-	if delete(orders, ""); len(orders) > 0 {
-		result.errs = append(result.errs, h.addHolds(ctx, orders, result))
+	if delete(orderIDs, ""); len(orderIDs) > 0 {
+		result.errs = append(result.errs, h.addHolds(ctx, orderIDs, result))
 	}
-	list, _, err := h.node.OverridesWithoutListing(ctx, maxReadExceptions)
+	list, _, err := h.node.OverridesWithoutListing(ctx, maxExceptionsToRead)
 	for _, exception := range list {
 		if exception.Kind == subject.Kind && slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {
 			result.exceptions = append(result.exceptions, exception)
@@ -103,13 +103,13 @@ func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subjec
 }
 
 // addHolds adds the hold requests for the given orders to result.
-func (h *searchHandlers) addHolds(ctx context.Context, orders map[string]bool, result *activity) error {
+func (h *searchHandlers) addHolds(ctx context.Context, orderIDs map[string]bool, result *activity) error {
 	readCount := 0
 	err := h.node.Holds(ctx, &apiv1.ListHoldsRequest{NewestFirst: true}, func(hold *apiv1.Hold) error {
-		if readCount++; readCount > maxReadHolds || len(result.holds) == maxHits {
+		if readCount++; readCount > maxHoldsToRead || len(result.holds) == maxHits {
 			return errLimitReached
 		}
-		if orders[hold.Order] {
+		if orderIDs[hold.Order] {
 			result.holds = append(result.holds, hold)
 		}
 		return nil
@@ -125,9 +125,9 @@ func hasToken(s *apiv1.Subject, token []byte) bool {
 }
 
 func (a *activity) add(decision *apiv1.Decision, today time.Time) {
-	a.stopped++
-	if len(a.newest) < maxShownPayments {
-		a.newest = append(a.newest, decision)
+	a.stoppedCount++
+	if len(a.newestDecisions) < maxShownPayments {
+		a.newestDecisions = append(a.newestDecisions, decision)
 	}
 	if daysAgo := daysBetween(startOfDay(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < activityDays {
 		a.days[activityDays-1-daysAgo].add(decision.Answer.GetAdvice())
@@ -138,7 +138,7 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	}
 	switch decision.LastFinding().GetResult() {
 	case "confirmed_fraud", "charged_back":
-		if a.frauds++; amount != 0 {
+		if a.fraudCount++; amount != 0 {
 			a.fraudSums[currency] += amount
 		}
 	}
@@ -161,19 +161,18 @@ func (l locale) formatSums(amounts map[string]int64) (texts []string) {
 	for _, currency := range slices.SortedFunc(maps.Keys(amounts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(amounts[b], amounts[a]), strings.Compare(a, b))
 	}) {
-		texts = append(texts, l.money(amounts[currency], currency))
+		texts = append(texts, l.formatMoney(amounts[currency], currency))
 	}
 	return texts
 }
 
-// alertsAboutListings returns the alerts caused by the given listings. An alert reports that a
-// payment checked earlier would get a different answer now, because a listing has since been
-// created or changed.
-func (h *searchHandlers) alertsAboutListings(v *visit, list []*apiv1.Listing) (groups []*alertGroup, err error) {
+// alertGroupsForListings returns the alerts caused by the given listings. An alert means that an
+// earlier payment would get different advice now.
+func (h *searchHandlers) alertGroupsForListings(pc *pageContext, list []*apiv1.Listing) (groups []*alertGroup, err error) {
 	if h.node.Profile().Role() != roleMember && h.node.Profile().Role() != "" {
 		return nil, nil // nodes keep alerts only for members
 	}
-	alerts, _, _, err := h.alerts.read(v.Context(), h.node)
+	alerts, _, _, err := h.alerts.read(pc.Context(), h.node)
 	for _, g := range groupAlerts(alerts) {
 		if slices.ContainsFunc(list, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing }) {
 			groups = append(groups, g)
@@ -185,5 +184,5 @@ func (h *searchHandlers) alertsAboutListings(v *visit, list []*apiv1.Listing) (g
 // isSuspectInForce reports whether a listing is in force and treats its subject as a suspect rather
 // than a victim.
 func isSuspectInForce(l *apiv1.Listing) bool {
-	return !hasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
+	return !listingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
 }

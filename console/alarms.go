@@ -55,9 +55,9 @@ var alarmsInChinese = []struct{ words, chinese string }{
 	{"token_keys: the key of epoch", "节点缺少令牌密钥或密钥有误，无法应答：请向清算机构索取"},
 }
 
-// earlierAlarmsInChinese covers the old wording of some alarms, which nodes running an older
+// legacyAlarmsInChinese covers the old wording of some alarms, which nodes running an older
 // release still send.
-var earlierAlarmsInChinese = []struct{ words, chinese string }{
+var legacyAlarmsInChinese = []struct{ words, chinese string }{
 	{"the data directory is in doubt", "数据目录可疑（过旧、损坏或属于其他节点）：节点暂不应答，其他节点在线时会自行重建"},
 	{"waiting for a majority of the others that holds at least as much", "节点正在等待多数其他节点确认数据：请启动其他节点"},
 	{"what another node says of this one is ignored", "另一节点的说法不可信，已忽略：请检查该节点；如有疑问，请清算机构将其移出网络"},
@@ -73,7 +73,7 @@ func (l locale) alarmText(alarm string) string {
 	if !l.chinese {
 		return alarm
 	}
-	for _, kind := range slices.Concat(alarmsInChinese, earlierAlarmsInChinese) {
+	for _, kind := range slices.Concat(alarmsInChinese, legacyAlarmsInChinese) {
 		if strings.Contains(alarm, kind.words) {
 			return kind.chinese + "。（" + alarm + "）"
 		}
@@ -81,24 +81,24 @@ func (l locale) alarmText(alarm string) string {
 	return "节点告警，请联系节点运维人员：" + alarm
 }
 
-// ruleOffAlarm matches the alarm that every node raises while a rule is turned off.
-var ruleOffAlarm = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
+// ruleOffAlarmPattern matches the alarm that every node raises while a rule is turned off.
+var ruleOffAlarmPattern = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
 
 // describeRulesOff returns one sentence for each rule that the nodes' alarms report as turned off.
 func (l locale) describeRulesOff(nodes []nodeView) (sentences []string) {
 	isDescribed := map[string]bool{}
 	for _, n := range nodes {
 		for _, alarm := range n.Alarms {
-			match := ruleOffAlarm.FindStringSubmatch(alarm)
+			match := ruleOffAlarmPattern.FindStringSubmatch(alarm)
 			if match == nil || isDescribed[match[1]] {
 				continue
 			}
 			rule, until := match[1], match[2]
 			if untilTime, err := time.Parse(time.RFC3339, until); err == nil {
-				until = l.shortTime(untilTime.UnixMilli())
+				until = l.formatShortTime(untilTime.UnixMilli())
 			}
 			isDescribed[rule] = true
-			sentences = append(sentences, fmt.Sprintf(l.either("The hub has turned rule %s off until %s.", "清算机构已停用规则 %s，至 %s 自动恢复。"), rule, until))
+			sentences = append(sentences, fmt.Sprintf(l.localize("The hub has turned rule %s off until %s.", "清算机构已停用规则 %s，至 %s 自动恢复。"), rule, until))
 		}
 	}
 	return sentences

@@ -21,7 +21,7 @@ type alertCache struct {
 	mu         sync.Mutex
 	lastCursor uint64 // cursor of the last alert that was read
 	alerts     []*apiv1.Alert
-	lostAlerts uint64 // alerts that the node removed before they were read
+	lostAlerts uint64 // number of alerts the node dropped before they were read
 }
 
 // read fetches new alerts from the node and returns all cached alerts. A page is waiting for the
@@ -47,8 +47,7 @@ func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.A
 	return c.alerts[:len(c.alerts):len(c.alerts)], c.lostAlerts, isComplete, err
 }
 
-// alertGroup holds alerts with the same cause. The cause is either a listing that would have
-// changed the earlier answers, or a rule change that lets stopped payments proceed.
+// alertGroup holds alerts with the same cause. The cause is either a listing or a rule change.
 type alertGroup struct {
 	newest   *apiv1.Alert   // the newest alert in the group
 	payments []*apiv1.Alert // the newest alert of each payment, newest first
@@ -66,13 +65,13 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 		id, transaction string
 		checkedAtMs     int64
 	}
-	groupsByID, isSeen, isListed := map[string]*alertGroup{}, map[payment]bool{}, map[string]bool{}
+	groupsByID, isSeen, hasListingAlert := map[string]*alertGroup{}, map[payment]bool{}, map[string]bool{}
 	for _, a := range slices.Backward(alerts) {
 		switch a.What {
 		case "listed", "risen":
-			isListed[a.TransactionId] = true
+			hasListingAlert[a.TransactionId] = true
 		case paymentReleased:
-			if isListed[a.TransactionId] {
+			if hasListingAlert[a.TransactionId] {
 				continue
 			}
 		}
@@ -105,9 +104,8 @@ func wasNotBlocked(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
 
-// state returns "listed" while the group's listing is in force. Once the newest alert reports that
-// the listing has ended, state returns the cause, such as "withdrawn", or "lifted" if no cause is
-// given.
+// state returns "listed" while the group's listing is in force. After the listing has ended, it
+// returns the cause, such as "withdrawn". The default cause is "lifted".
 func (g *alertGroup) state() string {
 	switch {
 	case g.newest.What != "lifted":

@@ -24,8 +24,8 @@ import (
 const (
 	// groupsPerPage applies to the overview page, paymentsPerGroup to the page of a single group.
 	groupsPerPage, paymentsPerGroup = 20, 200
-	// previewPayments is how many payments the overview page shows for each group.
-	previewPayments = 10
+	// previewPaymentCount is how many payments the overview page shows for each group.
+	previewPaymentCount = 10
 )
 
 type alertsView struct {
@@ -35,7 +35,7 @@ type alertsView struct {
 	Node   string
 }
 
-// alertView is the template data for an alertGroup.
+// newAlertView is the template data for an alertGroup.
 type alertView struct {
 	ID, Title, Level, Advice string
 	CurrentState             string // "listed", "suspended", "withdrawn", …
@@ -60,21 +60,21 @@ type alertPayment struct {
 	CheckedMS                                           int64
 }
 
-func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
-	newest := g.newest
-	view := alertView{ID: g.id(), Title: v.subjectLabel("", newest.Kind) + ", " + cmp.Or(v.riskType(newest.Code), strconv.Itoa(int(newest.Code))), Level: strconv.Itoa(int(newest.Level)),
-		Advice: newest.AdviceNow, CurrentState: g.state(), AtMS: newest.AtMs, Count: len(g.payments)}
-	if newest.What == paymentReleased {
-		view.Title, view.CanGoOn = v.either("Payments that can go on", "可继续的交易"), v.format(explain.ReleasedPayments(newest.Cause))
+func (pc *pageContext) newAlertView(g *alertGroup, maxPayments int) alertView {
+	newestAlert := g.newest
+	view := alertView{ID: g.id(), Title: pc.subjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.riskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
+		Advice: newestAlert.AdviceNow, CurrentState: g.state(), AtMS: newestAlert.AtMs, Count: len(g.payments)}
+	if newestAlert.What == paymentReleased {
+		view.Title, view.CanGoOn = pc.localize("Payments that can go on", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
 	}
-	if newest.Token != nil {
-		subject := &apiv1.Subject{Kind: newest.Kind, Tokens: []*apiv1.AskedToken{newest.Token}}
+	if newestAlert.Token != nil {
+		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
 		query := url.Values{"subject": {encodeSubject(subject)}}
-		view.Listing, view.Subject, view.Number = pageURL("listings/"+newest.Listing, query), pageURL("about", query), v.console.identifiers.lookup(subject)
+		view.Listing, view.Subject, view.Number = pageURL("listings/"+newestAlert.Listing, query), pageURL("about", query), pc.console.identifiers.lookup(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.payments {
-		if (wasNotBlocked(p) || newest.What == paymentReleased) && p.Amount != 0 {
+		if (wasNotBlocked(p) || newestAlert.What == paymentReleased) && p.Amount != 0 {
 			sums[p.Currency] += p.Amount
 		}
 	}
@@ -82,7 +82,7 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
 	}
 	for _, p := range g.payments[:min(maxPayments, len(g.payments))] {
-		payment := alertPayment{Transaction: p.TransactionId, AdviceThen: p.AdviceThen, AdviceNow: p.AdviceNow, CheckedMS: p.CheckedAtMs, Address: pageURL("decisions", decisionsQuery(p)), Rules: strings.Join(p.Rules, ", ")}
+		payment := alertPayment{Transaction: p.TransactionId, AdviceThen: p.AdviceThen, AdviceNow: p.AdviceNow, CheckedMS: p.CheckedAtMs, Address: pageURL("decisions", decisionsQueryForAlert(p)), Rules: strings.Join(p.Rules, ", ")}
 		if p.Amount != 0 {
 			payment.Amount = client.AmountText(p.Amount, p.Currency)
 		}
@@ -91,9 +91,9 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 	return view
 }
 
-// decisionsQuery returns the query that finds the recorded decisions for the alert's payment. It
-// searches by transaction id or, if there is none, by the time of the check.
-func decisionsQuery(a *apiv1.Alert) url.Values {
+// decisionsQueryForAlert returns the query that finds the recorded decisions for the alert's
+// payment. It searches by transaction id or, if there is none, by the time of the check.
+func decisionsQueryForAlert(a *apiv1.Alert) url.Values {
 	if a.TransactionId != "" {
 		return url.Values{"transaction": {a.TransactionId}}
 	}
@@ -101,36 +101,36 @@ func decisionsQuery(a *apiv1.Alert) url.Values {
 	return url.Values{"from": {checkedAt.Add(-time.Second).Format(time.RFC3339)}, "to": {checkedAt.Add(2 * time.Second).Format(time.RFC3339)}}
 }
 
-func (c *Console) alertsPage(v *visit) error {
-	alerts, lostAlerts, isComplete, err := c.alerts.read(v.Context(), c.node)
+func (c *Console) alertsPage(pc *pageContext) error {
+	alerts, lostAlerts, isComplete, err := c.alerts.read(pc.Context(), c.node)
 	if err != nil {
 		return err
 	}
 	page := &alertsView{Node: c.node.Profile().Endpoint}
 	if !isComplete {
-		page.Notes = append(page.Notes, v.translate("There are many alerts, and this page has the ones until %s. Load it again for newer ones.", formatTime(alerts[len(alerts)-1].AtMs)))
+		page.Notes = append(page.Notes, pc.translate("There are many alerts, and this page has the ones until %s. Load it again for newer ones.", formatTime(alerts[len(alerts)-1].AtMs)))
 	}
 	if lostAlerts > 0 {
-		page.Notes = append(page.Notes, v.translate("Alerts that the node had removed before they were read: %d.", lostAlerts))
+		page.Notes = append(page.Notes, pc.translate("Alerts that the node had removed before they were read: %d.", lostAlerts))
 	}
 	groups := groupAlerts(alerts)
-	offset, _ := strconv.Atoi(v.URL.Query().Get("from")) // defaults to the first page
+	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
 	offset = max(0, min(offset, len(groups)))
 	shownGroups := groups[offset:min(offset+groupsPerPage, len(groups))]
 	for _, g := range shownGroups {
-		page.Groups = append(page.Groups, v.alertView(g, previewPayments))
+		page.Groups = append(page.Groups, pc.newAlertView(g, previewPaymentCount))
 	}
 	if offset+groupsPerPage < len(groups) {
 		page.Next = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
 	}
-	c.addCurrentStates(v, shownGroups, page.Groups)
-	return v.show(http.StatusOK, "alerts.html", "Look-back alerts", pageURL("alerts", v.URL.Query()), page)
+	c.addCurrentStates(pc, shownGroups, page.Groups)
+	return pc.render(http.StatusOK, "alerts.html", "Look-back alerts", pageURL("alerts", pc.URL.Query()), page)
 }
 
 // addCurrentStates looks up each group's listing and copies its state and note into views. Lookups
 // that take longer than pageWait are skipped.
-func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alertView) {
-	ctx, cancel := context.WithTimeout(v.Context(), pageWait)
+func (c *Console) addCurrentStates(pc *pageContext, groups []*alertGroup, views []alertView) {
+	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
 	defer cancel()
 	var lookups errgroup.Group
 	lookups.SetLimit(8)
@@ -145,8 +145,8 @@ func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alert
 				return nil //nolint:nilerr // the page is useful without this state
 			}
 			listing := listings[index]
-			views[i].State, views[i].Reason = listing.State, cmp.Or(v.either(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
-			if !slices.Contains(currentStates, listing.State) || listing.State == risk.Suspended.String() {
+			views[i].State, views[i].Reason = listing.State, cmp.Or(pc.localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+			if !slices.Contains(currentListingStates, listing.State) || listing.State == risk.Suspended.String() {
 				views[i].CurrentState = listing.State
 			}
 			return nil
@@ -156,64 +156,64 @@ func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alert
 }
 
 // findAlertGroup returns the group whose id is in the request path.
-func (c *Console) findAlertGroup(v *visit) (*alertGroup, error) {
-	alerts, _, _, err := c.alerts.read(v.Context(), c.node)
+func (c *Console) findAlertGroup(pc *pageContext) (*alertGroup, error) {
+	alerts, _, _, err := c.alerts.read(pc.Context(), c.node)
 	if err != nil {
 		return nil, err
 	}
 	groups := groupAlerts(alerts)
-	index := slices.IndexFunc(groups, func(g *alertGroup) bool { return g.id() == v.PathValue("listing") })
+	index := slices.IndexFunc(groups, func(g *alertGroup) bool { return g.id() == pc.PathValue("listing") })
 	if index < 0 {
 		return nil, newPageError("节点已不再保留该名单记录的提醒，请在“决策记录”中查找相关交易", "listing: the node has no alert about it any more; look for the payments under Decisions")
 	}
 	return groups[index], nil
 }
 
-func (c *Console) alertPage(v *visit) error { return c.showAlert(v, "", nil) }
+func (c *Console) alertPage(pc *pageContext) error { return c.showAlert(pc, "", nil) }
 
-func (c *Console) showAlert(v *visit, confirmation string, formErr error) error {
-	group, err := c.findAlertGroup(v)
+func (c *Console) showAlert(pc *pageContext, confirmation string, formErr error) error {
+	group, err := c.findAlertGroup(pc)
 	if err != nil {
 		return err
 	}
-	views := []alertView{v.alertView(group, paymentsPerGroup)}
-	c.addCurrentStates(v, []*alertGroup{group}, views)
+	views := []alertView{pc.newAlertView(group, paymentsPerGroup)}
+	c.addCurrentStates(pc, []*alertGroup{group}, views)
 	page := &views[0]
 	page.Actions = field{Name: "action", Words: adviceNames()}
 	page.Results = field{Name: "result", Words: client.PaymentResults}
-	page.Fault, page.Done = v.explainError(formErr), confirmation
+	page.Fault, page.Done = pc.explainError(formErr), confirmation
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "alert.html", "Look-back alert", "alerts/"+page.ID, page)
+	return pc.render(status, "alert.html", "Look-back alert", "alerts/"+page.ID, page)
 }
 
 // handleAlert handles both forms on an alert's page. The action form tells the network how the
 // institution acted on the listing. The result form records the outcome of payments on the
 // institution's own nodes.
-func (c *Console) handleAlert(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) handleAlert(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	group, err := c.findAlertGroup(v)
+	group, err := c.findAlertGroup(pc)
 	if err != nil {
 		return err
 	}
 	confirmation := ""
-	if v.PostForm.Has("result") {
-		confirmation, err = c.recordResults(v, group)
+	if pc.PostForm.Has("result") {
+		confirmation, err = c.recordResults(pc, group)
 	} else {
-		confirmation, err = c.reportAction(v, group.newest.Listing)
+		confirmation, err = c.reportAction(pc, group.newest.Listing)
 	}
-	return c.showAlert(v, confirmation, err)
+	return c.showAlert(pc, confirmation, err)
 }
 
-func (c *Console) reportAction(v *visit, listing string) (confirmation string, err error) {
-	if v.PostForm.Get("action") == "" {
+func (c *Console) reportAction(pc *pageContext, listing string) (confirmation string, err error) {
+	if pc.PostForm.Get("action") == "" {
 		return "", newPageError("请选择本机构采取的处置", "action: is missing; choose what your institution did")
 	}
-	action, err := risk.ParseAdvice(v.PostForm.Get("action"))
+	action, err := risk.ParseAdvice(pc.PostForm.Get("action"))
 	if err != nil {
 		return "", err
 	}
@@ -221,17 +221,17 @@ func (c *Console) reportAction(v *visit, listing string) (confirmation string, e
 	if err != nil {
 		return "", err
 	}
-	author, err := c.node.Author(v.Context())
+	author, err := c.node.Author(pc.Context())
 	if err == nil {
-		_, err = client.SendFeedback(v.Context(), author, action, id)
+		_, err = client.SendFeedback(pc.Context(), author, action, id)
 	}
-	return v.translate("Noted. Others who see the listing learn that one more institution did so, but not which one."), err
+	return pc.translate("Noted. Others who see the listing learn that one more institution did so, but not which one."), err
 }
 
-func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
-	result := v.PostForm.Get("result")
+func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, error) {
+	result := pc.PostForm.Get("result")
 	var outcomes []*apiv1.PaymentOutcome
-	for _, transaction := range v.PostForm["transaction"] {
+	for _, transaction := range pc.PostForm["transaction"] {
 		if transaction == "" || !slices.ContainsFunc(group.payments, func(p *apiv1.Alert) bool { return p.TransactionId == transaction }) {
 			continue
 		}
@@ -244,7 +244,7 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 	if result == "" || len(outcomes) == 0 {
 		return "", newPageError("请勾选交易，并选择交易结果", "result: choose payments, and how they ended")
 	}
-	results, err := c.node.ReportOutcomes(v.Context(), outcomes)
+	results, err := c.node.ReportOutcomes(pc.Context(), outcomes)
 	if err != nil {
 		return "", err
 	}
@@ -252,29 +252,28 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 		if r.Error == "" {
 			continue
 		}
-		decision, err := c.findAlertedDecision(v.Context(), group, outcomes[i].TransactionId)
+		decision, err := c.findAlertedDecision(pc.Context(), group, outcomes[i].TransactionId)
 		if err == nil && decision == nil {
 			err = errors.New(r.Error)
 		}
 		if err == nil {
-			err = c.saveOutcome(v.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
+			err = c.saveOutcome(pc.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
 		}
 		if err != nil {
 			return "", fmt.Errorf("%s:\n%w", outcomes[i].TransactionId, err)
 		}
 	}
-	return v.translate("Noted. Payments: %d.", len(results)), nil
+	return pc.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAlertedDecision handles the case in which several payments share a transaction id. It returns
-// the decision for the payment that the group's alerts refer to. It returns nil if only one payment
-// has the id.
+// findAlertedDecision returns the decision that the group's alerts refer to, when several payments
+// share transactionID. It returns nil if the id is unambiguous.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
-	answers, err := c.decisionsWithTransactionID(ctx, transactionID)
-	if err != nil || apiv1.AreOnePayment(answers) {
+	decisions, err := c.decisionsWithTransactionID(ctx, transactionID)
+	if err != nil || apiv1.AreOnePayment(decisions) {
 		return nil, err
 	}
-	matching := slices.DeleteFunc(slices.Clone(answers), func(decision *apiv1.Decision) bool {
+	matching := slices.DeleteFunc(slices.Clone(decisions), func(decision *apiv1.Decision) bool {
 		return !slices.ContainsFunc(group.payments, func(a *apiv1.Alert) bool {
 			return a.TransactionId == transactionID && max(a.CheckedAtMs-decision.AtMs, decision.AtMs-a.CheckedAtMs) < 1000
 		})
@@ -285,15 +284,15 @@ func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, tr
 	return matching[0], nil
 }
 
-func (c *Console) alertsCSV(v *visit) error {
-	alerts, _, isComplete, err := c.alerts.read(v.Context(), c.node)
+func (c *Console) alertsCSV(pc *pageContext) error {
+	alerts, _, isComplete, err := c.alerts.read(pc.Context(), c.node)
 	for err == nil && !isComplete {
-		alerts, _, isComplete, err = c.alerts.read(v.Context(), c.node)
+		alerts, _, isComplete, err = c.alerts.read(pc.Context(), c.node)
 	}
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Time"), v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("What happened"), v.translate("Transaction id"), v.translate("Checked"), v.translate("Amount"), v.translate("Currency"), v.translate("Advice then"), v.translate("Advice now"), v.either("Rules that had stopped it", "当时拦截的规则")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("What happened"), pc.translate("Transaction id"), pc.translate("Checked"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Advice then"), pc.translate("Advice now"), pc.localize("Rules that had stopped it", "当时拦截的规则")}}
 	for _, a := range slices.Backward(alerts) {
 		amount, currency := "", a.Currency
 		if a.Amount != 0 {
@@ -303,7 +302,7 @@ func (c *Console) alertsCSV(v *visit) error {
 		if a.What == paymentReleased {
 			event = paymentReleased
 		}
-		table = append(table, []string{formatTime(a.AtMs), idCell(a.Listing), v.subjectLabel("", a.Kind), v.riskType(a.Code), v.word(event), a.TransactionId, formatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
+		table = append(table, []string{formatTime(a.AtMs), idCell(a.Listing), pc.subjectLabel("", a.Kind), pc.riskTypeName(a.Code), pc.termLabel(event), a.TransactionId, formatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
 	}
-	return v.sendCSV("alerts", table)
+	return pc.sendCSV("alerts", table)
 }

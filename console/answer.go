@@ -20,7 +20,7 @@ type answerView struct {
 	Reasons []reasonView
 	Weights []weightView
 	Rules   []ruleView
-	Exits   []exitView
+	Exits   []appealView
 	Device  bool   // the check included a device id
 	AtPlace bool   // no device id, but a one-off payment at a terminal or store
 	Braked  string // notice about rules that the node rolled back locally
@@ -29,8 +29,8 @@ type answerView struct {
 }
 
 // CanRecordIdentityCheck reports whether the page should offer to record that the payer passed an
-// identity check. The advice must be step_up, which asks for such a check. The record must also be
-// attached to something: either a device or a single on-site payment.
+// identity check. That requires the advice step_up, and a device or on-site payment to attach the
+// record to.
 func (a *answerView) CanRecordIdentityCheck() bool {
 	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
 }
@@ -55,16 +55,16 @@ type ruleView struct {
 	Applied, Shadow               bool
 }
 
-// exitView holds an "exit": the instructions for appealing against a listing and getting off the
-// list. Listings with identical instructions share one exitView.
-type exitView struct {
+// appealView holds the instructions for appealing against a listing, which the API calls an "exit".
+// Listings with identical instructions share one appealView.
+type appealView struct {
 	Listings []string
 	EN, ZH   apiv1.AnswerExit
 }
 
 // newAnswerView prepares an answer for display. subjects holds the names of the checked subjects,
 // in request order.
-func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subjects []string) *answerView {
+func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, subjects []string) *answerView {
 	view := &answerView{Answer: apiv1.AnswerOf(response)}
 	subjectName := func(i int32) string {
 		if i < 0 || int(i) >= len(subjects) {
@@ -73,35 +73,35 @@ func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subject
 		return subjects[i]
 	}
 	if len(view.BrakedRules) > 0 {
-		view.Braked = v.format(explain.BrakedRules(view.BrakedRules))
+		view.Braked = pc.format(explain.BrakedRules(view.BrakedRules))
 	}
-	if view.Warning = v.either(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
-		view.Money = v.settlementText(response)
+	if view.Warning = pc.localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
+		view.Money = pc.settlementText(response)
 	}
-	set := c.cachedRuleSet(v, view.RulesVersion)
+	rulesByID := c.cachedRuleSet(pc, view.RulesVersion)
 	for _, r := range view.Answer.Reasons {
-		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: v.riskType(r.Code), Text: v.either(r.Text, r.TextZH)}
+		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: pc.riskTypeName(r.Code), Text: pc.localize(r.Text, r.TextZH)}
 		if r.Listing != "" && containsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
 			reason.Text = r.Text
 		}
 		if r.Subject != nil {
 			reason.About = subjectName(*r.Subject)
 		}
-		// A braked rule is one that the node rolled back locally. It ran as defined in the previous
-		// rule set, so showing its condition from this set would be misleading.
-		if rule := set[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
+		// The node has rolled back the rules in BrakedRules to their previous version, so the
+		// conditions in this rule set do not apply to them.
+		if rule := rulesByID[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
 			reason.When = rule.When
 		}
 		view.Reasons = append(view.Reasons, reason)
-		view.addExit(&r)
+		view.addAppeal(&r)
 	}
 	for _, w := range view.Answer.Weights {
 		view.Weights = append(view.Weights, weightView{w, subjectName(w.Subject)})
 	}
 	for _, t := range view.Trace {
 		rule := ruleView{ID: t.Rule, Applied: t.Value, Error: t.Error, Shadow: slices.Contains(view.Shadow, t.Rule)}
-		if definition := set[t.Rule]; definition != nil {
-			rule.Text, rule.When, rule.Advice = v.either(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
+		if definition := rulesByID[t.Rule]; definition != nil {
+			rule.Text, rule.When, rule.Advice = pc.localize(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
 		}
 		view.Rules = append(view.Rules, rule)
 	}
@@ -130,14 +130,14 @@ func ruleRank(r ruleView) int {
 	return 0
 }
 
-func (a *answerView) addExit(r *apiv1.AnswerReason) {
+func (a *answerView) addAppeal(r *apiv1.AnswerReason) {
 	if r.Exit == nil {
 		return
 	}
-	index := slices.IndexFunc(a.Exits, func(e exitView) bool { return e.EN == *r.Exit })
+	index := slices.IndexFunc(a.Exits, func(e appealView) bool { return e.EN == *r.Exit })
 	if index < 0 {
 		index = len(a.Exits)
-		a.Exits = append(a.Exits, exitView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
+		a.Exits = append(a.Exits, appealView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
 	}
 	a.Exits[index].Listings = append(a.Exits[index].Listings, r.Listing)
 }
@@ -147,11 +147,11 @@ type ruleSet map[string]*rules.Rule
 
 // cachedRuleSet returns a published rule set, or nil if it cannot be read. The answer is then shown
 // without rule details.
-func (c *Console) cachedRuleSet(v *visit, version uint32) ruleSet {
+func (c *Console) cachedRuleSet(pc *pageContext, version uint32) ruleSet {
 	if cached, ok := c.ruleSets.Load(version); ok {
 		return cached.(ruleSet)
 	}
-	source, err := c.node.RuleSource(v.Context(), version)
+	source, err := c.node.RuleSource(pc.Context(), version)
 	if err != nil {
 		return nil
 	}
@@ -159,19 +159,19 @@ func (c *Console) cachedRuleSet(v *visit, version uint32) ruleSet {
 	if err != nil {
 		return nil
 	}
-	set := ruleSet{}
+	rulesByID := ruleSet{}
 	for _, r := range parsed.Rules {
-		set[r.ID] = r
+		rulesByID[r.ID] = r
 	}
-	c.ruleSets.Store(version, set)
-	return set
+	c.ruleSets.Store(version, rulesByID)
+	return rulesByID
 }
 
-// riskType returns the name of a risk code, or "" if it has none.
-func (l locale) riskType(code uint32) string {
+// riskTypeName returns the name of a risk code, or "" if it has none.
+func (l locale) riskTypeName(code uint32) string {
 	name, ok := risk.RiskTypeOf(uint16(min(code, math.MaxUint16)))
 	if !ok {
 		return ""
 	}
-	return l.either(name.English, name.Chinese)
+	return l.localize(name.English, name.Chinese)
 }

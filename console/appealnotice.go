@@ -30,13 +30,13 @@ type noticeSection struct {
 }
 
 // showNotice renders the appeal notice for a decision. If an objection was filed, the notice
-// includes the receipts with which the merchant can track it. noticeAddress is the URL of this page
-// in the current session. sharedAddress is a permanent URL that colleagues can open too, or empty.
-func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, noticeAddress, sharedAddress string) error {
-	query := v.URL.Query()
+// includes the receipts with which the merchant can track it. noticeURL is the URL of this page in
+// the current session. sharedURL, if not empty, is a permanent URL for colleagues.
+func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision, noticeURL, sharedURL string) error {
+	query := pc.URL.Query()
 	noticeLocale := parseLocale(query.Get("in"))
 	if !query.Has("in") {
-		noticeLocale = v.locale
+		noticeLocale = pc.locale
 	}
 	otherQuery := url.Values{"in": {noticeLocale.otherLanguage().languageTag()}}
 	var receipts []string
@@ -44,14 +44,14 @@ func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, notic
 		otherQuery.Set("objection", number)
 		receipts = h.objections.receipts(number)
 	}
-	page := &noticeView{Language: noticeLocale.languageTag(), Other: pageURL(noticeAddress, otherQuery)}
+	page := &noticeView{Language: noticeLocale.languageTag(), Other: pageURL(noticeURL, otherQuery)}
 	notice, err := client.NoticeOf(decision, h.node.Profile().Institution, receipts, noticeLocale.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
 		page.Forbidden = true
-		return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)
+		return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 	}
 	if err != nil {
-		return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)
+		return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 	}
 	page.Title = notice.Title
 	for _, s := range notice.Sections {
@@ -68,17 +68,17 @@ func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, notic
 	if _, err := client.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
 		page.Objection = pageURL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
-	return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)
+	return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 }
 
-// answerNotice shows the notice for a check made in this session. It prefers the decision stored on
-// the node, which has more details.
-func (h *complaintHandlers) answerNotice(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("number"))
+// recentCheckNoticePage shows the notice for a check made in this session. It prefers the decision
+// stored on the node, which has more details.
+func (h *complaintHandlers) recentCheckNoticePage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	if err != nil {
-		return errNoPage
+		return errPageNotFound
 	}
-	check := h.checks.get(number)
+	check := h.recentChecks.get(number)
 	if check == nil || check.answer == nil {
 		return errCheckExpired
 	}
@@ -89,19 +89,19 @@ func (h *complaintHandlers) answerNotice(v *visit) error {
 		}
 	}
 	if check.answer.DecisionId != "" {
-		if storedDecision, err := h.node.Decision(v.Context(), check.answer.DecisionId); err == nil {
+		if storedDecision, err := h.node.Decision(pc.Context(), check.answer.DecisionId); err == nil {
 			decision = storedDecision
 		}
 	}
-	return h.showNotice(v, decision, "ask/"+v.PathValue("number")+"/appeal", "")
+	return h.showNotice(pc, decision, "ask/"+pc.PathValue("number")+"/appeal", "")
 }
 
-// decisionNotice shows the notice for a stored decision.
-func (h *complaintHandlers) decisionNotice(v *visit) error {
-	decision, err := h.decisionFromURL(v)
+// decisionNoticePage shows the notice for a stored decision.
+func (h *complaintHandlers) decisionNoticePage(pc *pageContext) error {
+	decision, err := h.decisionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	noticeAddress := "decisions/" + decision.Id + "/appeal"
-	return h.showNotice(v, decision, noticeAddress, noticeAddress)
+	noticeURL := "decisions/" + decision.Id + "/appeal"
+	return h.showNotice(pc, decision, noticeURL, noticeURL)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// askForm holds the values of the form for checking a payment.
-type askForm struct {
+// checkForm holds the values of the form for checking a payment.
+type checkForm struct {
 	Subjects   []subjectRow
 	Payment    []field
 	NoSubjects bool
@@ -28,13 +28,13 @@ func (s *subjectRow) fieldName() string {
 	return s.Role + "." + s.Kind
 }
 
-// field is a form input. If Words is set, it is a drop-down list of protocol terms with an empty
+// field is a form input. If Terms is set, it is a drop-down list of protocol terms with an empty
 // default.
 type field struct {
 	Name, Label, Value, Example string
 	Type                        string // HTML input type; empty means text
 	Words                       []string
-	Options                     []option // like Words, but with labels and no empty default
+	Options                     []option // like Terms, but with labels and no empty default
 	Institutions                []institutionChoice
 	isAboutPerson               bool // list the risk types for individuals first
 }
@@ -62,19 +62,19 @@ func paymentForm() []field {
 	}
 }
 
-// extraRows is how many identifier rows the "more" button adds.
-const extraRows = 3
+// extraSubjectRows is how many identifier rows the "more" button adds.
+const extraSubjectRows = 3
 
-func newAskForm() *askForm {
-	f := &askForm{Payment: paymentForm()}
+func newCheckForm() *checkForm {
+	f := &checkForm{Payment: paymentForm()}
 	for _, role := range []string{"payee", "payer", ""} {
 		f.Subjects = append(f.Subjects, subjectRow{Role: role, Kind: risk.KindAccount.String()})
 	}
 	return f
 }
 
-func parseAskForm(values url.Values) *askForm {
-	f := &askForm{Payment: paymentForm(), NoSubjects: values.Get("no_subjects") != ""}
+func parseCheckForm(values url.Values) *checkForm {
+	f := &checkForm{Payment: paymentForm(), NoSubjects: values.Get("no_subjects") != ""}
 	valueAt := func(name string, i int) string {
 		if list := values[name]; i < len(list) {
 			return strings.TrimSpace(list[i])
@@ -91,7 +91,7 @@ func parseAskForm(values url.Values) *askForm {
 }
 
 // parseQuestion converts the form into a check request, as `risknet check` does with its flags.
-func (f *askForm) parseQuestion() (*client.Question, error) {
+func (f *checkForm) parseQuestion() (*client.Question, error) {
 	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}
 	for _, p := range f.Payment {
@@ -115,15 +115,15 @@ func (f *askForm) parseQuestion() (*client.Question, error) {
 }
 
 // filledRows returns the rows that contain an identifier.
-func (f *askForm) filledRows() []subjectRow {
+func (f *checkForm) filledRows() []subjectRow {
 	return slices.DeleteFunc(slices.Clone(f.Subjects), func(s subjectRow) bool { return s.Value == "" })
 }
 
-// subjectChoice lists the selectable roles and kinds of an identifier.
-type subjectChoice struct{ Roles, Kinds []string }
+// subjectOptions lists the selectable roles and kinds of an identifier.
+type subjectOptions struct{ Roles, Kinds []string }
 
-var identifierChoices = func() subjectChoice {
-	c := subjectChoice{Roles: []string{"payer", "payee", "other"}}
+var allSubjectOptions = func() subjectOptions {
+	c := subjectOptions{Roles: []string{"payer", "payee", "other"}}
 	for _, k := range risk.AllKinds() {
 		c.Kinds = append(c.Kinds, k.String())
 	}
@@ -132,76 +132,76 @@ var identifierChoices = func() subjectChoice {
 
 type subjectView struct {
 	Subject subjectRow
-	Choice  subjectChoice
+	Choice  subjectOptions
 }
 
-// askView is the check form, with the result of the last check above it.
-type askView struct {
-	Form     *askForm
+// checkView is the check form, with the result of the last check above it.
+type checkView struct {
+	Form     *checkForm
 	Subjects []subjectView
 	Fault    *errorView
 	Answer   *answerView
-	Number   string // the check's number in Console.checks
+	Number   string // the check's number in Console.recentChecks
 }
 
-func (v *visit) showAskForm(status int, form *askForm, sharedURL string, answer *answerView, err error) error {
-	page := askView{Form: form, Number: v.PathValue("number"), Fault: v.explainError(err), Answer: answer}
+func (pc *pageContext) showCheckForm(status int, form *checkForm, sharedURL string, answer *answerView, err error) error {
+	page := checkView{Form: form, Number: pc.PathValue("number"), Fault: pc.explainError(err), Answer: answer}
 	for _, s := range form.Subjects {
-		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
+		page.Subjects = append(page.Subjects, subjectView{s, allSubjectOptions})
 	}
-	return v.show(status, "ask.html", "Ask about a payment", sharedURL, page)
+	return pc.render(status, "ask.html", "Ask about a payment", sharedURL, page)
 }
 
-func (c *Console) askPage(v *visit) error {
-	return v.showAskForm(http.StatusOK, newAskForm(), "ask", nil, nil)
+func (c *Console) checkFormPage(pc *pageContext) error {
+	return pc.showCheckForm(http.StatusOK, newCheckForm(), "ask", nil, nil)
 }
 
 // checkPayment runs the check and redirects to the answer's page.
-func (c *Console) checkPayment(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) checkPayment(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	check := &recentCheck{form: parseAskForm(v.PostForm)}
-	if v.PostForm.Has("more") {
-		for range min(extraRows, risk.MaxSubjects-len(check.form.Subjects)) {
+	check := &recentCheck{form: parseCheckForm(pc.PostForm)}
+	if pc.PostForm.Has("more") {
+		for range min(extraSubjectRows, risk.MaxSubjects-len(check.form.Subjects)) {
 			check.form.Subjects = append(check.form.Subjects, subjectRow{Kind: risk.KindAccount.String()})
 		}
-		return v.redirect("ask/" + strconv.Itoa(c.checks.add(check)))
+		return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))
 	}
 	var question *client.Question
 	if question, check.err = check.form.parseQuestion(); check.err == nil {
-		check.answer, check.err = c.node.Check(v.Context(), question)
+		check.answer, check.err = c.node.Check(pc.Context(), question)
 	}
-	return v.redirect("ask/" + strconv.Itoa(c.checks.add(check)))
+	return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))
 }
 
-var errForm = newPageError("表单无法读取，请返回原页面缩短内容后重新提交", "form: cannot be read; send it again from its page, with less text")
+var errUnreadableForm = newPageError("表单无法读取，请返回原页面缩短内容后重新提交", "form: cannot be read; send it again from its page, with less text")
 
-func (c *Console) answerPage(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("number"))
+func (c *Console) answerPage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	if err != nil {
-		return errNoPage
+		return errPageNotFound
 	}
-	check := c.checks.get(number)
+	check := c.recentChecks.get(number)
 	switch {
 	case check == nil:
 		return errCheckExpired
 	case check.err != nil:
-		return v.showAskForm(httpStatus(check.err), check.form, "", nil, check.err)
+		return pc.showCheckForm(httpStatus(check.err), check.form, "", nil, check.err)
 	case check.answer == nil:
-		return v.showAskForm(http.StatusOK, check.form, "", nil, nil)
+		return pc.showCheckForm(http.StatusOK, check.form, "", nil, nil)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
-		subjects = append(subjects, v.subjectLabel(s.Role, s.Kind)+" "+s.Value)
+		subjects = append(subjects, pc.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
 	sharedURL := ""
 	if check.answer.DecisionId != "" {
 		sharedURL = "decisions/" + check.answer.DecisionId
 	}
-	answer := c.newAnswerView(v, check.answer, subjects)
+	answer := c.newAnswerView(pc, check.answer, subjects)
 	answer.Device = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
-	return v.showAskForm(http.StatusOK, check.form, sharedURL, answer, nil)
+	return pc.showCheckForm(http.StatusOK, check.form, sharedURL, answer, nil)
 }
 
 var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")

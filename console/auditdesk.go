@@ -19,30 +19,30 @@ type auditNode interface {
 	FindInstitution(ctx context.Context, reporter string) (*apiv1.Institution, error)
 }
 
-func (c *Console) auditPages() pages {
-	d := &auditHandlers{Console: c, verifyTask: -1}
+func (c *Console) auditPages() routeTable {
+	h := &auditHandlers{Console: c, verifyTask: -1}
 	if c.openingsPath != "" {
-		d.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
-		if fullPath, err := filepath.Abs(d.resultsDir); err == nil { // pages show the full path
-			d.resultsDir = fullPath
+		h.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
+		if fullPath, err := filepath.Abs(h.resultsDir); err == nil { // pages show the full path
+			h.resultsDir = fullPath
 		}
 	}
-	handlers := pages{
-		"GET /verify":                 d.verifyPage,
-		"POST /verify":                d.verify,
-		"GET /verify.csv":             d.verifyCSV,
-		"GET /verify/evidence/{file}": d.sendEvidence,
-		"GET /ledger":                 d.ledgerPage,
-		"GET /ledger.csv":             d.ledgerCSV,
-		"GET /ledger/{entry}":         d.entryPage,
-		"GET /then":                   d.pastPage,
-		"POST /then":                  d.startPastCheck,
-		"GET /then/{number}":          d.pastAnswerPage,
+	handlers := routeTable{
+		"GET /verify":                 h.verifyPage,
+		"POST /verify":                h.startVerification,
+		"GET /verify.csv":             h.verifyCSV,
+		"GET /verify/evidence/{file}": h.sendEvidence,
+		"GET /ledger":                 h.ledgerPage,
+		"GET /ledger.csv":             h.ledgerCSV,
+		"GET /ledger/{entry}":         h.entryPage,
+		"GET /then":                   h.pastCheckPage,
+		"POST /then":                  h.startPastCheck,
+		"GET /then/{number}":          h.pastAnswerPage,
 	}
-	for pattern, page := range handlers {
-		handlers[pattern] = func(v *visit) error {
-			if err := page(v); err != nil {
-				return v.show(httpStatus(err), "error.html", "Error", "", v.explainAuditError(err))
+	for pattern, handler := range handlers {
+		handlers[pattern] = func(pc *pageContext) error {
+			if err := handler(pc); err != nil {
+				return pc.render(httpStatus(err), "error.html", "Error", "", pc.explainAuditError(err))
 			}
 			return nil
 		}
@@ -57,48 +57,48 @@ func (l locale) explainAuditError(err error) *errorView {
 	if isPageError(err) {
 		return l.explainError(err)
 	}
-	result := l.explainCallError(err)
-	if result == nil || result.Hint != "" {
-		return result
+	view := l.explainCallError(err)
+	if view == nil || view.Hint != "" {
+		return view
 	}
 	var urlError *url.Error
 	if errors.As(err, &urlError) {
-		result.Hint = l.translate("The ledger cannot be read from the node. Check that the node runs, and that the profile has its address under http.")
+		view.Hint = l.translate("The ledger cannot be read from the node. Check that the node runs, and that the profile has its address under http.")
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		result.Hint = l.translate("You cannot write into the directory of your profile. Copy the profile and the files that it names into a directory of your own, and open the console with the copy.")
+		view.Hint = l.translate("You cannot write into the directory of your profile. Copy the profile and the files that it names into a directory of your own, and open the console with the copy.")
 	}
-	if !l.chinese || result.Hint != "" {
-		return result
+	if !l.chinese || view.Hint != "" {
+		return view
 	}
 	_, isForbidden := errors.AsType[*audit.ForbiddenError](err)
-	_, isFinding := toProblem(err)
+	_, isFinding := problemFromError(err)
 	switch {
 	case isForbidden:
-		result.Hint = "节点不向该证书提供这些内容：请使用审计机构或清算机构的配置文件"
+		view.Hint = "节点不向该证书提供这些内容：请使用审计机构或清算机构的配置文件"
 	case isFinding:
-		result.Hint = "账本未通过核验，详情如下。请先在“核验”页面完整核验后再下结论"
+		view.Hint = "账本未通过核验，详情如下。请先在“核验”页面完整核验后再下结论"
 	case strings.HasPrefix(err.Error(), tokenKeyErrorPrefix):
-		result.Hint = "当时使用的令牌密钥现已停用：请向清算机构索取密钥文件，并按以下路径保存"
+		view.Hint = "当时使用的令牌密钥现已停用：请向清算机构索取密钥文件，并按以下路径保存"
 	case strings.HasPrefix(err.Error(), "profile: "):
-		result.Hint = "配置文件缺少或填错了读取账本所需的内容（http、log_key），请向清算机构核实"
+		view.Hint = "配置文件缺少或填错了读取账本所需的内容（http、log_key），请向清算机构核实"
 	}
-	return result
+	return view
 }
 
 // auditHandlers holds the state shared by the auditor's pages.
 type auditHandlers struct {
 	*Console
-	// resultsDir is the directory for verification results, shared with `risknet audit verify
-	// --keep`. It is next to the profile. Keeping results there adds no risk, because anyone who
-	// could forge them could also change the profile. resultsDir is empty for member institutions.
+	// resultsDir holds the verification results, like `risknet audit verify --keep`. It is empty
+	// for member institutions. The directory is next to the profile, so anyone who could forge the
+	// results could also change the profile.
 	resultsDir string
 
 	mu         sync.Mutex
 	verifyTask int // number of the verification task, or -1 if none
 	pastChecks []pastCheck
 
-	lastRestored pastState     // past state of the network that was last rebuilt
+	pastState    pastState     // the most recently rebuilt state of the network
 	dailyCounter ledgerCounter // counts the ledger entries of recent days
 
 	newestCache backgroundValue[*newestEntries]

@@ -42,14 +42,14 @@ func (n *fakeAuditData) FindInstitution(context.Context, string) (*apiv1.Institu
 // fakeLedger is an in-memory ledger with canned results.
 type fakeLedger struct {
 	lines           []*audit.Line // newest first
-	account         audit.VerificationResult
+	result          audit.VerificationResult
 	verifyError     error // returned by Verify
 	nodes           []*apiv1.Node
 	pastAnswer      *apiv1.CheckResponse // returned by fakePastState.CheckQuestion
 	answerError     error                // returned by fakePastState.CheckQuestion
 	checkpointError error                // returned by Checkpoint
 
-	rebuiltHeads []risk.Head // one per call to Then
+	rebuiltHeads []risk.Head // one per past state that was rebuilt
 }
 
 func (l *fakeLedger) signed() *audit.Signed {
@@ -66,12 +66,12 @@ func (l *fakeLedger) Prove(_ context.Context, index uint64) ([]byte, error) {
 func (l *fakeLedger) Close() {}
 
 func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.VerificationResult, error) {
-	l.account.Signed = l.signed()
-	if l.verifyError == nil && l.account.Report != nil {
+	l.result.Signed = l.signed()
+	if l.verifyError == nil && l.result.Report != nil {
 		v.Passed()
 	}
-	account := l.account
-	return &account, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
+	result := l.result
+	return &result, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
 }
 
 func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxLines, _ int) ([]*audit.Line, audit.Span, error) {
@@ -140,19 +140,19 @@ func (web *webClient) waitForPage(page string) (text string) {
 	return text
 }
 
-func newLine(leaf uint64, kind string, phrase audit.Phrase) *audit.Line {
+func newLedgerLine(leaf uint64, kind string, phrase audit.Phrase) *audit.Line {
 	return &audit.Line{Leaf: leaf, At: time.UnixMilli(1_790_000_000_000), Kind: kind, Said: phrase}
 }
 
-func TestVerificationNamesNodesWithErrors(t *testing.T) {
+func TestVerificationReportsFaultyNodes(t *testing.T) {
 	nodes := []*apiv1.Node{{Name: "n1", Institution: "Hub", Http: "127.0.0.1:3"}, {Name: "n2", Institution: "Acme Bank", Http: "127.0.0.1:4"}}
 	passedReport := &audit.Report{Origin: "risk.example", Size: 41, Before: 30, SignedBy: "n1", Signer: "Hub", Cosigners: []audit.Cosigner{{Node: "n2", Institution: "Acme Bank"}}}
 	healthyNode := audit.NodeReport{Name: "n1", Institution: "Hub", Size: 41, Records: 7}
 	for _, tc := range []struct {
-		name    string
-		account audit.VerificationResult
-		err     error
-		want    []string
+		name   string
+		result audit.VerificationResult
+		err    error
+		want   []string
 	}{
 		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them were verified before", "n2 (Acme Bank) at"}},
 		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
@@ -167,7 +167,7 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 		{"damaged results of the last verification", audit.VerificationResult{}, &audit.SavedStateError{Dir: "x", Reason: "is damaged"}, []string{"No node is to blame"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			ledger := &fakeLedger{account: tc.account, verifyError: tc.err, nodes: nodes}
+			ledger := &fakeLedger{result: tc.result, verifyError: tc.err, nodes: nodes}
 			console.UseAuditLedger(t, ledger)
 			node := withAuditorRole(t, &fakeNode{profile: client.Profile{HTTP: "127.0.0.1:3"}})
 			web := openConsole(t, node, "")
@@ -186,7 +186,7 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 }
 
 func TestFailedVerificationKeepsLastReport(t *testing.T) {
-	ledger := &fakeLedger{account: audit.VerificationResult{Report: &audit.Report{Size: 41}}}
+	ledger := &fakeLedger{result: audit.VerificationResult{Report: &audit.Report{Size: 41}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
@@ -198,12 +198,12 @@ func TestFailedVerificationKeepsLastReport(t *testing.T) {
 }
 
 func TestVerificationPageCountsNewEntries(t *testing.T) {
-	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
+	ledger := &fakeLedger{lines: []*audit.Line{newLedgerLine(0, "found", audit.Phrase{})}, result: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
 	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "No entry and no node was left unchecked")
-	ledger.lines = append([]*audit.Line{newLine(2, "listings", audit.Phrase{}), newLine(1, "listings", audit.Phrase{})}, ledger.lines...)
+	ledger.lines = append([]*audit.Line{newLedgerLine(2, "listings", audit.Phrase{}), newLedgerLine(1, "listings", audit.Phrase{})}, ledger.lines...)
 	wantTexts(t, web.get(200, "ledger"), "Not verified on this machine yet: 2.")
 	page := web.get(200, "verify")
 	wantTexts(t, page, "Nothing is wrong. Newer entries, not verified yet: 2.")
@@ -222,12 +222,12 @@ func TestMembersCannotVerifyLedger(t *testing.T) {
 
 func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
 	acme := risk.ID{0xac}
-	refusedEntry := newLine(2, "advance", audit.Phrase{Format: "%s to %s", Args: []any{acme, risk.StageLive}})
+	refusedEntry := newLedgerLine(2, "advance", audit.Phrase{Format: "%s to %s", Args: []any{acme, risk.StageLive}})
 	refusedEntry.Refusal = "not_permitted"
-	listingEntry := newLine(1, "listings", audit.Phrase{})
+	listingEntry := newLedgerLine(1, "listings", audit.Phrase{})
 	listingEntry.Signers = []risk.Signer{{Reporter: acme, Key: risk.ID{0x17}}}
 	listingEntry.Author, listingEntry.Outcomes, listingEntry.Results = acme, map[string]int{"created": 2}, []risk.Outcome{{Status: risk.Created}, {Status: risk.Refused, Refusal: risk.BadField}}
-	ledger := &fakeLedger{lines: []*audit.Line{refusedEntry, listingEntry, newLine(0, "found", audit.Phrase{Format: "%s", Args: []any{"testnet"}})}}
+	ledger := &fakeLedger{lines: []*audit.Line{refusedEntry, listingEntry, newLedgerLine(0, "found", audit.Phrase{Format: "%s", Args: []any{"testnet"}})}}
 	console.UseAuditLedger(t, ledger)
 	node := &fakeNode{profile: client.Profile{Reporter: acme.String(), Institution: "Acme Bank"}, institutions: []*apiv1.Institution{{Reporter: acme.String()}}}
 	web := openConsole(t, node, "")
@@ -257,16 +257,16 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	if len(ledger.rebuiltHeads) != 2 {
 		t.Errorf("got rebuilt states %v, want 2", ledger.rebuiltHeads)
 	}
-	response, err := web.client.PostForm(web.root+"then", url.Values{"size": {"42"}, "kind": {"ip"}, "value": {"203.0.113.9"}})
-	for ; err == nil && response.StatusCode == 200; response, err = web.client.Get(web.root + "then/3") { // poll while the task runs
+	response, err := web.client.PostForm(web.baseURL+"then", url.Values{"size": {"42"}, "kind": {"ip"}, "value": {"203.0.113.9"}})
+	for ; err == nil && response.StatusCode == 200; response, err = web.client.Get(web.baseURL + "then/3") { // poll while the task runs
 		web.readBody(200, response, err)
 		time.Sleep(10 * time.Millisecond)
 	}
 	wantTexts(t, web.readBody(400, response, err), "the ledger has 41 entries, and not 42 yet", `name="size" value="42"`, `value="203.0.113.9"`)
 }
 
-func TestPastAnswerCanBeUnknown(t *testing.T) {
-	at := time.UnixMilli(1_790_000_000_000)
+func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {
+	liftedAt := time.UnixMilli(1_790_000_000_000)
 	ledger := &fakeLedger{lines: make([]*audit.Line, 41), pastAnswer: &apiv1.CheckResponse{Advice: "allow", Size: 12}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, &fakeNode{}, "")
@@ -274,7 +274,7 @@ func TestPastAnswerCanBeUnknown(t *testing.T) {
 		reason           audit.UnknownAnswerError
 		english, chinese string
 	}{
-		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossByLift, At: at, Leaf: 60}}}, "listing 51.0 was ended as an error on 20", "名单记录 51.0 已于 20"},
+		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossByLift, At: liftedAt, Leaf: 60}}}, "listing 51.0 was ended as an error on 20", "名单记录 51.0 已于 20"},
 		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the words of listing 51.0 are not kept", "名单记录 51.0 的内容不再保留"},
 		{audit.UnknownAnswerError{Unidentified: 3}, "may have been about this payment: 3", "可能与该笔交易有关的名单记录和保护名单：3 条"},
 	} {
@@ -288,7 +288,7 @@ func TestPastAnswerCanBeUnknown(t *testing.T) {
 }
 
 func TestLedgerMarksSealedTexts(t *testing.T) {
-	sealedEntry, partlySealedEntry := newLine(1, "answer_complaints", audit.Phrase{}), newLine(0, "complain", audit.Phrase{})
+	sealedEntry, partlySealedEntry := newLedgerLine(1, "answer_complaints", audit.Phrase{}), newLedgerLine(0, "complain", audit.Phrase{})
 	sealedEntry.Sealed, partlySealedEntry.Sealed, partlySealedEntry.Why = true, true, "another shop"
 	console.UseAuditLedger(t, &fakeLedger{lines: []*audit.Line{sealedEntry, partlySealedEntry}})
 	web := openConsole(t, &fakeNode{}, "")
@@ -303,18 +303,18 @@ func TestEveryNodeAlarmHasChineseExplanation(t *testing.T) {
 	}
 	_, kinds, _ := strings.Cut(string(source), "var kinds = ")
 	kinds, _, _ = strings.Cut(kinds, "{other, nil")
-	explained := console.ExplainedAlarms()
+	translatedAlarms := console.ExplainedAlarms()
 	count := 0
 	for _, part := range strings.Split(kinds, "[]string{")[1:] {
 		words, _, _ := strings.Cut(part, "}")
 		for _, text := range strings.Split(words, `", "`) {
 			text = strings.Trim(text, `"`)
-			if count++; !strings.Contains("\n"+strings.Join(explained, "\n")+"\n", "\n"+text+"\n") {
+			if count++; !strings.Contains("\n"+strings.Join(translatedAlarms, "\n")+"\n", "\n"+text+"\n") {
 				t.Errorf("%q is not explained", text)
 			}
 		}
 	}
-	if count != len(explained) || count < 30 {
-		t.Errorf("got %d explained alarms, want %d", len(explained), count)
+	if count != len(translatedAlarms) || count < 30 {
+		t.Errorf("got %d explained alarms, want %d", len(translatedAlarms), count)
 	}
 }

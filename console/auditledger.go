@@ -24,14 +24,13 @@ type auditLedger interface {
 	SizeAt(ctx context.Context, signed *audit.Signed, at time.Time) (uint64, error)
 	Entry(ctx context.Context, signed *audit.Signed, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
-	// Then rebuilds the network's state as it was back when the ledger had the given size. The
-	// result answers checks as of the given time. keyFile holds retired token keys, which were once
-	// used to hash identifiers. It is needed only if a key has been retired.
+	// Then rebuilds the past state of the network at the given ledger size and time. keyFile is
+	// needed only if identifiers were then hashed with a key that has since been retired.
 	Then(ctx context.Context, signed *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 
-// restoredNetwork is an earlier state of the network, which answers checks.
+// restoredNetwork runs payment checks against a past state of the network.
 type restoredNetwork interface {
 	// CheckQuestion may return both an answer and a [*audit.UnknownAnswerError]. In that case the
 	// original answer cannot be reconstructed, and the returned answer is based on the data that

@@ -107,7 +107,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	// Lifting a listing as an error erases its contents, so the past answer can no longer be
 	// reconstructed.
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
-	liftAsError(t, network, entry+".0")
+	withdrawAsFalseReport(t, network, entry+".0")
 	wantTexts(t, web.checkPastState("size", size), "Not known any more", "listing "+entry+".0 was ended as an error on ")
 	wantTexts(t, web.checkPastState("size", entry), "Not listed", "allow")
 
@@ -116,8 +116,8 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	wantTexts(t, web.waitForPage("verify"), "Something is wrong", "("+institution+"): the records of the node differ from the ledger")
 }
 
-// liftAsError withdraws one of the hub's listings as erroneous.
-func liftAsError(t *testing.T, network *testnet.Local, listing string) {
+// withdrawAsFalseReport withdraws one of the hub's listings as erroneous.
+func withdrawAsFalseReport(t *testing.T, network *testnet.Local, listing string) {
 	t.Helper()
 	hub, err := network.Client("hub", "")
 	if err != nil {
@@ -137,7 +137,7 @@ func liftAsError(t *testing.T, network *testnet.Local, listing string) {
 // checkPastState checks the listed merchant as of a past moment and waits for the answer.
 func (web *webClient) checkPastState(name, moment string) string {
 	web.t.Helper()
-	response, err := web.client.PostForm(web.root+"then", url.Values{name: {moment}, "role": {"payee"}, "kind": {"merchant"}, "value": {badMerchant}})
+	response, err := web.client.PostForm(web.baseURL+"then", url.Values{name: {moment}, "role": {"payee"}, "kind": {"merchant"}, "value": {badMerchant}})
 	web.readBody(200, response, err)
 	_, page, _ := strings.Cut(response.Request.URL.Path, "/then/")
 	return web.waitForPage("then/" + page)

@@ -9,8 +9,8 @@ import (
 // while a new one is being computed.
 type backgroundValue[T any] struct {
 	mu         sync.Mutex
-	last       T
-	readAtMs   int64         // when the field last was set, in Unix ms; zero if never
+	cached     T             // the latest result
+	readAtMs   int64         // when cached was set, in Unix ms, or zero
 	refreshing chan struct{} // closed when the refresh ends; nil if none is running
 }
 
@@ -18,7 +18,7 @@ type backgroundValue[T any] struct {
 func (b *backgroundValue[T]) value() T {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.last
+	return b.cached
 }
 
 func (b *backgroundValue[T]) isRefreshing() bool {
@@ -42,7 +42,7 @@ func (b *backgroundValue[T]) refresh(maxAge time.Duration, spawn func(func()), g
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			if err == nil {
-				b.last, b.readAtMs = result, time.Now().UnixMilli()
+				b.cached, b.readAtMs = result, time.Now().UnixMilli()
 			}
 			b.refreshing = nil
 			close(done)
@@ -58,6 +58,6 @@ func (b *backgroundValue[T]) refresh(maxAge time.Duration, spawn func(func()), g
 		}
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		return b.last, b.readAtMs
+		return b.cached, b.readAtMs
 	}
 }

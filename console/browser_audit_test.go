@@ -10,8 +10,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// checkPrinted verifies that the print view contains the texts and no links or buttons.
-func (phone *phoneBrowser) checkPrinted(texts ...string) {
+// checkPrintView verifies that the print view contains the texts and no links or buttons.
+func (phone *phoneBrowser) checkPrintView(texts ...string) {
 	phone.t.Helper()
 	setMedia := func(media string) {
 		if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media}); err != nil {
@@ -26,9 +26,9 @@ func (phone *phoneBrowser) checkPrinted(texts ...string) {
 	}
 }
 
-func TestAuditorWorksByKeyboardOnPhone(t *testing.T) {
+func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
-	cases := []struct{ language, empty, good, entry, proof, pastForm, answer string }{
+	cases := []struct{ language, notVerified, passed, entry, proof, pastForm, answer string }{
 		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Time of the answer", "Answer when the ledger had 8"},
 		{"zh-CN", "未进行过核验", "未发现问题", "报送或解除名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
 	}
@@ -36,11 +36,11 @@ func TestAuditorWorksByKeyboardOnPhone(t *testing.T) {
 		t.Run(tc.language, func(t *testing.T) {
 			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("")))
-			phone.checkPage("verify", "main form", tc.empty)
+			phone.checkPage("verify", "main form", tc.notVerified)
 			phone.focusElement("main button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("verified", "#verdict", tc.good, "n1", "n2")
-			phone.checkPrinted(tc.good, "member-1")
+			phone.checkPage("verified", "#verdict", tc.passed, "n1", "n2")
+			phone.checkPrintView(tc.passed, "member-1")
 
 			phone.focusElement("nav a[href$='/ledger']")
 			phone.pressKeys(kb.Enter)
@@ -63,14 +63,14 @@ func TestAuditorWorksByKeyboardOnPhone(t *testing.T) {
 	}
 
 	institution := corruptListing(t, network)
-	for _, tc := range []struct{ language, wrong string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
+	for _, tc := range []struct{ language, wantProblem string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
 		t.Run("corrupted node, "+tc.language, func(t *testing.T) {
 			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("verify")))
 			phone.checkPage("verify again", "main form")
 			phone.focusElement("main button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("wrong", "#verdict", tc.wrong)
+			phone.checkPage("wrong", "#verdict", tc.wantProblem)
 		})
 	}
 }

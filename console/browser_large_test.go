@@ -63,9 +63,9 @@ const findBadLayoutScript = `(() => {
 	return [...new Set(found)].slice(0, 8);
 })()`
 
-// closeDays adds each institution's final payment figures for yesterday and for the last day of the
-// previous month. The figures are encrypted for the node's profile.
-func (node *fakeNode) closeDays(t *testing.T) {
+// addDailyFigures adds each institution's final payment figures for yesterday and for the last day
+// of the previous month. The figures are encrypted for the node's profile.
+func (node *fakeNode) addDailyFigures(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "own.seal")
 	sealingKey, err := client.NewSealingKey(file)
@@ -74,7 +74,7 @@ func (node *fakeNode) closeDays(t *testing.T) {
 	}
 	node.profile.SealingKeys = []string{file}
 	for i := range institutionCount {
-		for _, date := range []string{lastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
+		for _, date := range []string{endOfLastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
 			text, err := json.Marshal(figures.Day{Date: date, Version: 1, Institution: bankName(i), Figures: []figures.Figure{
 				{Words: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}})
 			if err != nil {
@@ -111,13 +111,13 @@ func useLedgerWithAllReporters(t *testing.T, c *console.Console) {
 
 // largeLedger returns a verified ledger with one entry and one node per institution.
 func largeLedger() *fakeLedger {
-	ledger := &fakeLedger{account: audit.VerificationResult{Report: &audit.Report{Origin: "risk.example", Size: institutionCount, SignedBy: "n1", Signer: bankName(0)}}}
+	ledger := &fakeLedger{result: audit.VerificationResult{Report: &audit.Report{Origin: "risk.example", Size: institutionCount, SignedBy: "n1", Signer: bankName(0)}}}
 	for i := range institutionCount {
-		entry := newLine(uint64(institutionCount-1-i), "listings", audit.Phrase{Format: "%s", Args: []any{bankReporterID(i)}})
+		entry := newLedgerLine(uint64(institutionCount-1-i), "listings", audit.Phrase{Format: "%s", Args: []any{bankReporterID(i)}})
 		entry.Author = bankReporterID(i)
 		ledger.lines = append(ledger.lines, entry)
-		ledger.account.Nodes = append(ledger.account.Nodes, audit.NodeReport{Name: fmt.Sprintf("n%d", i+1), Institution: bankName(i), Size: institutionCount, Records: 7})
-		ledger.account.Report.Cosigners = append(ledger.account.Report.Cosigners, audit.Cosigner{Node: fmt.Sprintf("n%d", i+1), Institution: bankName(i)})
+		ledger.result.Nodes = append(ledger.result.Nodes, audit.NodeReport{Name: fmt.Sprintf("n%d", i+1), Institution: bankName(i), Size: institutionCount, Records: 7})
+		ledger.result.Report.Cosigners = append(ledger.result.Report.Cosigners, audit.Cosigner{Node: fmt.Sprintf("n%d", i+1), Institution: bankName(i)})
 	}
 	return ledger
 }
@@ -134,7 +134,7 @@ var largeNetworkPages = map[string]string{
 func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 	console.UseAuditLedger(t, largeLedger())
 	for role, pages := range largeNetworkPages {
-		c := startLargeNetworkConsole(t, role, func(node *fakeNode) { node.closeDays(t) })
+		c := startLargeNetworkConsole(t, role, func(node *fakeNode) { node.addDailyFigures(t) })
 		useLedgerWithAllReporters(t, c)
 		if role == "auditor" {
 			web := openLink(t, c, "")
@@ -160,7 +160,7 @@ func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 }
 
 // checkLayout verifies that all text on the current page fits at phone and desktop widths. It saves
-// screenshots if -crowd is set.
+// screenshots if largeScreenshotDir is set.
 func (phone *phoneBrowser) checkLayout(name string) {
 	phone.t.Helper()
 	for _, width := range []int64{390, 1280} {

@@ -27,9 +27,9 @@ var screenshotDir = flag.String("pictures", "", "directory for the pictures of d
 // maxPictureBytes limits the size of a screenshot in the manual.
 const maxPictureBytes = 100 << 10
 
-// takePicture checks a page's accessibility and takes a screenshot for the manual. The screenshot
-// shows the given element or, if element is empty, the top of the page at desktop width.
-func (phone *phoneBrowser) takePicture(name, page, element string) {
+// takeScreenshot checks a page's accessibility and takes a screenshot for the manual. The
+// screenshot shows the given element or, if element is empty, the top of the page at desktop width.
+func (phone *phoneBrowser) takeScreenshot(name, page, element string) {
 	phone.t.Helper()
 	phone.run(chromedp.EmulateViewport(1180, 960), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
 	action := chromedp.CaptureScreenshot()
@@ -62,8 +62,8 @@ func reduceColours(picture image.Image) image.Image {
 	area := picture.Bounds()
 	colourAt := func(x, y int) color.RGBA {
 		r, g, b, _ := picture.At(x, y).RGBA()
-		rounded := func(part uint32) uint8 { return uint8(min(255, (part>>8+4)/8*8)) }
-		return color.RGBA{rounded(r), rounded(g), rounded(b), 255}
+		roundChannel := func(channel uint32) uint8 { return uint8(min(255, (channel>>8+4)/8*8)) }
+		return color.RGBA{roundChannel(r), roundChannel(g), roundChannel(b), 255}
 	}
 	counts := map[color.RGBA]int{}
 	for y := area.Min.Y; y < area.Max.Y; y++ {
@@ -88,7 +88,7 @@ func reduceColours(picture image.Image) image.Image {
 }
 
 func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
-	office := newOffice(t)
+	office := newHubOffice(t)
 	size, err := reportBadMerchant(t, office.network.Local)
 	if err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
 	rule := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
 	ann.postFile(200, "rules/edit", "rule.yaml", []byte(rule), "do", "publish")
 	ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "2026-17")
-	draft := between(t, openLink(t, consoles["draft"], "drafts").get(200, "drafts"), "/drafts/", `"`)
+	draft := textBetween(t, openLink(t, consoles["draft"], "drafts").get(200, "drafts"), "/drafts/", `"`)
 	auditor := openLink(t, consoles["verify"], "")
 	auditor.post(200, "verify")
 	auditor.waitForPage("verify")
@@ -128,7 +128,7 @@ func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
 			{"en", "verify", "verify", "verify", "#report"}, // omits the local path shown further down
 		} {
 			if strings.Contains(p.languages, language) {
-				phone.takePicture(p.name+"-"+language, consoles[p.consoleName].Link(p.page), p.element)
+				phone.takeScreenshot(p.name+"-"+language, consoles[p.consoleName].Link(p.page), p.element)
 			}
 		}
 	}

@@ -13,14 +13,14 @@ import (
 )
 
 func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
-	n, _ := startRealNodes(t)
-	for _, tc := range []struct{ language, stopped, notice, other string }{
+	member, _ := startRealNodes(t)
+	for _, tc := range []struct{ language, stopped, notice, otherLanguageText string }{
 		{"en", "merchant is on the black list", "If you object", "异议申诉"},
 		{"zh-CN", "黑名单", "异议申诉", "If you object"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {
 			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, n).Link("ask")))
+			phone.run(chromedp.Navigate(startConsole(t, member).Link("ask")))
 			phone.checkPage("ask", "form")
 			phone.focusElement("select[name=kind]")
 			phone.pressKeys(kb.Home) // selects "merchant"
@@ -41,7 +41,7 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 			phone.checkPage("notice", "#notice", tc.notice, "P-"+tc.language)
 			phone.focusElement("main a[href*='?in=']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("notice-in-the-other-language", "#notice", tc.other)
+			phone.checkPage("notice-in-the-other-language", "#notice", tc.otherLanguageText)
 
 			if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
 				t.Fatal(err)
@@ -54,8 +54,8 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 }
 
 func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
-	n, _ := startRealNodes(t)
-	for _, tc := range []struct{ language, phones, trial, wantErr, done string }{
+	member, _ := startRealNodes(t)
+	for _, tc := range []struct{ language, phones, dryRun, wantErr, done string }{
 		{"en", "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n", "Would be listed", "has no country code", "The report is done"},
 		{"zh-CN", "手机号,备注\n13900139001,团伙\nabc,\n13900139002,\n12,\n", "可报送", "缺少国家代码", "报送完成"},
 	} {
@@ -65,13 +65,13 @@ func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 				t.Fatal(err)
 			}
 			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, n).Link("report")))
+			phone.run(chromedp.Navigate(startConsole(t, member).Link("report")))
 			phone.checkPage("report", "form")
 			phone.focusElement("#file") // pressing Enter would open a native file dialog
 			phone.run(chromedp.SetUploadFiles(chromedp.CSS("#file"), []string{file}))
 			phone.focusElement("main form > p button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("trial", "main table", tc.trial, tc.wantErr)
+			phone.checkPage("trial", "main table", tc.dryRun, tc.wantErr)
 			phone.focusElement("main form button")
 			phone.pressKeys(kb.Enter)
 			phone.checkPage("reported", ".notice.good", tc.done)

@@ -86,8 +86,8 @@ func (phone *phoneBrowser) pressTab(times int) {
 	}
 }
 
-// checkReachable verifies that the Tab key reaches every clickable element.
-func (phone *phoneBrowser) checkReachable(name string) {
+// checkTabReachability verifies that the Tab key reaches every clickable element.
+func (phone *phoneBrowser) checkTabReachability(name string) {
 	phone.t.Helper()
 	presses := runAction(phone, chromedp.Evaluate[int](watchFocusScript))
 	var unreached []string

@@ -19,9 +19,9 @@ import (
 
 // phoneBrowser is a browser with a phone-sized viewport. Tests operate it by keyboard only.
 type phoneBrowser struct {
-	t          *testing.T
-	ctx        context.Context
-	pictureDir string // for screenshots; kept by go test -artifacts
+	t             *testing.T
+	ctx           context.Context
+	screenshotDir string // kept by go test -artifacts
 }
 
 // startBrowser starts Chromium, restricted to connections to localhost.
@@ -36,7 +36,7 @@ func startBrowser(t *testing.T, language string) *phoneBrowser {
 	t.Cleanup(cancelAllocator)
 	ctx, cancel := chromedp.NewContext(allocatorCtx)
 	t.Cleanup(cancel)
-	phone := &phoneBrowser{t: t, ctx: ctx, pictureDir: t.ArtifactDir()}
+	phone := &phoneBrowser{t: t, ctx: ctx, screenshotDir: t.ArtifactDir()}
 	if err := chromedp.Listen(ctx, func(event any) {
 		if entry, ok := event.(*log.EventEntryAdded); ok {
 			t.Errorf("the browser reports an error: %s %s", entry.Entry.Text, entry.Entry.URL)
@@ -97,27 +97,27 @@ func (phone *phoneBrowser) checkPage(name, selector string, texts ...string) {
 func (phone *phoneBrowser) wantShown(name, selector string, texts ...string) {
 	phone.t.Helper()
 	phone.run(chromedp.WaitVisible(chromedp.CSS(selector)))
-	text, picture := runAction(phone, chromedp.Text(chromedp.CSS("body"))), runAction(phone, chromedp.FullScreenshot(100))
+	text, screenshot := runAction(phone, chromedp.Text(chromedp.CSS("body"))), runAction(phone, chromedp.FullScreenshot(100))
 	for _, want := range texts {
 		if !strings.Contains(text, want) {
 			phone.t.Errorf("%s: missing %q:\n%s", name, want, text)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(phone.pictureDir, name+".png"), picture, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(phone.screenshotDir, name+".png"), screenshot, 0o600); err != nil {
 		phone.t.Error(err)
 	}
 }
 
-func TestPersonWorksByKeyboardOnPhone(t *testing.T) {
-	n, _ := startRealNodes(t)
-	for _, tc := range []struct{ language, ask, stopped, listed, past, fraud, network, rules string }{
+func TestRiskOfficerWorkflowByKeyboard(t *testing.T) {
+	member, _ := startRealNodes(t)
+	for _, tc := range []struct{ language, formHeading, stopped, listed, noOutcome, fraud, network, rules string }{
 		{"en", "Subjects of the payment", "Verify payer", "merchant is on the black list", "No outcome was noted yet", "confirmed fraud", "All nodes answer", "Rule set 1, in force"},
 		{"zh-CN", "交易涉及的主体", "核身", "黑名单", "尚未登记", "确认欺诈", "所有节点均正常应答", "规则集 1, 生效中"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {
 			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, n).Link("ask")))
-			phone.checkPage("ask", "form", tc.ask)
+			phone.run(chromedp.Navigate(startConsole(t, member).Link("ask")))
+			phone.checkPage("ask", "form", tc.formHeading)
 
 			phone.focusElement("select[name=kind]")
 			phone.pressKeys(kb.Home) // selects "merchant"
@@ -129,7 +129,7 @@ func TestPersonWorksByKeyboardOnPhone(t *testing.T) {
 
 			phone.focusElement("a[href*='/decisions/']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("decision", "#result", tc.past, tc.listed, "T-"+tc.language)
+			phone.checkPage("decision", "#result", tc.noOutcome, tc.listed, "T-"+tc.language)
 			phone.focusElement("#result button") // the first button records fraud
 			phone.pressKeys(kb.Enter)
 			phone.checkPage("outcome", ".timeline .t-bad", tc.fraud)

@@ -26,7 +26,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 	web := openLink(t, c, "")
 	lastPath := ""
 	web.client.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
-		lastPath = strings.TrimPrefix("http://"+r.URL.Host+r.URL.RequestURI(), web.root)
+		lastPath = strings.TrimPrefix("http://"+r.URL.Host+r.URL.RequestURI(), web.baseURL)
 		return nil
 	}
 	subjectQuery, itoa := "?subject="+testSubject, strconv.Itoa
@@ -45,7 +45,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"rules/compare": "rules/compare?from=1&to=2", "rules/change": "rules/change?do=off&rule=large",
 		"institutions/{reporter}": "institutions/" + otherReporter, "institutions/{reporter}/move": "institutions/" + otherReporter + "/move?to=suspended",
 		"institutions/{reporter}/purposes":   "institutions/" + otherReporter + "/purposes?purposes=aml",
-		"institutions/{reporter}/run/{task}": "institutions/" + otherReporter + "/run/" + itoa(c.StartEndedTask(&client.Conformance{Probes: 9, Failures: []string{hostile}})),
+		"institutions/{reporter}/run/{task}": "institutions/" + otherReporter + "/run/" + itoa(c.StartEndedTask(&client.Conformance{Probes: 9, Failures: []string{hostileText}})),
 
 		"holds/{id}": "holds/" + holdID, "holds/{id}/notice": "holds/" + holdID + "/notice", "warnings/{id}": "warnings/" + warningID,
 
@@ -60,15 +60,15 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"a running task":         "rules/hits/" + itoa(c.StartEndlessTask()),
 	}
 	web.post(200, "ask", "role", "payee", "kind", "phone", "value", "13800138000", "transaction_id", "T-1")
-	web.postReport(200, "bad.txt", "13800138001\n"+strings.NewReplacer("\r", "", "\n", "").Replace(hostile), "kind", "phone")
+	web.postReport(200, "bad.txt", "13800138001\n"+strings.NewReplacer("\r", "", "\n", "").Replace(hostileText), "kind", "phone")
 	for pattern, createData := range map[string]func(){
 		"complaints/objected/{number}": func() {
-			web.postPaper(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me")
+			web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me")
 		},
 		"complaints/passed/{number}": func() { web.post(200, "complaints/passed") },
 		"complaints/listing/{task}":  func() { web.post(200, "complaints/listing/"+complaintID) },
 		"found/{number}":             func() { web.post(200, "found?view=all") },
-		"rules/edit/{number}":        func() { web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostile) },
+		"rules/edit/{number}":        func() { web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostileText) },
 		"rules/trials/{number}":      func() { web.post(200, "rules/trials", "version", "1") },
 		"rules/hits/{number}":        func() { web.post(200, "rules/hits") },
 		"search/{number}":            func() { web.post(200, "search", "q", "13800138000") },
@@ -91,12 +91,12 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 }
 
 // startHostileConsole returns a console for the role, and a draft. The fake node has data for every
-// page, filled with [hostile] text.
+// page, filled with [hostileText] text.
 func startHostileConsole(t *testing.T, role string) (*console.Console, *client.CommandDraft) {
 	t.Helper()
 	console.UseAuditLedger(t, hostileLedger())
-	node, draft := hostileHub(t)
-	complaints := hostileComplaints(t)
+	node, draft := hostileHubNode(t)
+	complaints := hostileComplaintNode(t)
 	complaints.complaints[0].Listing = "41.7"
 	node.fakeRiskData, node.profile.SealingKeys = complaints.fakeRiskData, complaints.profile.SealingKeys
 	node.inbox = []*apiv1.InboxEntry{fillHostile(&apiv1.InboxEntry{})}
@@ -105,7 +105,7 @@ func startHostileConsole(t *testing.T, role string) (*console.Console, *client.C
 	node.network.Protocol, node.institution.Purposes = risk.ProtocolVersion, "onboarding" // needed by the page that changes purposes
 	node = withRole(t, node, role)
 	c := startConsole(t, node)
-	command := &risk.Command{Time: 1, NotAfter: 2, Params: &risk.SwitchRule{Version: 1, Rule: hostile}, Signers: []risk.Signer{{Algorithm: risk.Ed25519}}}
+	command := &risk.Command{Time: 1, NotAfter: 2, Params: &risk.SwitchRule{Version: 1, Rule: hostileText}, Signers: []risk.Signer{{Algorithm: risk.Ed25519}}}
 	header, err := command.Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestEachPageOfEachRoleIsAccessible(t *testing.T) {
 						continue
 					}
 					phone.checkAccessible(page)
-					phone.checkReachable(page)
+					phone.checkTabReachability(page)
 				}
 			})
 		}

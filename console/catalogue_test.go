@@ -34,9 +34,9 @@ func usedTexts(t *testing.T) (texts []string) {
 			}
 		}
 	}
-	pages, _ := fs.Glob(files, "templates/*.html")
+	pages, _ := fs.Glob(embeddedFiles, "templates/*.html")
 	for _, name := range pages {
-		file, err := files.ReadFile(name)
+		file, err := embeddedFiles.ReadFile(name)
 		collect(file, err, templateTexts)
 	}
 	sources, _ := fs.Glob(os.DirFS("."), "*.go")
@@ -93,7 +93,7 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 	for s := risk.StageApplied; s <= risk.StageExited; s++ {
 		words = append(words, s.String())
 	}
-	for _, f := range append(paymentForm(), filterForm()...) {
+	for _, f := range append(paymentForm(), decisionFilterForm()...) {
 		words = append(words, f.Words...)
 	}
 	for _, word := range words {
@@ -102,7 +102,7 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 		}
 	}
 	// A form for an identifier offers these roles, such as payee.
-	for _, role := range identifierChoices.Roles {
+	for _, role := range allSubjectOptions.Roles {
 		if name := (locale{chinese: true}).subjectLabel(role, ""); name == "" || name == role {
 			t.Errorf("role %s is called %q", role, name)
 		}

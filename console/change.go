@@ -20,67 +20,67 @@ const approvalProtocol = 5
 // maxOffHours limits how long a rule can be turned off.
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
-func (c *Console) changePage(v *visit) error {
-	cmd, err := c.buildRuleCommand(v, v.URL.Query())
+func (c *Console) changeRulesPage(pc *pageContext) error {
+	cmd, err := c.buildRuleCommand(pc, pc.URL.Query())
 	if err != nil {
 		return err
 	}
-	return v.showHubCommand(cmd)
+	return pc.showHubCommand(cmd)
 }
 
-func (c *Console) changeRules(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) changeRules(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	cmd, err := c.buildRuleCommand(v, v.PostForm)
+	cmd, err := c.buildRuleCommand(pc, pc.PostForm)
 	if err != nil {
 		return err
 	}
-	return c.signHubCommand(v, cmd)
+	return c.signHubCommand(pc, cmd)
 }
 
 // buildRuleCommand builds a change to the active rules from form values, for the user to confirm
 // and sign. It fails if the active rule set has changed since the user opened the page.
-func (c *Console) buildRuleCommand(v *visit, values url.Values) (*hubCommand, error) {
-	network, err := c.node.Network(v.Context())
+func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubCommand, error) {
+	network, err := c.node.Network(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	sets, err := c.node.RuleSets(v.Context())
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, err
 	}
 	active := strconv.FormatUint(uint64(sets.Active), 10)
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
-		return nil, errors.New(v.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
+		return nil, errors.New(pc.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
 	}
-	cmd := &hubCommand{Title: "Change the rules in force", action: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
+	cmd := &hubCommand{Title: "Change the rules in force", formURL: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")
-	cmd.hidden = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
+	cmd.hiddenFields = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
 	switch action {
 	case "activate", "restore":
-		return cmd, c.prepareActivation(v, cmd, values, network, sets)
+		return cmd, c.prepareActivation(pc, cmd, values, network, sets)
 	case "off", "on":
 		if network.Protocol < approvalProtocol {
-			return nil, errors.New(v.translate("protocol: to turn single rules off takes protocol %d; publish a rule set without the rule", approvalProtocol))
+			return nil, errors.New(pc.translate("protocol: to turn single rules off takes protocol %d; publish a rule set without the rule", approvalProtocol))
 		}
-		return cmd, c.prepareRuleSwitch(v, cmd, values, sets)
+		return cmd, c.prepareRuleSwitch(pc, cmd, values, sets)
 	}
-	return nil, errNoPage
+	return nil, errPageNotFound
 }
 
 // prepareActivation fills in the command that activates a rule set. Reactivating an earlier set
-// needs only one signature.
-func (c *Console) prepareActivation(v *visit, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
-	version, err := v.parseVersion("version", values.Get("version"), sets)
+// needs only one signature, unlike activating a new one.
+func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
+	version, err := pc.parseVersion("version", values.Get("version"), sets)
 	if err != nil {
 		return err
 	}
 	if version == sets.Active {
-		return errors.New(v.translate("version: rule set %d is in force already", version))
+		return errors.New(pc.translate("version: rule set %d is in force already", version))
 	}
-	cmd.hidden = append(cmd.hidden, field{Name: "version", Value: fmt.Sprint(version)})
-	source, err := c.node.RuleSource(v.Context(), version)
+	cmd.hiddenFields = append(cmd.hiddenFields, field{Name: "version", Value: fmt.Sprint(version)})
+	source, err := c.node.RuleSource(pc.Context(), version)
 	if err != nil {
 		return err
 	}
@@ -96,16 +96,16 @@ func (c *Console) prepareActivation(v *visit, cmd *hubCommand, values url.Values
 }
 
 // prepareRuleSwitch fills in the command that turns one rule off for some hours, or back on.
-func (c *Console) prepareRuleSwitch(v *visit, cmd *hubCommand, values url.Values, sets *apiv1.RuleSetsResponse) error {
+func (c *Console) prepareRuleSwitch(pc *pageContext, cmd *hubCommand, values url.Values, sets *apiv1.RuleSetsResponse) error {
 	rule := values.Get("rule")
-	if _, err := explain.RuleInForce(v.Context(), c.node, sets.Active, rule); err != nil && values.Get("do") == "off" {
+	if _, err := explain.RuleInForce(pc.Context(), c.node, sets.Active, rule); err != nil && values.Get("do") == "off" {
 		return err
 	}
-	cmd.hidden = append(cmd.hidden, field{Name: "rule", Value: rule})
+	cmd.hiddenFields = append(cmd.hiddenFields, field{Name: "rule", Value: rule})
 	cmd.resultURL = "rules#rule-" + url.PathEscape(rule) // scrolls to the rule's row
 	if values.Get("do") == "on" {
 		if !slices.ContainsFunc(sets.Off, func(off *apiv1.RuleOff) bool { return off.Rule == rule }) {
-			return errors.New(v.translate("rule: %s is not off", rule))
+			return errors.New(pc.translate("rule: %s is not off", rule))
 		}
 		cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule}
 		return nil
@@ -114,11 +114,11 @@ func (c *Console) prepareRuleSwitch(v *visit, cmd *hubCommand, values url.Values
 	if text := values.Get("hours"); text != "" {
 		var err error
 		if hours, err = strconv.Atoi(text); err != nil || hours < 1 || hours > maxOffHours {
-			return errors.New(v.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxOffHours))
+			return errors.New(pc.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxOffHours))
 		}
 	}
-	cmd.fields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}
-	cmd.hidden = append(cmd.hidden, field{Name: "hours", Value: strconv.Itoa(hours)})
+	cmd.editableFields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}
+	cmd.hiddenFields = append(cmd.hiddenFields, field{Name: "hours", Value: strconv.Itoa(hours)})
 	cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule, Millis: (time.Duration(hours) * time.Hour).Milliseconds()}
 	return nil
 }

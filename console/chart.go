@@ -47,7 +47,7 @@ func (c *column) sum() (n uint64) {
 
 const (
 	textHeight  = 20  // height of the texts below the columns, in pixels
-	markHeight  = 14  // height of the text of a mark, in pixels
+	markHeight  = 14  // height of a column's annotation, in pixels
 	columnWidth = 0.8 // fraction of its slot that a column fills
 	minHeight   = 0.8 // minimum height of a non-zero part, in pixels
 	partSpacing = 1.0 // space between two parts, in pixels
@@ -70,7 +70,7 @@ func (c *chart) SVG() template.HTML {
 		for step, n := scaleStep(highest), uint64(0); n+step <= highest; {
 			n += step
 			y := bottom - float64(n)*pixelsPerUnit
-			fmt.Fprintf(&svg, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-6" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, shortNumber(n))
+			fmt.Fprintf(&svg, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-6" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, formatAxisNumber(n))
 		}
 	}
 	slotWidth := 100 / float64(max(1, len(c.Columns)))
@@ -81,8 +81,9 @@ func (c *chart) SVG() template.HTML {
 	return template.HTML(svg.String()) //nolint:gosec // texts are escaped
 }
 
-// write draws a column in the slot that starts at x. A column with a Mark gets a marker line and a
-// label. In the right half of the chart, the label goes to the left of the line so that it fits.
+// write draws a column in the slot that starts at x. A column with an Annotation gets a marker line
+// and a label. In the right half of the chart, the label goes to the left of the line so that it
+// fits.
 func (c *column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit float64) {
 	fmt.Fprintf(svg, `<g><title>%s</title>`, template.HTMLEscapeString(c.Title))
 	y := bottom
@@ -126,8 +127,8 @@ func scaleStep(highest uint64) uint64 {
 	}
 }
 
-// shortNumber abbreviates an axis label, for example 20000 as "20k".
-func shortNumber(n uint64) string {
+// formatAxisNumber abbreviates an axis label, for example 20000 as "20k".
+func formatAxisNumber(n uint64) string {
 	for _, unit := range [...]struct {
 		size uint64
 		name string

@@ -84,7 +84,7 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 	}
 }
 
-func TestChartWithoutNumbersIsEmpty(t *testing.T) {
+func TestChartWithoutDataIsEmpty(t *testing.T) {
 	for _, c := range []*chart{{Height: 32}, {Height: 32, Scale: true, Columns: make([]column, 24)}} {
 		for _, e := range parseElements(t, string(c.SVG())) {
 			if e.name == "rect" || strings.Contains(e.text, "NaN") {
@@ -96,11 +96,11 @@ func TestChartWithoutNumbersIsEmpty(t *testing.T) {
 
 func TestChartScaleHasRoundNumbers(t *testing.T) {
 	for highest, want := range map[uint64]string{1: "1", 4: "1", 7: "2", 88: "20", 103: "50", 990: "200", 1200: "500", 6400: "2k", 12_000: "5k", 240_000: "50k", 3_000_000: "1M"} {
-		if got := shortNumber(scaleStep(highest)); got != want {
+		if got := formatAxisNumber(scaleStep(highest)); got != want {
 			t.Errorf("scale step for %d: got %s, want %s", highest, got, want)
 		}
 	}
-	if got := shortNumber(1500) + " " + shortNumber(12_500); got != "1500 12.5k" {
+	if got := formatAxisNumber(1500) + " " + formatAxisNumber(12_500); got != "1500 12.5k" {
 		t.Error(got)
 	}
 }

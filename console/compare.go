@@ -28,8 +28,8 @@ type diffView struct {
 
 type changeRow struct{ Rule, What, Before, After string }
 
-// fieldName returns the label for the field of an [explain.FieldChange].
-func (l locale) fieldName(name string) string {
+// ruleFieldLabel returns the label for the field of an [explain.FieldChange].
+func (l locale) ruleFieldLabel(name string) string {
 	switch name {
 	case "when":
 		return l.translate("Condition")
@@ -52,7 +52,7 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 	diff := explain.Compare(before, after)
 	ruleText := func(set *rules.Set, id string) string {
 		index := slices.IndexFunc(set.Rules, func(r *rules.Rule) bool { return r.ID == id })
-		return l.word(set.Rules[index].Advice.String()) + ": " + set.Rules[index].When
+		return l.termLabel(set.Rules[index].Advice.String()) + ": " + set.Rules[index].When
 	}
 	for _, id := range diff.Removed {
 		view.Changes = append(view.Changes, changeRow{id, l.translate("ends"), ruleText(before, id), ""})
@@ -64,26 +64,25 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 		valueBefore, valueAfter := c.Before, c.After
 		switch c.Field {
 		case "advice":
-			valueBefore, valueAfter = l.word(valueBefore), l.word(valueAfter)
+			valueBefore, valueAfter = l.termLabel(valueBefore), l.termLabel(valueAfter)
 		case "mode":
 			valueBefore, valueAfter = l.modeName(valueBefore), l.modeName(valueAfter)
 		case "phases":
 			valueBefore, valueAfter = l.formatPhases(before, c.Rule), l.formatPhases(after, c.Rule)
 		}
-		view.Changes = append(view.Changes, changeRow{c.Rule, l.fieldName(c.Field), valueBefore, valueAfter})
+		view.Changes = append(view.Changes, changeRow{c.Rule, l.ruleFieldLabel(c.Field), valueBefore, valueAfter})
 	}
 	view.Same = len(view.Summary) == 0
 	return view
 }
 
-// modeName translates the name of a rule's mode. "shadow" needs a special case, because it is also
-// the name of an institution's admission stage, and Chinese uses different words for the mode and
-// the stage.
+// modeName translates the name of a rule's mode. "shadow" is special, because the general
+// translation of that word refers to an admission stage.
 func (l locale) modeName(name string) string {
 	if name == "shadow" {
 		return l.translate("in shadow mode")
 	}
-	return l.word(name)
+	return l.termLabel(name)
 }
 
 func (l locale) formatPhases(set *rules.Set, id string) (text string) {
@@ -92,46 +91,46 @@ func (l locale) formatPhases(set *rules.Set, id string) (text string) {
 		if i > 0 {
 			text += " "
 		}
-		text += l.word(name)
+		text += l.termLabel(name)
 	}
 	return text
 }
 
 // readRuleSet returns a published rule set, both as source and parsed.
-func (c *Console) readRuleSet(v *visit, version uint32) ([]byte, *rules.Set, error) {
-	source, err := c.node.RuleSource(v.Context(), version)
+func (c *Console) readRuleSet(pc *pageContext, version uint32) ([]byte, *rules.Set, error) {
+	source, err := c.node.RuleSource(pc.Context(), version)
 	if err != nil {
 		return nil, nil, err
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, nil, errors.New(v.translate("version: rule set %d is written for a newer program; update risknet", version))
+		return nil, nil, errors.New(pc.translate("version: rule set %d is written for a newer program; update risknet", version))
 	}
 	return source, set, nil
 }
 
 // parseVersion parses a rule set version and verifies that it was published. name is the form
 // field, for the error message.
-func (v *visit) parseVersion(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
+func (pc *pageContext) parseVersion(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
-		return 0, errors.New(v.translate("%s: there is no rule set %q; choose one from the history", name, text))
+		return 0, errors.New(pc.translate("%s: there is no rule set %q; choose one from the history", name, text))
 	}
 	return uint32(number), nil
 }
 
 // readComparison compares the two rule sets given in the query. By default it compares the active
 // set with its predecessor.
-func (c *Console) readComparison(v *visit) (*compareView, error) {
-	sets, err := c.node.RuleSets(v.Context())
+func (c *Console) readComparison(pc *pageContext) (*compareView, error) {
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, err
 	}
 	if len(sets.RuleSets) == 0 {
-		return nil, errors.New(v.translate("version: no rule set was published yet"))
+		return nil, errors.New(pc.translate("version: no rule set was published yet"))
 	}
 	view := &compareView{From: field{Name: "from", Label: "From rule set"}, To: field{Name: "to", Label: "To rule set"}}
-	query := v.URL.Query()
+	query := pc.URL.Query()
 	newest := sets.Active
 	for _, set := range sets.RuleSets {
 		view.From.Words = append(view.From.Words, fmt.Sprint(set.Version))
@@ -152,15 +151,15 @@ func (c *Console) readComparison(v *visit) (*compareView, error) {
 	}
 	var parsedSets [2]*rules.Set
 	for i, f := range []field{view.From, view.To} {
-		version, err := v.parseVersion(f.Name, f.Value, sets)
+		version, err := pc.parseVersion(f.Name, f.Value, sets)
 		if err != nil {
 			return nil, err
 		}
-		if _, parsedSets[i], err = c.readRuleSet(v, version); err != nil {
+		if _, parsedSets[i], err = c.readRuleSet(pc, version); err != nil {
 			return nil, err
 		}
 	}
-	view.diffView = v.diffRuleSets(parsedSets[0], parsedSets[1])
+	view.diffView = pc.diffRuleSets(parsedSets[0], parsedSets[1])
 	return view, nil
 }
 
@@ -178,22 +177,22 @@ func previousVersion(sets *apiv1.RuleSetsResponse, version uint32) (before uint3
 	return cmp.Or(before, newest)
 }
 
-func (c *Console) comparePage(v *visit) error {
-	view, err := c.readComparison(v)
+func (c *Console) comparePage(pc *pageContext) error {
+	view, err := c.readComparison(pc)
 	if err != nil {
 		return err
 	}
-	return v.show(http.StatusOK, "compare.html", "Compare rule sets", pageURL("rules/compare", v.URL.Query()), view)
+	return pc.render(http.StatusOK, "compare.html", "Compare rule sets", pageURL("rules/compare", pc.URL.Query()), view)
 }
 
-func (c *Console) compareCSV(v *visit) error {
-	view, err := c.readComparison(v)
+func (c *Console) compareCSV(pc *pageContext) error {
+	view, err := c.readComparison(pc)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Rule"), v.translate("What changes"), v.translate("Before"), v.translate("After")}}
+	table := [][]string{{pc.translate("Rule"), pc.translate("What changes"), pc.translate("Before"), pc.translate("After")}}
 	for _, row := range view.Changes {
 		table = append(table, []string{row.Rule, row.What, row.Before, row.After})
 	}
-	return v.sendCSV("rules-"+view.From.Value+"-"+view.To.Value, table)
+	return pc.sendCSV("rules-"+view.From.Value+"-"+view.To.Value, table)
 }

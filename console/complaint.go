@@ -24,8 +24,7 @@ type complaintView struct {
 	MissingAnswerText string // what happens if nobody answers
 	IsHub             bool
 	PossibleAnswers   []option // answers that this institution can give now
-	// Readers lets the hub choose another institution that may read the complaint's encrypted
-	// texts.
+	// Readers lets the hub share the complaint's encrypted texts with another institution.
 	Readers field
 	Act     string // the answer that the user has chosen
 	Receipt string // the complainant's receipt; see NeedsReceipt
@@ -45,13 +44,13 @@ type complaintStep struct {
 	Papers            []client.Paper
 }
 
-var stepTexts = []field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
+var stepLabels = []field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
 	{Name: "ask_papers", Label: "The reporter asks for papers"}, {Name: "send_papers", Label: "The papers have arrived"}, {Name: "cancel", Label: "The complaint is taken back"},
 	{Name: "uphold", Label: "The hub decides: the listing stays"}, {Name: "amend", Label: "The hub decides: the listing stays, with milder advice"}, {Name: "overturn", Label: "The hub decides: the listing ends"},
 	{Name: "share", Label: "More institutions can read the text"}}
 
-func (h *complaintHandlers) complaintPage(v *visit) error {
-	return h.showComplaint(v, &complaintView{}, nil)
+func (h *complaintHandlers) complaintPage(pc *pageContext) error {
+	return h.showComplaint(pc, &complaintView{}, nil)
 }
 
 // viewFromAnswerForm returns a page prefilled from a submitted form, so that the user need not
@@ -63,97 +62,97 @@ func viewFromAnswerForm(form url.Values) *complaintView {
 
 // findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
 // ledger size that the node must have reached.
-func (h *complaintHandlers) findComplaint(v *visit, idText string) (*apiv1.Complaint, error) {
+func (h *complaintHandlers) findComplaint(pc *pageContext, idText string) (*apiv1.Complaint, error) {
 	id, err := risk.ParseID(idText)
 	if err != nil {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
-	minSize, _ := strconv.ParseUint(v.URL.Query().Get("size"), 10, 64) // zero accepts any size
-	return h.node.Complaint(v.Context(), id.String(), minSize)
+	minSize, _ := strconv.ParseUint(pc.URL.Query().Get("size"), 10, 64) // zero accepts any size
+	return h.node.Complaint(pc.Context(), id.String(), minSize)
 }
 
 // showComplaint renders a complaint, keeping any form input already in page.
-func (h *complaintHandlers) showComplaint(v *visit, page *complaintView, formErr error) error {
-	id := cmp.Or(v.PathValue("id"), page.ID)
-	complaint, err := h.findComplaint(v, id)
+func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, formErr error) error {
+	id := cmp.Or(pc.PathValue("id"), page.ID)
+	complaint, err := h.findComplaint(pc, id)
 	if isNotFound(err) {
-		if entry := h.objectionAtHub(v.Context(), id); entry != nil {
-			return v.showWaitingObjection(entry)
+		if entry := h.findForwardedObjection(pc.Context(), id); entry != nil {
+			return pc.showWaitingObjection(entry)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	network, err := h.node.Network(v.Context())
+	network, err := h.node.Network(pc.Context())
 	if err != nil {
 		return err
 	}
-	page.complaintRow = h.newComplaintRow(v, complaint, reporterNames, network.Hub)
+	page.complaintRow = h.newComplaintRow(pc, complaint, reporterNames, network.Hub)
 	if complaint.WaitsFor == "" {
-		closedPeriods, err := h.fetchHolidays(v)
+		holidays, err := h.fetchHolidays(pc)
 		if err != nil {
 			return err
 		}
-		page.addLastDeadline(v.locale, complaint, closedPeriods)
+		page.addLastDeadline(pc.locale, complaint, holidays)
 	}
 	if complaint.Basis != "" {
-		page.Basis = v.lookupLabel(basisTexts, complaint.Basis)
+		page.Basis = pc.lookupLabel(basisLabels, complaint.Basis)
 	}
-	page.MissingAnswerText, page.Steps = v.missingAnswerText(complaint), h.decryptSteps(v, complaint)
+	page.MissingAnswerText, page.Steps = pc.missingAnswerText(complaint), h.decryptSteps(pc, complaint)
 	if h.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.Sealed != "" }) {
-		page.Sealed = v.accessRequestText(complaint)
-		if page.Key, err = h.missingKeyNotice(v, ""); err != nil {
+		page.Sealed = pc.accessRequestText(complaint)
+		if page.Key, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
 		}
 	}
 	page.IsHub = h.Console.role == roleHub
-	if page.PossibleAnswers, err = h.possibleAnswers(v, complaint, network.Hub); err != nil {
+	if page.PossibleAnswers, err = h.possibleAnswers(pc, complaint, network.Hub); err != nil {
 		return err
 	}
 	page.Readers = field{Name: "reader", Label: "Let another institution read this"}
-	if page.Readers.Institutions, err = h.possibleReaders(v, complaint, network.Hub); err != nil {
+	if page.Readers.Institutions, err = h.possibleReaders(pc, complaint, network.Hub); err != nil {
 		return err
 	}
 	if len(page.PossibleAnswers) > 0 {
-		if page.Key, err = h.missingKeyNotice(v, "said"); err != nil {
+		if page.Key, err = h.missingKeyNotice(pc, "said"); err != nil {
 			return err
 		}
 	}
-	query := v.URL.Query()
+	query := pc.URL.Query()
 	page.Passed = query.Has("passed")
 	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
 		page.Draft = id.String()
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
+		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
 	}
-	return v.show(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
+	return pc.render(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
 }
 
 // decryptSteps returns the steps of a complaint, decrypting every text for which the profile has a
 // key.
-func (h *complaintHandlers) decryptSteps(v *visit, complaint *apiv1.Complaint) (steps []complaintStep) {
+func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Complaint) (steps []complaintStep) {
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	profile := h.node.Profile()
-	openedSteps := profile.DecryptSteps(complaint)
+	decrypted := profile.DecryptSteps(complaint)
 	for i, s := range complaint.Steps {
-		step := complaintStep{Act: v.lookupLabel(stepTexts, s.Act), AtMS: s.AtMs}
+		step := complaintStep{Act: pc.lookupLabel(stepLabels, s.Act), AtMS: s.AtMs}
 		if s.Act == "" { // an automatic step, not sent by an institution
-			step.Act = v.lookupLabel(stateTexts, complaint.State)
+			step.Act = pc.lookupLabel(stateLabels, complaint.State)
 		}
 		switch {
-		case openedSteps[i].Err != nil && len(profile.SealingKeys) == 0:
-			step.Sealed = v.translate("This text is sealed, and your profile has no key for it.")
-		case openedSteps[i].Err != nil:
-			step.Sealed = v.either("This text is sealed for other institutions.", "内容已加密，仅限其他有关机构查看。")
-		case openedSteps[i].Words != nil:
-			step.Text, step.Papers = openedSteps[i].Words.Text, openedSteps[i].Words.Papers
+		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
+			step.Sealed = pc.translate("This text is sealed, and your profile has no key for it.")
+		case decrypted[i].Err != nil:
+			step.Sealed = pc.localize("This text is sealed for other institutions.", "内容已加密，仅限其他有关机构查看。")
+		case decrypted[i].Words != nil:
+			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
 		}
 		steps = append(steps, step)
 	}
@@ -162,7 +161,7 @@ func (h *complaintHandlers) decryptSteps(v *visit, complaint *apiv1.Complaint) (
 
 // accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
 func (l locale) accessRequestText(complaint *apiv1.Complaint) string {
-	return fmt.Sprintf(l.either("Only the hub can share the sealed texts. Call it, and name complaint %s. It opens the complaint in its console, chooses your institution under “Let another institution read this”, and presses “Let them read it”. The texts then stand here.",
+	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Call it, and name complaint %s. It opens the complaint in its console, chooses your institution under “Let another institution read this”, and presses “Let them read it”. The texts then stand here.",
 		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
 }
 
@@ -183,11 +182,11 @@ func (l locale) missingAnswerText(complaint *apiv1.Complaint) string {
 }
 
 // possibleAnswers returns the answers that this institution can give to a complaint.
-func (h *complaintHandlers) possibleAnswers(v *visit, complaint *apiv1.Complaint, hub string) (answers []option, err error) {
+func (h *complaintHandlers) possibleAnswers(pc *pageContext, complaint *apiv1.Complaint, hub string) (answers []option, err error) {
 	if h.role() == roleAuditor {
 		return nil, nil
 	}
-	institutions, err := h.node.Institutions(v.Context())
+	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -197,29 +196,29 @@ func (h *complaintHandlers) possibleAnswers(v *visit, complaint *apiv1.Complaint
 	for _, act := range client.AllowedActs(complaint, h.node.Profile().Reporter, hub, canReporterAnswer) {
 		switch act {
 		case risk.Concede:
-			answers = append(answers, option{act.String(), v.translate("Accept the objection: the listing ends")})
+			answers = append(answers, option{act.String(), pc.translate("Accept the objection: the listing ends")})
 		case risk.Confirm:
-			for _, basis := range basisTexts {
-				answers = append(answers, option{act.String() + " " + basis.Name, v.translate("Stand by the listing: %s", v.translate(basis.Label))})
+			for _, basis := range basisLabels {
+				answers = append(answers, option{act.String() + " " + basis.Name, pc.translate("Stand by the listing: %s", pc.translate(basis.Label))})
 			}
 		case risk.AskPapers:
-			answers = append(answers, option{act.String(), v.translate("Ask for papers")})
+			answers = append(answers, option{act.String(), pc.translate("Ask for papers")})
 		case risk.SendPapers:
-			answers = append(answers, option{act.String(), v.translate("Confirm that the papers have arrived")})
+			answers = append(answers, option{act.String(), pc.translate("Confirm that the papers have arrived")})
 		case risk.Cancel:
-			answers = append(answers, option{act.String(), v.translate("Take the complaint back, as the person wishes")})
+			answers = append(answers, option{act.String(), pc.translate("Take the complaint back, as the person wishes")})
 		case risk.Uphold:
-			answers = append(answers, option{act.String(), v.translate("The listing stays as it is")})
+			answers = append(answers, option{act.String(), pc.translate("The listing stays as it is")})
 		case risk.Amend:
 			for strictest := risk.HoldFunds; strictest >= risk.Observe; strictest-- {
-				answers = append(answers, option{act.String() + " " + strictest.String(), v.translate("The listing stays, and advises at most: %s", v.word(strictest.String()))})
+				answers = append(answers, option{act.String() + " " + strictest.String(), pc.translate("The listing stays, and advises at most: %s", pc.termLabel(strictest.String()))})
 			}
-			answers = append(answers, option{act.String(), v.translate("The person is a victim: the listing stops no payment")})
+			answers = append(answers, option{act.String(), pc.translate("The person is a victim: the listing stops no payment")})
 		case risk.Overturn:
-			answers = append(answers, option{act.String(), v.translate("The listing ends")})
+			answers = append(answers, option{act.String(), pc.translate("The listing ends")})
 		}
 	}
-	return append(answers, h.answersWithReceipt(v, complaint, hub)...), nil
+	return append(answers, h.answersNeedingReceipt(pc, complaint, hub)...), nil
 }
 
 // NeedsReceipt reports whether the form must ask for the complainant's receipt, the secret code
@@ -247,13 +246,13 @@ func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) 
 func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.ComplaintAnswer, adviceText string) (texts []string) {
 	switch answer.Act {
 	case risk.Concede:
-		errorCount := 1
+		falseReports := 1
 		if complaint.Late {
-			errorCount++
+			falseReports++
 		}
-		return append(l.liftEffects(complaint), l.errorCountText(complaint, errorCount))
+		return append(l.describeLiftEffects(complaint), l.falseReportText(complaint, falseReports))
 	case risk.Confirm:
-		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.errorCountText(complaint, 3)}
+		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.falseReportText(complaint, 3)}
 	case risk.AskPapers:
 		return []string{l.translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
 	case risk.SendPapers:
@@ -264,26 +263,25 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 		return []string{l.translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
 	case risk.Amend:
 		if answer.AtMost == 0 {
-			return []string{l.translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), l.errorCountText(complaint, 1)}
+			return []string{l.translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), l.falseReportText(complaint, 1)}
 		}
-		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.errorCountText(complaint, 1)}
+		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.falseReportText(complaint, 1)}
 	case risk.Overturn:
-		return append(l.liftEffects(complaint), l.errorCountText(complaint, 3))
+		return append(l.describeLiftEffects(complaint), l.falseReportText(complaint, 3))
 	}
 	return nil
 }
 
-// errorCountText states that the network will count n errors against the reporter. If the
-// complaint's ground is risk.Cured, the listing was correct when it was reported and does not count
-// as an error, so the text states n-1.
-func (l locale) errorCountText(complaint *apiv1.Complaint, n int) string {
+// falseReportText states that the network will count n false reports against the reporter. The
+// count is one less for the ground risk.Cured, which means that the listing was originally correct.
+func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.Cured.String() {
 		n--
 	}
 	return l.translate("Errors that count against its reporter: %d.", n)
 }
 
-func (l locale) liftEffects(complaint *apiv1.Complaint) []string {
+func (l locale) describeLiftEffects(complaint *apiv1.Complaint) []string {
 	texts := []string{l.translate("The listing %s ends at once, at all institutions. That cannot be undone.", complaint.Listing)}
 	if complaint.Ground == risk.NotMe.String() {
 		return append(texts, l.translate("If it is one of several identifiers of a case, the others stay."))

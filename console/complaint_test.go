@@ -60,7 +60,7 @@ func TestUnsentObjectionKeepsItsReceipt(t *testing.T) {
 	node := &fakeNode{}
 	node.hubError = errors.New("no node of the hub could be reached")
 	web := openConsole(t, node, "")
-	wantTexts(t, web.postPaper(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "cured"), "Send it to the hub")
+	wantTexts(t, web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "cured"), "Send it to the hub")
 	if page := web.post(400, "complaints/objected/0"); strings.Contains(page, `class="receipt"`) || !strings.Contains(page, "could be reached") {
 		t.Errorf("want an error and no receipt for an unsent objection, got: %s", page)
 	}
@@ -72,7 +72,7 @@ func TestUnsentObjectionKeepsItsReceipt(t *testing.T) {
 	}
 }
 
-func TestLawForbidsNoticeAboutMoneyLaundering(t *testing.T) {
+func TestNoNoticeForMoneyLaunderingListing(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 29, Advice: "deny"}}}
 	web := openConsole(t, node, "")

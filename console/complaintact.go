@@ -15,17 +15,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Attached
-// files are called papers. Only their names and hashes are kept.
-func (h *complaintHandlers) handleComplaintForm(v *visit) error {
-	form, err := readFormWithPapers(v, h.node.Profile().Institution)
+// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Of the
+// attached files, called papers, only the names and hashes are kept.
+func (h *complaintHandlers) handleComplaintForm(pc *pageContext) error {
+	form, err := readFormWithPapers(pc, h.node.Profile().Institution)
 	if err != nil {
 		return err
 	}
 	if form.Get("do") == "object" {
-		return h.prepareObjection(v, form)
+		return h.prepareObjection(pc, form)
 	}
-	return h.confirmAnswer(v, form, nil)
+	return h.confirmAnswer(pc, form, nil)
 }
 
 // confirmAnswerView is the confirmation page for an answer to a complaint.
@@ -44,9 +44,9 @@ type confirmAnswerView struct {
 // signerChoice is an auditor's key that the user can select.
 type signerChoice struct{ Key, Name string }
 
-func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr error) error {
+func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, formErr error) error {
 	prefilled := viewFromAnswerForm(form)
-	complaint, err := h.findComplaint(v, form.Get("id"))
+	complaint, err := h.findComplaint(pc, form.Get("id"))
 	if err != nil {
 		return err
 	}
@@ -55,44 +55,44 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 	if err == nil {
 		answer, err = parseComplaintAnswer(form.Get("act"))
 	}
-	network, nodeErr := h.node.Network(v.Context())
+	network, nodeErr := h.node.Network(pc.Context())
 	if nodeErr != nil {
 		return nodeErr
 	}
-	answerOptions, nodeErr := h.possibleAnswers(v, complaint, network.Hub)
+	answerOptions, nodeErr := h.possibleAnswers(pc, complaint, network.Hub)
 	if nodeErr != nil {
 		return nodeErr
 	}
 	index := slices.IndexFunc(answerOptions, func(o option) bool { return o.Value == form.Get("act") })
 	if err == nil && index < 0 {
-		err = errors.New(v.translate("act: the complaint has changed since you opened the page; choose again"))
+		err = errors.New(pc.translate("act: the complaint has changed since you opened the page; choose again"))
 	}
 	if err == nil && needsReceipt(form.Get("act")) {
 		err = client.VerifyReceipt(complaint, form.Get("receipt"))
 	}
 	if err != nil {
-		return h.showComplaint(v, prefilled, err)
+		return h.showComplaint(pc, prefilled, err)
 	}
 	strictestAdvice := ""
 	if answer.AtMost != 0 {
-		strictestAdvice = v.word(answer.AtMost.String())
+		strictestAdvice = pc.termLabel(answer.AtMost.String())
 	}
-	page := &confirmAnswerView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: v.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Fault: v.explainError(formErr),
+	page := &confirmAnswerView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: pc.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Fault: pc.explainError(formErr),
 		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
 	for _, p := range page.Papers {
 		page.Hidden = append(page.Hidden, field{Name: "kept", Value: p.Kept})
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
-		sealer, err := client.NewSealer(v.Context(), h.node)
+		sealer, err := client.NewSealer(pc.Context(), h.node)
 		if err != nil {
 			return err
 		}
 		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // if this fails, sendAnswer reports the error later
-		page.KeylessReaders = v.readersWithoutKey(sealer, reporters, complaint.Filer)
+		page.KeylessReaders = pc.readersWithoutKey(sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
 		if page.Auditor = true; len(form["cosigner"]) == 0 {
-			if page.Keys, err = h.auditorKeys(v); err != nil {
+			if page.Keys, err = h.auditorKeys(pc); err != nil {
 				return err
 			}
 		}
@@ -101,7 +101,7 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "complaintact.html", "Confirm your answer", "", page)
+	return pc.render(status, "complaintact.html", "Confirm your answer", "", page)
 }
 
 // readersWithoutKey returns display names for the intended readers of a text that have no
@@ -127,23 +127,23 @@ func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, fil
 
 // submitComplaintAnswer sends an answer to a complaint, and returns the size of the ledger once the
 // answer is recorded.
-func (v *visit) submitComplaintAnswer(author *client.Author, answer client.PreparedAct) (size uint64, err error) {
-	results, size, err := client.SendActs(v.Context(), author, answer)
+func (pc *pageContext) submitComplaintAnswer(author *client.Author, answer client.PreparedAct) (size uint64, err error) {
+	results, size, err := client.SendActs(pc.Context(), author, answer)
 	if err == nil && len(results) > 0 && results[0].Refusal != "" {
-		err = errors.New(v.answerRefusalText(results[0].Refusal))
+		err = errors.New(pc.answerRefusalText(results[0].Refusal))
 	}
 	return size, err
 }
 
 // sendAnswer sends the answer that the user confirmed. If an auditor must sign too, it stores the
 // command as a draft instead.
-func (h *complaintHandlers) sendAnswer(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	form := v.PostForm
-	form.Set("id", v.PathValue("id"))
-	complaint, err := h.findComplaint(v, v.PathValue("id"))
+	form := pc.PostForm
+	form.Set("id", pc.PathValue("id"))
+	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -156,47 +156,47 @@ func (h *complaintHandlers) sendAnswer(v *visit) error {
 		return err
 	}
 	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State { // a colleague has answered in the meantime
-		return h.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, errors.New(v.translate("act: the complaint has changed since you opened the page; choose again")))
+		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, errors.New(pc.translate("act: the complaint has changed since you opened the page; choose again")))
 	}
-	sealer, err := client.NewSealer(v.Context(), h.node)
+	sealer, err := client.NewSealer(pc.Context(), h.node)
 	if err != nil {
 		return err
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
 	if needsReceipt(form.Get("act")) {
-		if err := h.forwardAnswer(v, complaint, sealer, author, answer.Act, message); err != nil {
-			return h.confirmAnswer(v, form, explainMissingReaderKey(v, err))
+		if err := h.forwardAnswer(pc, complaint, sealer, author, answer.Act, message); err != nil {
+			return h.confirmAnswer(pc, form, explainMissingReaderKey(pc, err))
 		}
 		return nil
 	}
 	needsAuditor := client.NeedsAuditor(complaint, answer.Act, sealer.Hub)
 	if needsAuditor {
-		if author, err = h.withAuditor(v, author); err != nil {
-			return h.confirmAnswer(v, form, err)
+		if author, err = h.withAuditor(pc, author); err != nil {
+			return h.confirmAnswer(pc, form, err)
 		}
 	}
-	sealedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
+	encryptedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
 	if err != nil {
-		return h.confirmAnswer(v, form, explainMissingReaderKey(v, err))
+		return h.confirmAnswer(pc, form, explainMissingReaderKey(pc, err))
 	}
 	if needsAuditor {
-		return h.draftDecision(v, author, sealedAnswer)
+		return h.draftDecision(pc, author, encryptedAnswer)
 	}
-	size, err := v.submitComplaintAnswer(author, sealedAnswer)
+	size, err := pc.submitComplaintAnswer(author, encryptedAnswer)
 	if err != nil {
-		return h.confirmAnswer(v, form, err)
+		return h.confirmAnswer(pc, form, err)
 	}
-	return v.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
+	return pc.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
 }
 
 // explainMissingReaderKey rewrites the error that occurs when none of the intended readers has an
 // encryption key. Other errors are returned unchanged.
-func explainMissingReaderKey(v *visit, err error) error {
+func explainMissingReaderKey(pc *pageContext, err error) error {
 	if strings.HasPrefix(err.Error(), "note: ") {
-		return errors.New(v.translate("note: nobody who may read it has a sealing key yet; make yours on the page Complaints, or leave out the text and the papers"))
+		return errors.New(pc.translate("note: nobody who may read it has a sealing key yet; make yours on the page Complaints, or leave out the text and the papers"))
 	}
 	return err
 }
@@ -225,17 +225,17 @@ func (l locale) complaintRefusalText(refusal string) string {
 // answerRefusalText explains why the network refused an answer to a complaint.
 func (l locale) answerRefusalText(refusal string) string {
 	if err := client.ExplainActRefusal(refusal); err != nil {
-		return l.either(err.Error(), bilingual.Chinese(err))
+		return l.localize(err.Error(), bilingual.Chinese(err))
 	}
 	return l.complaintRefusalText(refusal)
 }
 
-func (h *complaintHandlers) auditorKeys(v *visit) (choices []signerChoice, err error) {
-	institutions, err := h.node.Institutions(v.Context())
+func (h *complaintHandlers) auditorKeys(pc *pageContext) (choices []signerChoice, err error) {
+	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return nil, err
 	}
@@ -247,8 +247,8 @@ func (h *complaintHandlers) auditorKeys(v *visit) (choices []signerChoice, err e
 }
 
 // withAuditor returns a copy of author whose commands also require the chosen auditor's signature.
-func (h *complaintHandlers) withAuditor(v *visit, author *client.Author) (*client.Author, error) {
-	institutions, err := h.node.Institutions(v.Context())
+func (h *complaintHandlers) withAuditor(pc *pageContext, author *client.Author) (*client.Author, error) {
+	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -256,48 +256,48 @@ func (h *complaintHandlers) withAuditor(v *visit, author *client.Author) (*clien
 	if err != nil {
 		return nil, err
 	}
-	if chosenKey := v.PostForm.Get("cosigner"); chosenKey != "" {
+	if chosenKey := pc.PostForm.Get("cosigner"); chosenKey != "" {
 		keys = slices.DeleteFunc(keys, func(s risk.Signer) bool { return s.Key.String() != chosenKey })
 	}
 	if len(keys) != 1 {
-		v.PostForm.Del("cosigner")
-		return nil, errors.New(v.translate("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first"))
+		pc.PostForm.Del("cosigner")
+		return nil, errors.New(pc.translate("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first"))
 	}
 	return author.DraftingWith(keys...), nil
 }
 
 // draftDecision stores a decision on the hub's node as a draft, because an auditor has to sign it
 // too.
-func (h *complaintHandlers) draftDecision(v *visit, author *client.Author, answer client.PreparedAct) error {
-	_, err := client.AnswerComplaints(v.Context(), author, []client.PreparedAct{answer})
+func (h *complaintHandlers) draftDecision(pc *pageContext, author *client.Author, answer client.PreparedAct) error {
+	_, err := client.AnswerComplaints(pc.Context(), author, []client.PreparedAct{answer})
 	draftedErr, ok := errors.AsType[*client.DraftedError](err)
 	if !ok {
 		return err
 	}
-	draftedErr.Draft.Comment = v.translate("Decision about complaint %s", answer.Complaint)
-	if err := h.node.PutDraft(v.Context(), draftedErr.Draft); err != nil {
+	draftedErr.Draft.Comment = pc.translate("Decision about complaint %s", answer.Complaint)
+	if err := h.node.PutDraft(pc.Context(), draftedErr.Draft); err != nil {
 		return fmt.Errorf("draft: %w", err)
 	}
-	return v.redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
+	return pc.redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
 }
 
 // downloadDraft serves a draft as a download, for the hub to hand to the auditor.
-func (h *complaintHandlers) downloadDraft(v *visit) error {
-	draft, err := h.findDraft(v)
+func (h *complaintHandlers) downloadDraft(pc *pageContext) error {
+	draft, err := h.findDraft(pc)
 	if err != nil {
 		return err
 	}
-	return v.sendDraftFile(draft, "decision")
+	return pc.sendDraftFile(draft, "decision")
 }
 
-func (v *visit) sendDraftFile(draft *client.CommandDraft, name string) error {
+func (pc *pageContext) sendDraftFile(draft *client.CommandDraft, name string) error {
 	text, err := draft.Encode()
 	if err != nil {
 		return err
 	}
-	v.w.Header().Set("Content-Type", "application/octet-stream")
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+"-"+draft.ID().String()[:12]+`.draft"`)
-	_, _ = v.w.Write(text)
+	pc.w.Header().Set("Content-Type", "application/octet-stream")
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="`+name+"-"+draft.ID().String()[:12]+`.draft"`)
+	_, _ = pc.w.Write(text)
 	return nil
 }
 
@@ -312,56 +312,56 @@ type countersignView struct {
 	Fault      *errorView
 }
 
-func (h *complaintHandlers) countersignPage(v *visit) error {
-	return v.show(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
+func (h *complaintHandlers) countersignPage(pc *pageContext) error {
+	return pc.render(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
 }
 
 // countersign shows what an uploaded draft would do. Once the auditor confirms, it serves the
 // signed draft as a download.
-func (h *complaintHandlers) countersign(v *visit) error {
-	fileContent, _, err := v.readFormFile("file", maxFormBytes)
+func (h *complaintHandlers) countersign(pc *pageContext) error {
+	fileContent, _, err := pc.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
-	isConfirmed := v.PostForm.Get("do") == "sign"
+	isConfirmed := pc.PostForm.Get("do") == "sign"
 	text := fileContent
 	if isConfirmed {
 		text = nil
-		err = json.Unmarshal([]byte(v.PostForm.Get("text")), &text)
+		err = json.Unmarshal([]byte(pc.PostForm.Get("text")), &text)
 	}
 	page := &countersignView{}
-	draft, err := h.parseDecisionDraft(v, page, text, err)
+	draft, err := h.parseDecisionDraft(pc, page, text, err)
 	if err == nil && isConfirmed {
 		var signer *client.Author
 		if signer, err = h.node.Cosigner(); err == nil {
 			err = signer.Cosign(draft)
 		}
 		if err == nil {
-			return v.sendDraftFile(draft, "signed")
+			return pc.sendDraftFile(draft, "signed")
 		}
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = httpStatus(err), v.explainError(draftError(err))
+		status, page.Fault = httpStatus(err), pc.explainError(draftError(err))
 	}
-	return v.show(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
+	return pc.render(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
 }
 
 // parseDecisionDraft parses a draft and describes its effects in page. It fails if this profile is
 // not among the draft's signers.
-func (h *complaintHandlers) parseDecisionDraft(v *visit, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
+func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
 	if formErr != nil {
-		return nil, errForm
+		return nil, errUnreadableForm
 	}
 	if len(text) == 0 {
-		return nil, errors.New(v.translate("file: is missing; choose the draft that you were given"))
+		return nil, errors.New(pc.translate("file: is missing; choose the draft that you were given"))
 	}
 	draft, err := client.ParseCommandDraft(text)
 	if err != nil {
 		return nil, fmt.Errorf("file: it %w", err)
 	}
 	h.keysMu.RLock()
-	explanations, _, err := h.explainDraft(v, draft, subjectRow{}, h.node.Profile())
+	explanations, _, err := h.explainDraft(pc, draft, subjectRow{}, h.node.Profile())
 	h.keysMu.RUnlock()
 	if err != nil {
 		return nil, err
@@ -374,7 +374,7 @@ func (h *complaintHandlers) parseDecisionDraft(v *visit, page *countersignView, 
 		return nil, err
 	}
 	for i := range explanations {
-		page.Deeds = append(page.Deeds, v.newEffectView(&explanations[i]))
+		page.Deeds = append(page.Deeds, pc.newEffectView(&explanations[i]))
 	}
 	commands, _ := draft.Commands()
 	for _, command := range commands {

@@ -74,7 +74,7 @@ func TestObjectionShowsRefusedListings(t *testing.T) {
 	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 12, Advice: "deny"}, {Listing: "41.8", Code: 12, Advice: "deny"}}}
 	node.refusals = []string{"", risk.AlreadyExists.String()}
 	web := openConsole(t, node, "")
-	page := web.postPaper(200, "complaints/papers", "", "", "do", "object", "decision", decisionID, "ground", "cured")
+	page := web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "decision", decisionID, "ground", "cured")
 	wantTexts(t, page, "The objection is about: 41.7<", "listing 41.8: complaint: there is an open one about this listing already")
 	page = web.post(200, "complaints/objected/0")
 	wantTexts(t, page, "listing 41.8: complaint: there is an open one", `class="receipt"`)

@@ -26,10 +26,10 @@ func hasAcceptedDecision(params *risk.AnswerComplaints, outcomes []risk.Outcome)
 func (l locale) decisionsText(params *risk.AnswerComplaints) string {
 	var texts []string
 	for _, a := range params.Answers {
-		text := l.lookupLabel(stepTexts, a.Act.String())
+		text := l.lookupLabel(stepLabels, a.Act.String())
 		if isDecision(a) && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}
-	return l.either("Complaint: ", "异议申诉：") + strings.Join(texts, l.either("; ", "；"))
+	return l.localize("Complaint: ", "异议申诉：") + strings.Join(texts, l.localize("; ", "；"))
 }

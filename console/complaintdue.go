@@ -10,9 +10,9 @@ import (
 )
 
 // lastDeadline returns the deadline that applied when a complaint was closed. Closed complaints do
-// not store a deadline, so it is derived from the times of the steps. The reporter, which created
-// the disputed listing, and the hub have different deadlines. If the steps do not show whose turn
-// it was, lastDeadline returns the later of the two and sets isUpperBound.
+// not store a deadline, so it is derived from the times of the steps. The deadline depends on who
+// had to answer: the listing's reporter or the hub. If the steps do not show which, lastDeadline
+// returns the hub's deadline, which is later, and sets isUpperBound.
 func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.AddDays(openedAt, risk.AnswerDays)
@@ -64,7 +64,7 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, clo
 	}
 	due, isUpperBound := lastDeadline(complaint, holidays)
 	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {
-		r.Due = fmt.Sprintf(l.either("%s at the latest", "最迟 %s"), r.Due)
+		r.Due = fmt.Sprintf(l.localize("%s at the latest", "最迟 %s"), r.Due)
 	}
 	if r.Late = closedAt >= due; r.Late {
 		r.Left = l.withCount(phrase{"was late by %d days", "曾逾期 %d 天"}, daysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
@@ -73,10 +73,10 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, clo
 
 // fetchHolidays returns the periods, such as holidays, that do not count towards complaint
 // deadlines.
-func (h *complaintHandlers) fetchHolidays(v *visit) (closed []*apiv1.ClosedPeriod, err error) {
-	_, err = h.node.Complaints(v.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
-		closed = page.Closed
+func (h *complaintHandlers) fetchHolidays(pc *pageContext) (holidays []*apiv1.ClosedPeriod, err error) {
+	_, err = h.node.Complaints(pc.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
+		holidays = page.Closed
 		return nil
 	})
-	return closed, err
+	return holidays, err
 }

@@ -9,17 +9,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keyNotice warns that the institution lacks a sealing key, the key with which others encrypt texts
-// for the institution. The notice has a button that creates a key. Form is the id of the HTML form
-// that the button submits, so that the user's input is preserved. Form is empty on pages without a
-// form.
+// keyNotice warns that the institution has no sealing (encryption) key, and has a button that
+// creates one. If FormID is set, the button submits that HTML form, which preserves the user's
+// input.
 type keyNotice struct{ Text, Address, Form string }
 
 // missingKeyNotice returns a notice if the institution has no registered sealing key, or if the key
 // is missing from the profile. Otherwise it returns nil. A profile without a reporter id needs no
 // key.
-func (h *complaintHandlers) missingKeyNotice(v *visit, form string) (*keyNotice, error) {
-	sealingKeys, _, err := h.node.SealingKeys(v.Context())
+func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*keyNotice, error) {
+	sealingKeys, _, err := h.node.SealingKeys(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -33,9 +32,9 @@ func (h *complaintHandlers) missingKeyNotice(v *visit, form string) (*keyNotice,
 	case profile.Reporter == "":
 		return nil, nil
 	case sealingKeys[profile.Reporter] == nil:
-		return newNotice(v.translate("Your institution has no sealing key, so nobody can send it texts about complaints, and it cannot read the texts of others."))
+		return newNotice(pc.translate("Your institution has no sealing key, so nobody can send it texts about complaints, and it cannot read the texts of others."))
 	case len(profile.SealingKeys) == 0:
-		return newNotice(v.translate("Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and name it in sealing_keys. Or make a new key, which opens only later complaints."))
+		return newNotice(pc.translate("Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and name it in sealing_keys. Or make a new key, which opens only later complaints."))
 	}
 	return nil, nil
 }
@@ -44,17 +43,17 @@ func (h *complaintHandlers) missingKeyNotice(v *visit, form string) (*keyNotice,
 var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
 	"the hub has no sealing key yet, so it cannot take objections; ask it to make one in its console, under Complaints, and try again")
 
-// missingHubKeyError checks that the hub has a sealing key, without which it cannot receive
+// checkHubKey checks that the hub has a sealing key, without which it cannot receive
 // objections. keyErr is errNoHubKey if it has none. err is set if the lookup itself failed.
-func (h *complaintHandlers) missingHubKeyError(v *visit) (keyErr, err error) {
+func (h *complaintHandlers) checkHubKey(pc *pageContext) (keyErr, err error) {
 	if h.role() == roleHub {
 		return nil, nil
 	}
-	network, err := h.node.Network(v.Context())
+	network, err := h.node.Network(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	sealingKeys, _, err := h.node.SealingKeys(v.Context())
+	sealingKeys, _, err := h.node.SealingKeys(pc.Context())
 	if err != nil || sealingKeys[network.Hub] != nil {
 		return nil, err
 	}
@@ -63,39 +62,39 @@ func (h *complaintHandlers) missingHubKeyError(v *visit) (keyErr, err error) {
 
 // createKey creates a sealing key and shows the previous page again, with the user's input
 // preserved.
-func (h *complaintHandlers) createKey(v *visit) error {
+func (h *complaintHandlers) createKey(pc *pageContext) error {
 	form := url.Values{}
-	if strings.HasPrefix(v.Header.Get("Content-Type"), "multipart/") {
+	if strings.HasPrefix(pc.Header.Get("Content-Type"), "multipart/") {
 		var err error
-		if form, err = readFormWithPapers(v, h.node.Profile().Institution); err != nil {
+		if form, err = readFormWithPapers(pc, h.node.Profile().Institution); err != nil {
 			return err
 		}
 	}
-	err := h.addKey(v)
+	err := h.addKey(pc)
 	switch {
 	case form.Get("do") == "object":
-		return h.showObjectionForm(v, form, err)
+		return h.showObjectionForm(pc, form, err)
 	case form.Get("do") == "answer":
-		return h.showComplaint(v, viewFromAnswerForm(form), err)
+		return h.showComplaint(pc, viewFromAnswerForm(form), err)
 	case err != nil:
 		return err
 	}
-	return v.redirect("complaints")
+	return pc.redirect("complaints")
 }
 
 // addKey stores a new sealing key beside the profile, adds it to the profile, and registers it in
 // the network.
-func (h *complaintHandlers) addKey(v *visit) error {
-	author, err := v.author()
+func (h *complaintHandlers) addKey(pc *pageContext) error {
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
-	sealingKeys, _, err := h.node.SealingKeys(v.Context())
+	sealingKeys, _, err := h.node.SealingKeys(pc.Context())
 	if err != nil {
 		return err
 	}
 	if h.profilePath == "" {
-		return errors.New(v.translate("profile: this console does not know the path of its file; make the key with the command `risknet key seal`"))
+		return errors.New(pc.translate("profile: this console does not know the path of its file; make the key with the command `risknet key seal`"))
 	}
 	h.keysMu.Lock()
 	defer h.keysMu.Unlock()
@@ -104,7 +103,7 @@ func (h *complaintHandlers) addKey(v *visit) error {
 	if err != nil {
 		return err
 	}
-	_, err = author.Do(v.Context(), command, nil, nil)
+	_, err = author.Do(pc.Context(), command, nil, nil)
 	return err
 }
 
@@ -115,11 +114,11 @@ type forwardedRequests struct {
 	Fault        *errorView
 }
 
-func (h *complaintHandlers) readForwardedRequests(v *visit) (requests forwardedRequests) {
+func (h *complaintHandlers) readForwardedRequests(pc *pageContext) (requests forwardedRequests) {
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
-	list, err := h.node.PassedToHub(v.Context())
-	requests.Fault = v.explainError(err)
+	list, err := h.node.PassedToHub(pc.Context())
+	requests.Fault = pc.explainError(err)
 	for _, request := range list {
 		requests.Institutions = append(requests.Institutions, request.Institution)
 	}
@@ -139,27 +138,27 @@ func (r *forwardingResults) add(from string, complaint risk.ID, listing, refusal
 	r.Rows = append(r.Rows, forwardingResult{from, complaint.String(), listing, refusal})
 }
 
-// submitForwarded submits to the network the objections and answers that were forwarded to the hub,
-// like `risknet complaint take`.
-func (h *complaintHandlers) submitForwarded(v *visit) error {
-	author, err := v.author()
+// submitForwardedRequests submits to the network the objections and answers that were forwarded to
+// the hub, like `risknet complaint take`.
+func (h *complaintHandlers) submitForwardedRequests(pc *pageContext) error {
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
 	report := &forwardingResults{}
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
-	_, err = client.HandlePassedRequests(v.Context(), h.node, func(request *client.PassedRequest) error {
-		result, err := client.HandleRequest(v.Context(), author, request.Text)
+	_, err = client.HandlePassedRequests(pc.Context(), h.node, func(request *client.PassedRequest) error {
+		result, err := client.HandleRequest(pc.Context(), author, request.Text)
 		for _, c := range result.Opened {
-			report.add(request.Institution, c.Complaint, c.Listing.String(), v.complaintRefusalText(c.Refusal))
+			report.add(request.Institution, c.Complaint, c.Listing.String(), pc.complaintRefusalText(c.Refusal))
 		}
 		for _, answer := range result.Acts {
-			report.add(request.Institution, answer.Complaint, answer.Listing, v.answerRefusalText(answer.Refusal))
+			report.add(request.Institution, answer.Complaint, answer.Listing, pc.answerRefusalText(answer.Refusal))
 		}
 		return err
 	})
-	report.Fault = v.explainError(err)
-	sharedURL := h.objections.addReport(report)
-	return v.redirect(sharedURL)
+	report.Fault = pc.explainError(err)
+	reportURL := h.objections.addReport(report)
+	return pc.redirect(reportURL)
 }

@@ -13,55 +13,55 @@ var errListingFound = errors.New("found")
 // searchListing starts a background search for a complaint's listing. The complaint holds only the
 // listing's id, and nodes have no index by id. The search therefore scans all of the reporter's
 // listings, which can take a while.
-func (h *complaintHandlers) searchListing(v *visit) error {
-	complaint, err := h.findComplaint(v, v.PathValue("id"))
+func (h *complaintHandlers) searchListing(pc *pageContext) error {
+	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	lang := v.locale
+	lang := pc.locale
 	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		listingAddress, readCount := "", uint64(0)
+		foundURL, readCount := "", uint64(0)
 		_, err := h.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: complaint.Reporter, Ended: true}, func(response *apiv1.FindListingsResponse) error {
 			readCount += uint64(response.Read)
 			t.setProgress(progress{Text: lang.translate("The listings are being searched."), Done: readCount})
 			for _, listing := range response.Listings {
 				if listing.Id == complaint.Listing {
-					listingAddress = listingURL(listing)
+					foundURL = listingURL(listing)
 					return errListingFound
 				}
 			}
 			return nil
 		})
-		if listingAddress != "" {
-			return listingAddress, nil
+		if foundURL != "" {
+			return foundURL, nil
 		}
 		if err == nil {
 			err = errors.New(lang.translate("listing: the network has none with this id"))
 		}
 		return "", err
 	})
-	return v.redirect("complaints/listing/" + strconv.Itoa(number))
+	return pc.redirect("complaints/listing/" + strconv.Itoa(number))
 }
 
 // listingSearchPage shows the progress of the search, and opens the listing once it is found.
-func (h *complaintHandlers) listingSearchPage(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("task"))
+func (h *complaintHandlers) listingSearchPage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("task"))
 	if err != nil {
-		return errNoPage
+		return errPageNotFound
 	}
 	t := h.tasks.get(number)
 	if t == nil {
-		return errNoPage
+		return errPageNotFound
 	}
 	if !t.hasEnded() {
-		return v.showProgress(v.translate("Search for the listing"), t)
+		return pc.showProgress(pc.translate("Search for the listing"), t)
 	}
-	listingAddress, ok := t.result.(string)
+	foundURL, ok := t.result.(string)
 	switch {
 	case !ok: // the number belongs to a different kind of task
-		return errNoPage
+		return errPageNotFound
 	case t.err != nil:
 		return t.err
 	}
-	return v.redirect(listingAddress)
+	return pc.redirect(foundURL)
 }

@@ -26,13 +26,13 @@ type objection struct {
 	keylessReaders         []string // intended readers that have no encryption key
 	complaints             []client.Objection
 
-	mu     sync.Mutex
-	isSent bool
-	node   string // hub node that received the objection; empty if entered at the hub
+	mu      sync.Mutex
+	isSent  bool
+	hubNode string // node that received it; empty if entered at the hub
 }
 
-// objectionStore holds the most recent objections entered in this console. At the hub, the reports
-// field holds the results of processing the objections that other institutions have forwarded.
+// objectionStore holds the most recent objections entered in this console. At the hub, it also
+// holds the results of processing forwarded objections.
 type objectionStore struct {
 	mu               sync.Mutex
 	next             int
@@ -68,13 +68,13 @@ func (s *objectionStore) addReport(r *forwardingResults) string {
 	return "complaints/passed/" + strconv.Itoa(len(s.reports)-1)
 }
 
-func (h *complaintHandlers) forwardedPage(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("number"))
+func (h *complaintHandlers) forwardedPage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	report := h.objections.findReport(number)
 	if err != nil || report == nil {
-		return errNoPage
+		return errPageNotFound
 	}
-	return v.show(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", report)
+	return pc.render(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", report)
 }
 
 // findReport returns the report with the given number, or nil.
@@ -92,7 +92,7 @@ type objectionFormView struct {
 	Decision     string
 	Listings     []string
 	Hub          bool // the user works at the hub, so no forwarding is needed
-	About        []objectedListing
+	About        []disputedListing
 	Grounds      []option
 	Ground, Note string
 	Papers       []hiddenPaper
@@ -101,40 +101,40 @@ type objectionFormView struct {
 	Fault        *errorView
 }
 
-type objectedListing struct{ Listing, Type string }
+type disputedListing struct{ Listing, Type string }
 
-func (h *complaintHandlers) objectionPage(v *visit) error {
-	return h.showObjectionForm(v, v.URL.Query(), nil)
+func (h *complaintHandlers) objectionPage(pc *pageContext) error {
+	return h.showObjectionForm(pc, pc.URL.Query(), nil)
 }
 
-func (h *complaintHandlers) showObjectionForm(v *visit, form url.Values, formErr error) error {
-	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), Hub: h.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Fault: v.explainError(formErr)}
+func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, formErr error) error {
+	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), Hub: h.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Fault: pc.explainError(formErr)}
 	chosenPapers, _ := parseHiddenPapers(form) // on error, the user must select the files again
 	page.Papers = toHiddenPapers(chosenPapers)
-	ids, answer, err := h.objectedListings(v, form)
+	ids, answer, err := h.disputedListings(pc, form)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		row := objectedListing{Listing: id.String()}
+		row := disputedListing{Listing: id.String()}
 		for _, r := range answer.GetReasons() {
 			if r.Listing == row.Listing {
-				row.Type = v.riskType(r.Code)
+				row.Type = pc.riskTypeName(r.Code)
 			}
 		}
 		page.About = append(page.About, row)
 	}
-	for _, g := range groundTexts {
-		page.Grounds = append(page.Grounds, option{g.Name, v.translate(g.Label)})
+	for _, g := range groundLabels {
+		page.Grounds = append(page.Grounds, option{g.Name, pc.translate(g.Label)})
 	}
-	if page.Key, err = h.missingKeyNotice(v, "said"); err != nil {
+	if page.Key, err = h.missingKeyNotice(pc, "said"); err != nil {
 		return err
 	}
-	hubKeyErr, err := h.missingHubKeyError(v)
+	hubKeyErr, err := h.checkHubKey(pc)
 	if err != nil {
 		return err
 	}
-	page.Waits = v.explainError(hubKeyErr)
+	page.Waits = pc.explainError(hubKeyErr)
 	query := url.Values{}
 	if page.Decision != "" {
 		query.Set("decision", page.Decision)
@@ -146,16 +146,16 @@ func (h *complaintHandlers) showObjectionForm(v *visit, form url.Values, formErr
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "object.html", "The person objects", pageURL("complaints/new", query), page)
+	return pc.render(status, "object.html", "The person objects", pageURL("complaints/new", query), page)
 }
 
 func isEmpty(text string) bool { return text == "" }
 
-// objectedListings returns the listings given in the form. If the form gives a decision instead, it
+// disputedListings returns the listings given in the form. If the form gives a decision instead, it
 // returns the listings that caused the decision.
-func (h *complaintHandlers) objectedListings(v *visit, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
+func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
 	if h.role() == roleAuditor {
-		return nil, nil, errors.New(v.translate("profile: an auditor cannot take objections; the institution that has stopped the payment can"))
+		return nil, nil, errors.New(pc.translate("profile: an auditor cannot take objections; the institution that has stopped the payment can"))
 	}
 	if form.Get("listing") != "" {
 		for _, text := range form["listing"] {
@@ -168,40 +168,40 @@ func (h *complaintHandlers) objectedListings(v *visit, form url.Values) (ids []r
 		return ids, nil, nil
 	}
 	if form.Get("decision") == "" {
-		return nil, nil, errors.New(v.translate("decision: is missing; search for the payment, and start from its page"))
+		return nil, nil, errors.New(pc.translate("decision: is missing; search for the payment, and start from its page"))
 	}
-	decision, err := h.node.Decision(v.Context(), form.Get("decision"))
+	decision, err := h.node.Decision(pc.Context(), form.Get("decision"))
 	if err != nil {
 		return nil, nil, err
 	}
 	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoNotice):
-		err = errors.New(v.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer"))
+		err = errors.New(pc.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer"))
 	case errors.Is(err, client.ErrNoListing):
-		err = errors.New(v.translate("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection"))
+		err = errors.New(pc.translate("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection"))
 	}
 	return ids, decision.Answer, err
 }
 
 // prepareObjection encrypts the customer's statement and generates the receipts.
-func (h *complaintHandlers) prepareObjection(v *visit, form url.Values) error {
-	ids, _, err := h.objectedListings(v, form)
+func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) error {
+	ids, _, err := h.disputedListings(pc, form)
 	if err != nil {
 		return err
 	}
 	message, err := readNoteAndPapers(form)
 	if err != nil {
-		return h.showObjectionForm(v, form, err)
+		return h.showObjectionForm(pc, form, err)
 	}
 	if form.Get("ground") == "" {
-		return h.showObjectionForm(v, form, errors.New(v.translate("ground: is missing; choose what is wrong")))
+		return h.showObjectionForm(pc, form, errors.New(pc.translate("ground: is missing; choose what is wrong")))
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
-		return h.showObjectionForm(v, form, err)
+		return h.showObjectionForm(pc, form, err)
 	}
-	sealer, err := client.NewSealer(v.Context(), h.node, ids...)
+	sealer, err := client.NewSealer(pc.Context(), h.node, ids...)
 	if err != nil {
 		return err
 	}
@@ -209,18 +209,18 @@ func (h *complaintHandlers) prepareObjection(v *visit, form url.Values) error {
 	var keylessReporters []string
 	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
 	if err != nil {
-		return h.showObjectionForm(v, form, explainMissingReaderKey(v, err))
+		return h.showObjectionForm(pc, form, explainMissingReaderKey(pc, err))
 	}
 	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
-		return h.showObjectionForm(v, form, errors.New(v.complaintRefusalText(obj.complaints[0].Refusal)))
+		return h.showObjectionForm(pc, form, errors.New(pc.complaintRefusalText(obj.complaints[0].Refusal)))
 	}
-	obj.keylessReaders = v.readersWithoutKey(sealer, keylessReporters, "")
+	obj.keylessReaders = pc.readersWithoutKey(sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
 	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
-		v.SetPathValue("number", number)
-		return h.sendObjection(v)
+		pc.SetPathValue("number", number)
+		return h.sendObjection(pc)
 	}
-	return v.redirect("complaints/objected/" + number)
+	return pc.redirect("complaints/objected/" + number)
 }
 
 // objectionView previews an objection, and shows its receipts once it has been sent.
@@ -238,60 +238,60 @@ type objectionView struct {
 
 type receiptView struct{ Receipt, Complaint, Listing, Refusal string }
 
-func (h *complaintHandlers) sentObjectionPage(v *visit) error { return h.showObjection(v, nil) }
+func (h *complaintHandlers) sentObjectionPage(pc *pageContext) error { return h.showObjection(pc, nil) }
 
-func (h *complaintHandlers) showObjection(v *visit, formErr error) error {
-	obj, err := h.objections.get(v.PathValue("number"))
+func (h *complaintHandlers) showObjection(pc *pageContext, formErr error) error {
+	obj, err := h.objections.get(pc.PathValue("number"))
 	if err != nil {
 		return err
 	}
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
-	page := &objectionView{Number: v.PathValue("number"), Decision: obj.decision, Ground: v.lookupLabel(groundTexts, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
-		Sent: obj.isSent, Hub: h.role() == roleHub, Node: obj.node, Fault: v.explainError(formErr)}
+	page := &objectionView{Number: pc.PathValue("number"), Decision: obj.decision, Ground: pc.lookupLabel(groundLabels, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
+		Sent: obj.isSent, Hub: h.role() == roleHub, Node: obj.hubNode, Fault: pc.explainError(formErr)}
 	var listings []string
 	for _, complaint := range obj.complaints {
 		if complaint.Refusal == "" {
 			listings = append(listings, complaint.Listing.String())
 		}
-		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), v.complaintRefusalText(complaint.Refusal)})
+		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), pc.complaintRefusalText(complaint.Refusal)})
 	}
 	page.Listings = strings.Join(listings, ", ")
-	title, status := v.translate("Send the objection"), http.StatusOK
+	title, status := pc.translate("Send the objection"), http.StatusOK
 	if obj.isSent {
-		title = v.translate("Receipt for the person")
+		title = pc.translate("Receipt for the person")
 	}
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "objected.html", title, "", page)
+	return pc.render(status, "objected.html", title, "", page)
 }
 
 // sendObjection forwards an objection to the hub, which files the complaint in its own name. That
 // way no one else learns which institution sent the objection. If the user works at the hub, the
 // complaint is opened directly.
-func (h *complaintHandlers) sendObjection(v *visit) error {
-	obj, err := h.objections.get(v.PathValue("number"))
+func (h *complaintHandlers) sendObjection(pc *pageContext) error {
+	obj, err := h.objections.get(pc.PathValue("number"))
 	if err != nil {
 		return err
 	}
-	if err := h.sendOnce(v, obj); err != nil {
-		return h.showObjection(v, err)
+	if err := h.sendObjectionOnce(pc, obj); err != nil {
+		return h.showObjection(pc, err)
 	}
-	return v.redirect("complaints/objected/" + v.PathValue("number"))
+	return pc.redirect("complaints/objected/" + pc.PathValue("number"))
 }
 
-func (h *complaintHandlers) sendOnce(v *visit, obj *objection) error {
+func (h *complaintHandlers) sendObjectionOnce(pc *pageContext, obj *objection) error {
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
 	if obj.isSent {
 		return nil // the button was pressed twice
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
-	obj.node, _, err = client.FileComplaints(v.Context(), h.node, author, obj.complaints, false)
+	obj.hubNode, _, err = client.FileComplaints(pc.Context(), h.node, author, obj.complaints, false)
 	if obj.isSent = err == nil; errors.Is(err, client.ErrNoHubKey) {
 		return errNoHubKey
 	}

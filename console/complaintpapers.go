@@ -29,7 +29,7 @@ const (
 )
 
 // hiddenPaper carries a paper's name and hash over to the next form, so that the user need not
-// select the file again. Kept is the JSON value of the hidden field.
+// select the file again. JSON is the value of the hidden field.
 type hiddenPaper struct {
 	client.Paper
 	Kept string
@@ -48,7 +48,7 @@ func parseHiddenPapers(form url.Values) (papers []client.Paper, err error) {
 	for _, text := range form["kept"] {
 		p := client.Paper{}
 		if json.Unmarshal([]byte(text), &p) != nil || p.Name == "" {
-			return nil, errForm
+			return nil, errUnreadableForm
 		}
 		papers = append(papers, p)
 	}
@@ -60,11 +60,11 @@ func parseHiddenPapers(form url.Values) (papers []client.Paper, err error) {
 
 // readFormWithPapers reads a multipart form. It hashes the attached files and discards their
 // content. holder is the institution that retains the originals.
-func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
-	v.Body = http.MaxBytesReader(v.w, v.Body, maxPapersSize)
-	parts, err := v.MultipartReader()
+func readFormWithPapers(pc *pageContext, holder string) (form url.Values, err error) {
+	pc.Body = http.MaxBytesReader(pc.w, pc.Body, maxPapersSize)
+	parts, err := pc.MultipartReader()
 	if err != nil {
-		return nil, errForm
+		return nil, errUnreadableForm
 	}
 	form = url.Values{}
 	for range maxFormParts {
@@ -92,14 +92,14 @@ func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
 		}
 		form.Add("kept", toHiddenPapers([]client.Paper{paper})[0].Kept)
 	}
-	return form, errForm
+	return form, errUnreadableForm
 }
 
 func explainPapersError(err error) error {
 	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 		return fmt.Errorf("paper: the files have more than %d MiB; choose fewer", maxPapersSize>>20)
 	}
-	return errForm
+	return errUnreadableForm
 }
 
 // cleanFileName strips the directory, which some browsers send, and truncates long names.

@@ -88,8 +88,9 @@ func (n *complaintNetwork) stopPayment(merchant, transaction string) (decision s
 	return answer.DecisionId
 }
 
-// postPaper posts a multipart form with one attached document. fields alternates names and values.
-func (web *webClient) postPaper(wantStatus int, page, fileName, content string, fields ...string) string {
+// postWithDocument posts a multipart form with one attached document. fields alternates names and
+// values.
+func (web *webClient) postWithDocument(wantStatus int, page, fileName, content string, fields ...string) string {
 	web.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
@@ -99,7 +100,7 @@ func (web *webClient) postPaper(wantStatus int, page, fileName, content string, 
 	part, _ := form.CreateFormFile("paper", fileName)
 	_, _ = part.Write([]byte(content))
 	_ = form.Close()
-	response, err := web.client.Post(web.root+page, form.FormDataContentType(), &body)
+	response, err := web.client.Post(web.baseURL+page, form.FormDataContentType(), &body)
 	return web.readBody(wantStatus, response, err)
 }
 
@@ -115,26 +116,26 @@ func firstComplaint(t *testing.T, page string) string {
 	return match[1]
 }
 
-// objectWithoutHubKey verifies that an objection fails while the hub has no encryption key. As a
-// side effect, it creates the objecting institution's key.
-func objectWithoutHubKey(t *testing.T, web *webClient, decision string) {
+// checkObjectionFailsWithoutHubKey verifies that an objection fails while the hub has no encryption
+// key. As a side effect, it creates the objecting institution's key.
+func checkObjectionFailsWithoutHubKey(t *testing.T, web *webClient, decision string) {
 	t.Helper()
 	if page := web.get(200, "complaints/new?decision="+decision); !strings.Contains(page, "ask it to make one in its console") || strings.Contains(page, "<textarea") {
 		t.Errorf("the form accepts a text although the hub has no sealing key: %s", page)
 	}
 	fields := []string{"do", "object", "decision", decision, "ground", "cured", "note", "He sold the shop."}
-	wantTexts(t, web.postPaper(200, "complaints/key", "lease.pdf", "a lease", fields...), "He sold the shop.", `value="cured" selected`, "lease.pdf", "ask it to make one in its console")
-	web.postPaper(200, "complaints/papers", "", "", fields...)
+	wantTexts(t, web.postWithDocument(200, "complaints/key", "lease.pdf", "a lease", fields...), "He sold the shop.", `value="cured" selected`, "lease.pdf", "ask it to make one in its console")
+	web.postWithDocument(200, "complaints/papers", "", "", fields...)
 	if page := web.post(400, "complaints/objected/0"); !strings.Contains(page, "ask it to make one in its console") || strings.Contains(page, "--request") {
 		t.Errorf("want advice for the console rather than a command-line flag, got: %s", page)
 	}
 }
 
-func TestObjectionIsDecidedAndReceiptShowsResult(t *testing.T) {
+func TestObjectionWorkflow(t *testing.T) {
 	network := newComplaintNetwork(t)
 	network.reportMerchant("member-1", badMerchant)
 	hub, reporter, acquirer := openLink(t, network.startConsole("hub"), ""), openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
-	objectWithoutHubKey(t, acquirer, network.stopPayment(badMerchant, "T-0"))
+	checkObjectionFailsWithoutHubKey(t, acquirer, network.stopPayment(badMerchant, "T-0"))
 	for _, web := range []*webClient{hub, reporter} {
 		wantTexts(t, web.get(200, "complaints"), "has no sealing key")
 		if page := web.post(200, "complaints/key"); strings.Contains(page, "sealing key") {
@@ -145,12 +146,12 @@ func TestObjectionIsDecidedAndReceiptShowsResult(t *testing.T) {
 	decision := network.stopPayment(badMerchant, "T-1")
 	wantTexts(t, acquirer.get(200, "decisions/"+decision), "complaints/new?decision="+decision)
 	wantTexts(t, acquirer.get(200, "complaints/new?decision="+decision), "High-risk merchant")
-	wantTexts(t, acquirer.postPaper(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong” is missing", "not so")
-	page := acquirer.postPaper(200, "complaints/papers", `C:\papers\lease.pdf`, "a lease", "do", "object", "decision", decision, "ground", "wrong_facts", "note", "The terminal changed hands.")
+	wantTexts(t, acquirer.postWithDocument(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong” is missing", "not so")
+	page := acquirer.postWithDocument(200, "complaints/papers", `C:\papers\lease.pdf`, "a lease", "do", "object", "decision", decision, "ground", "wrong_facts", "note", "The terminal changed hands.")
 	wantTexts(t, page, "It did not happen as reported", "The terminal changed hands.", ">lease.pdf<", "Send it to the hub")
 	wantTexts(t, acquirer.post(200, "complaints/objected/1"), "The hub has received the objection", `class="receipt"`)
 	page = acquirer.post(200, "complaints/objected/1") // simulates a double click
-	receipt := between(t, page, `class="receipt">`, "<")
+	receipt := textBetween(t, page, `class="receipt">`, "<")
 	wantTexts(t, acquirer.get(200, "decisions/"+decision+"/appeal?in=zh-CN&objection=1"), receipt, "交易风险处置告知书")
 	wantTexts(t, acquirer.post(200, "complaints", "receipt", receipt), "has not opened the complaint yet")
 	wantTexts(t, reporter.post(400, "complaints", "receipt", receipt), "The hub may not have opened the complaint yet")
@@ -168,7 +169,7 @@ func TestObjectionIsDecidedAndReceiptShowsResult(t *testing.T) {
 		page = reporter.get(200, "complaints/listing/0")
 	}
 	wantTexts(t, page, "High-risk merchant", "Take back")
-	page = reporter.postPaper(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "confirm facts_checked", "note", "Two victims.")
+	page = reporter.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "confirm facts_checked", "note", "Two victims.")
 	wantTexts(t, page, "The hub decides within 14 days", "Two victims.")
 	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "confirm facts_checked", "note", "Two victims."), "The reporter stands by the listing", "the facts were checked")
 
@@ -179,10 +180,10 @@ func TestObjectionIsDecidedAndReceiptShowsResult(t *testing.T) {
 	auditor.post(200, "complaints/key")
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "sealed for other institutions", "Only the hub can share the sealed texts")
 	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Let another institution read this” is missing")
-	hub.post(200, "complaints/share/"+complaint, "reader", between(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
+	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "More institutions can read the text")
 
-	wantTexts(t, hub.postPaper(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "ends at once, at all institutions", "against its reporter: 3.")
+	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "ends at once, at all institutions", "against its reporter: 3.")
 	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "overturn"), "the hub has ended the listing")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
@@ -194,29 +195,29 @@ func TestObjectionIsDecidedAndReceiptShowsResult(t *testing.T) {
 	}
 }
 
-func TestAuditorSignsDecisionsAboutListingsOfHub(t *testing.T) {
+func TestAuditorCosignsDecisionOnHubListing(t *testing.T) {
 	network := newComplaintNetwork(t)
 	network.reportMerchant("hub", badMerchant)
 	hub, acquirer, auditor := openLink(t, network.startConsole("hub"), ""), openLink(t, network.startConsole("member-2"), ""), openLink(t, network.startConsole("auditor"), "")
 	hub.post(200, "complaints/key")
 	auditor.post(200, "complaints/key")
-	acquirer.postPaper(200, "complaints/papers", "", "", "do", "object", "decision", network.stopPayment(badMerchant, "T-1"), "ground", "not_me")
+	acquirer.postWithDocument(200, "complaints/papers", "", "", "do", "object", "decision", network.stopPayment(badMerchant, "T-1"), "ground", "not_me")
 	acquirer.post(200, "complaints/objected/0")
 	complaint := firstComplaint(t, hub.post(200, "complaints/passed"))
 	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "confirm facts_checked"), "the hub decides")
-	wantTexts(t, hub.postPaper(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "amend observe"), "an auditor has to sign too", "Its strictest advice is then: observe", `id="cosigner"`)
+	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "amend observe"), "an auditor has to sign too", "Its strictest advice is then: observe", `id="cosigner"`)
 	page := hub.post(200, "complaints/"+complaint, "act", "amend observe", "note", "The terminal was copied.")
 	wantTexts(t, page, "An auditor has to sign this decision")
-	draft := between(t, page, "/complaints/drafts/", `"`)
+	draft := textBetween(t, page, "/complaints/drafts/", `"`)
 	file := hub.get(200, "complaints/drafts/"+draft)
 
 	wantTexts(t, acquirer.postFile(400, "complaints/sign", "own.draft", []byte(file)), "is to be signed by key")
 	page = auditor.postFile(200, "complaints/sign", "own.draft", []byte(file))
 	wantTexts(t, page, "advises observe at most", "The terminal was copied.", "complaints/"+complaint, "Decision about complaint "+complaint)
-	signed := auditor.postFile(200, "complaints/sign", "", nil, "do", "sign", "text", strings.ReplaceAll(between(t, page, `name="text" value="`, `">`), "&#34;", `"`))
+	signed := auditor.postFile(200, "complaints/sign", "", nil, "do", "sign", "text", strings.ReplaceAll(textBetween(t, page, `name="text" value="`, `">`), "&#34;", `"`))
 	wantTexts(t, hub.postFile(200, "drafts", "signed.draft", []byte(signed)), "nobody: it can be sent")
 	page = hub.get(200, "drafts/"+draft)
-	wantTexts(t, hub.post(200, "drafts/"+draft, "do", "send", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, hub.post(200, "drafts/"+draft, "do", "send", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, hub.get(200, "complaints/"+complaint), "Ended: the listing stays, with milder advice")
 	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is not a draft")
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub filed the complaint on this institution's behalf. The receipt still lets the institution
-// submit documents.
-func TestPapersCanBeSentWithReceipt(t *testing.T) {
+// Although the hub filed the complaint on this institution's behalf, the institution can submit
+// documents by presenting the receipt.
+func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	receipt, id := client.NewReceipt()
 	node := withRole(t, &fakeNode{}, "member")
 	node.profile.Reporter, node.network = "1", &apiv1.NetworkResponse{Hub: "2"}
@@ -34,8 +34,8 @@ func TestPapersCanBeSentWithReceipt(t *testing.T) {
 	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "The 32 digits of the receipt")
 	fields := []string{"do", "answer", "id", c.Id, "act", "send_papers receipt"}
 	otherReceipt, _ := client.NewReceipt()
-	wantTexts(t, web.postPaper(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
-	wantTexts(t, web.postPaper(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
+	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
 	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your answer")
 	if len(node.passedRequests) != 1 || len(node.passedRequests[0].Answers) != 1 || node.passedRequests[0].Answers[0].Act != "send_papers" || node.passedRequests[0].Answers[0].Receipt != receipt {
 		t.Errorf("hub received %+v, want one send_papers answer with the receipt", node.passedRequests)

@@ -35,45 +35,45 @@ type complaintHandlers struct {
 // it.
 func (c *Console) SetProfilePath(file string) { c.profilePath = file }
 
-func (c *Console) complaintPages() pages {
-	d := &complaintHandlers{Console: c}
-	return pages{
-		"GET /complaints":                    d.complaintsPage,
-		"POST /complaints":                   d.findByReceipt,
-		"GET /complaints.csv":                d.complaintsCSV,
-		"GET /complaints/new":                d.objectionPage,
-		"POST /" + papersPath:                d.handleComplaintForm,
-		"GET /complaints/objected/{number}":  d.sentObjectionPage,
-		"POST /complaints/objected/{number}": d.sendObjection,
-		"POST /complaints/passed":            d.submitForwarded,
-		"GET /complaints/passed/{number}":    d.forwardedPage,
-		"POST /complaints/key":               d.createKey,
-		"GET /complaints/sign":               d.countersignPage,
-		"POST /complaints/sign":              d.countersign,
-		"GET /complaints/drafts/{id}":        d.downloadDraft,
-		"GET /complaints/{id}":               d.complaintPage,
-		"POST /complaints/{id}":              d.sendAnswer,
-		"POST /complaints/share/{id}":        d.shareTexts,
-		"POST /complaints/listing/{id}":      d.searchListing,
-		"GET /complaints/listing/{task}":     d.listingSearchPage,
+func (c *Console) complaintPages() routeTable {
+	h := &complaintHandlers{Console: c}
+	return routeTable{
+		"GET /complaints":                    h.complaintsPage,
+		"POST /complaints":                   h.findByReceipt,
+		"GET /complaints.csv":                h.complaintsCSV,
+		"GET /complaints/new":                h.objectionPage,
+		"POST /" + papersPath:                h.handleComplaintForm,
+		"GET /complaints/objected/{number}":  h.sentObjectionPage,
+		"POST /complaints/objected/{number}": h.sendObjection,
+		"POST /complaints/passed":            h.submitForwardedRequests,
+		"GET /complaints/passed/{number}":    h.forwardedPage,
+		"POST /complaints/key":               h.createKey,
+		"GET /complaints/sign":               h.countersignPage,
+		"POST /complaints/sign":              h.countersign,
+		"GET /complaints/drafts/{id}":        h.downloadDraft,
+		"GET /complaints/{id}":               h.complaintPage,
+		"POST /complaints/{id}":              h.sendAnswer,
+		"POST /complaints/share/{id}":        h.shareTexts,
+		"POST /complaints/listing/{id}":      h.searchListing,
+		"GET /complaints/listing/{task}":     h.listingSearchPage,
 
-		"GET /ask/{number}/appeal":   d.answerNotice,
-		"GET /decisions/{id}/appeal": d.decisionNotice,
+		"GET /ask/{number}/appeal":   h.recentCheckNoticePage,
+		"GET /decisions/{id}/appeal": h.decisionNoticePage,
 	}
 }
 
-// These tables hold the display labels for a complaint's ground, for its state, and for the basis
-// on which the reporter confirms a listing.
+// Display labels for the grounds of a complaint, its states, and the reasons for confirming a
+// listing.
 var (
-	groundTexts = []field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
+	groundLabels = []field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
 		{Name: "wrong_facts", Label: "It did not happen as reported"}, {Name: "cured", Label: "It was true, and is not any more"}, {Name: "no_reason_given", Label: "Nobody told the person why"}}
-	stateTexts = []field{{Name: "open", Label: "Waiting for the reporter's answer"}, {Name: "more_papers", Label: "Waiting for papers"},
+	stateLabels = []field{{Name: "open", Label: "Waiting for the reporter's answer"}, {Name: "more_papers", Label: "Waiting for papers"},
 		{Name: "confirmed", Label: "The reporter stands by the listing: the hub decides"}, {Name: "referred", Label: "The reporter is not allowed to answer: the hub decides"},
 		{Name: "conceded", Label: "Ended: the reporter has accepted the objection, and the listing has ended"}, {Name: "upheld", Label: "Ended: the listing stays"},
 		{Name: "amended", Label: "Ended: the listing stays, with milder advice"}, {Name: "overturned", Label: "Ended: the hub has ended the listing"},
 		{Name: "cancelled", Label: "Ended: the complaint was taken back"}, {Name: "lapsed", Label: "Ended: the reporter did not answer, so the listing has ended"},
 		{Name: "void", Label: "Ended: the listing has ended for another reason"}}
-	basisTexts = []field{{Name: "identity_checked", Label: "the identity was checked"}, {Name: "facts_checked", Label: "the facts were checked"},
+	basisLabels = []field{{Name: "identity_checked", Label: "the identity was checked"}, {Name: "facts_checked", Label: "the facts were checked"},
 		{Name: "with_police", Label: "a case is open with the police or a court"}, {Name: "not_cured", Label: "nothing was corrected"}}
 )
 
@@ -82,7 +82,7 @@ var (
 func (l locale) lookupLabel(labels []field, name string) string {
 	index := slices.IndexFunc(labels, func(f field) bool { return f.Name == name })
 	if index < 0 {
-		return l.word(name)
+		return l.termLabel(name)
 	}
 	return l.translate(labels[index].Label)
 }
@@ -99,23 +99,23 @@ type complaintRow struct {
 	Ours                                 bool // it is this institution's turn
 }
 
-func (h *complaintHandlers) newComplaintRow(v *visit, complaint *apiv1.Complaint, reporterNames nameMap, hub string) complaintRow {
+func (h *complaintHandlers) newComplaintRow(pc *pageContext, complaint *apiv1.Complaint, reporterNames nameMap, hub string) complaintRow {
 	ownReporter := h.node.Profile().Reporter
-	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: v.lookupLabel(groundTexts, complaint.Ground), State: v.lookupLabel(stateTexts, complaint.State), Reporter: reporterNames.displayName(complaint.Reporter),
+	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: pc.lookupLabel(groundLabels, complaint.Ground), State: pc.lookupLabel(stateLabels, complaint.State), Reporter: reporterNames.displayName(complaint.Reporter),
 		Due: formatTime(complaint.DueMs), DueMS: complaint.DueMs, Late: complaint.Late}
 	switch complaint.WaitsFor {
 	case "reporter":
 		row.Next, row.Ours = row.Reporter, ownReporter == complaint.Reporter
 	case "hub":
-		row.Next, row.Ours = v.translate("the hub"), ownReporter == hub
+		row.Next, row.Ours = pc.translate("the hub"), ownReporter == hub
 	case "filer":
-		row.Next, row.Ours = v.translate("the institution that filed it"), ownReporter == complaint.Filer && ownReporter != ""
+		row.Next, row.Ours = pc.translate("the institution that filed it"), ownReporter == complaint.Filer && ownReporter != ""
 	}
 	if row.Ours {
-		row.Next = v.translate("you")
+		row.Next = pc.translate("you")
 	}
 	if complaint.DueMs != 0 {
-		row.Left = v.daysLeftText(wallclock.Until(time.UnixMilli(complaint.DueMs)))
+		row.Left = pc.daysLeftText(wallclock.Until(time.UnixMilli(complaint.DueMs)))
 	}
 	return row
 }
@@ -155,15 +155,17 @@ type complaintsView struct {
 	pager
 }
 
-func (h *complaintHandlers) complaintsPage(v *visit) error { return h.showComplaints(v, "", nil) }
+func (h *complaintHandlers) complaintsPage(pc *pageContext) error {
+	return h.showComplaints(pc, "", nil)
+}
 
-func (h *complaintHandlers) showComplaints(v *visit, receipt string, formErr error) error {
-	rows, isPartial, err := h.readComplaints(v)
+func (h *complaintHandlers) showComplaints(pc *pageContext, receipt string, formErr error) error {
+	rows, isPartial, err := h.readComplaints(pc)
 	if err != nil {
 		return err
 	}
 	role := h.role()
-	page := &complaintsView{Partly: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, Sheet: pageURL("complaints.csv", v.URL.Query())}
+	page := &complaintsView{Partly: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, Sheet: pageURL("complaints.csv", pc.URL.Query())}
 	for _, r := range rows {
 		if r.Ours {
 			page.Ours++
@@ -172,23 +174,23 @@ func (h *complaintHandlers) showComplaints(v *visit, receipt string, formErr err
 			}
 		}
 	}
-	if page.pager, err = v.newPager("complaints", len(rows), rowsPerPage); err != nil {
+	if page.pager, err = pc.newPager("complaints", len(rows), rowsPerPage); err != nil {
 		return err
 	}
-	page.Rows, page.Views, page.Ended = rows[page.from:page.to], h.complaintViews(v), showsClosedComplaints(v)
+	page.Rows, page.Views, page.Ended = rows[page.from:page.to], h.complaintViews(pc), showsClosedComplaints(pc)
 	if page.CanObject {
-		if page.Key, err = h.missingKeyNotice(v, ""); err != nil {
+		if page.Key, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
 		}
 	}
 	if role == roleHub {
-		page.Passed = h.readForwardedRequests(v)
+		page.Passed = h.readForwardedRequests(pc)
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
+		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
 	}
-	return v.show(status, "complaints.html", "Complaints", pageURL("complaints", v.URL.Query()), page)
+	return pc.render(status, "complaints.html", "Complaints", pageURL("complaints", pc.URL.Query()), page)
 }
 
 func (h *complaintHandlers) role() string {
@@ -198,9 +200,9 @@ func (h *complaintHandlers) role() string {
 	return roleMember
 }
 
-func (h *complaintHandlers) complaintViews(v *visit) (links []viewLink) {
-	current := v.URL.Query().Get("view")
-	for _, view := range []struct{ name, title string }{{"", v.translate("Open")}, {"all", v.translate("Open at all institutions")}, {viewClosed, v.translate("Closed")}, {viewLate, v.either("Late", "逾期")}} {
+func (h *complaintHandlers) complaintViews(pc *pageContext) (links []viewLink) {
+	current := pc.URL.Query().Get("view")
+	for _, view := range []struct{ name, title string }{{"", pc.translate("Open")}, {"all", pc.translate("Open at all institutions")}, {viewClosed, pc.translate("Closed")}, {viewLate, pc.localize("Late", "逾期")}} {
 		if view.name == "all" && h.role() != roleMember {
 			continue // for the hub and auditors, "Open" already shows all
 		}
@@ -217,8 +219,8 @@ func (h *complaintHandlers) complaintViews(v *visit) (links []viewLink) {
 // deadline was missed.
 const viewClosed, viewLate = "ended", "late"
 
-func showsClosedComplaints(v *visit) bool {
-	view := v.URL.Query().Get("view")
+func showsClosedComplaints(pc *pageContext) bool {
+	view := pc.URL.Query().Get("view")
 	return view == viewClosed || view == viewLate
 }
 
@@ -232,49 +234,49 @@ func closedStates() (states []string) {
 // readComplaints returns the complaints of the selected view. Open complaints are sorted by
 // deadline, except that those awaiting this institution's answer come first. Closed complaints are
 // sorted newest first.
-func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPartial bool, err error) {
+func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow, isPartial bool, err error) {
 	ownReporter := h.node.Profile().Reporter
 	filters := []*apiv1.ListComplaintsRequest{{}}
 	isMember := h.role() == roleMember
-	switch v.URL.Query().Get("view") {
+	switch pc.URL.Query().Get("view") {
 	case "":
-		if isMember { // complaints against our listings, and our own that await papers
+		if isMember { // complaints against us, and ours that await documents
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
 		}
 	case "all":
 	case viewClosed:
 		filters = []*apiv1.ListComplaintsRequest{{States: closedStates()}}
-	case viewLate: // the open ones first
+	case viewLate: // open complaints first, then closed ones
 		filters = []*apiv1.ListComplaintsRequest{{}, {States: closedStates()}}
 	default:
 		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended or late, or be left out")
 	}
-	if isMember && ownReporter == "" && v.URL.Query().Get("view") != "all" {
+	if isMember && ownReporter == "" && pc.URL.Query().Get("view") != "all" {
 		return nil, false, newPageError("当前配置文件没有报送机构编号，因此没有我方名单记录；请换用报送人员的配置文件打开控制台", "profile: has no reporting id, so your institution has no listings here; use the profile of a colleague who reports")
 	}
-	if isMember && showsClosedComplaints(v) {
+	if isMember && showsClosedComplaints(pc) {
 		for _, filter := range filters {
 			filter.Reporter, filter.Passed = ownReporter, true
 		}
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return nil, false, err
 	}
-	network, err := h.node.Network(v.Context())
+	network, err := h.node.Network(pc.Context())
 	if err != nil {
 		return nil, false, err
 	}
 	for i, filter := range filters {
 		filter.Limit = maxCSVRows
-		next, err := h.node.Complaints(v.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
+		next, err := h.node.Complaints(pc.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
 			for _, c := range page.Complaints {
-				if i != 0 && !showsClosedComplaints(v) && (c.Filer != ownReporter || c.Reporter == ownReporter) {
+				if i != 0 && !showsClosedComplaints(pc) && (c.Filer != ownReporter || c.Reporter == ownReporter) {
 					continue
 				}
-				row := h.newComplaintRow(v, c, reporterNames, network.Hub)
-				row.addLastDeadline(v.locale, c, page.Closed)
-				if row.Late || v.URL.Query().Get("view") != viewLate {
+				row := h.newComplaintRow(pc, c, reporterNames, network.Hub)
+				row.addLastDeadline(pc.locale, c, page.Closed)
+				if row.Late || pc.URL.Query().Get("view") != viewLate {
 					rows = append(rows, row)
 				}
 			}
@@ -285,55 +287,55 @@ func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPar
 		}
 		isPartial = isPartial || next != ""
 	}
-	if showsClosedComplaints(v) {
+	if showsClosedComplaints(pc) {
 		return rows, isPartial, nil
 	}
 	slices.SortStableFunc(rows, func(a, b complaintRow) int {
-		return cmp.Or(oursFirstRank(a)-oursFirstRank(b), cmp.Compare(a.DueMS, b.DueMS))
+		return cmp.Or(ourTurnRank(a)-ourTurnRank(b), cmp.Compare(a.DueMS, b.DueMS))
 	})
 	return rows, isPartial, nil
 }
 
-func oursFirstRank(r complaintRow) int {
+func ourTurnRank(r complaintRow) int {
 	if r.Ours {
 		return 0
 	}
 	return 1
 }
 
-func (h *complaintHandlers) complaintsCSV(v *visit) error {
-	rows, _, err := h.readComplaints(v)
+func (h *complaintHandlers) complaintsCSV(pc *pageContext) error {
+	rows, _, err := h.readComplaints(pc)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Complaint"), v.translate("Listing"), v.translate("What is wrong"), v.translate("State"), v.translate("Next"), v.translate("Due"), v.translate("Late"), v.translate("Reported by")}}
+	table := [][]string{{pc.translate("Complaint"), pc.translate("Listing"), pc.translate("What is wrong"), pc.translate("State"), pc.translate("Next"), pc.translate("Due"), pc.translate("Late"), pc.translate("Reported by")}}
 	for _, r := range rows {
-		lateText := v.translate("no")
+		lateText := pc.translate("no")
 		if r.Late {
-			lateText = v.translate("yes")
+			lateText = pc.translate("yes")
 		}
 		table = append(table, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.Next, r.Due, lateText, r.Reporter})
 	}
-	return v.sendCSV("complaints", table)
+	return pc.sendCSV("complaints", table)
 }
 
 // findByReceipt redirects to the complaint that belongs to a receipt, the code given to the
 // complainant. The receipt is secret, so it never appears in a URL.
-func (h *complaintHandlers) findByReceipt(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	text := strings.TrimSpace(v.PostForm.Get("receipt"))
+	text := strings.TrimSpace(pc.PostForm.Get("receipt"))
 	id, err := client.ParseReceipt(text)
 	if err == nil {
-		if _, err = h.node.Complaint(v.Context(), id.String(), 0); isNotFound(err) && h.objectionAtHub(v.Context(), id.String()) != nil {
+		if _, err = h.node.Complaint(pc.Context(), id.String(), 0); isNotFound(err) && h.findForwardedObjection(pc.Context(), id.String()) != nil {
 			err = nil
 		}
 	}
 	if err != nil {
-		return h.showComplaints(v, text, v.receiptError(err))
+		return h.showComplaints(pc, text, pc.receiptError(err))
 	}
-	return v.redirect("complaints/" + id.String() + "?shown=1")
+	return pc.redirect("complaints/" + id.String() + "?shown=1")
 }
 
 // receiptError adds the possible reasons why a receipt matches no complaint. Temporary errors are

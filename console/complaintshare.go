@@ -12,29 +12,29 @@ import (
 
 // possibleReaders returns the institutions with which the hub can share a complaint's encrypted
 // texts.
-func (h *complaintHandlers) possibleReaders(v *visit, complaint *apiv1.Complaint, hub string) ([]institutionChoice, error) {
+func (h *complaintHandlers) possibleReaders(pc *pageContext, complaint *apiv1.Complaint, hub string) ([]institutionChoice, error) {
 	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 })
 	if !hasTexts || h.node.Profile().Reporter != hub {
 		return nil, nil
 	}
-	auditors, otherInstitutions, err := h.institutionsWithKeys(v, hub)
+	auditors, otherInstitutions, err := h.institutionsWithKeys(pc, hub)
 	readers := append(auditors, otherInstitutions...)
-	v.addAliases(readers)
+	pc.addAliases(readers)
 	return readers, err
 }
 
 // institutionsWithKeys returns the live institutions, other than the hub, that have registered an
 // encryption key.
-func (h *complaintHandlers) institutionsWithKeys(v *visit, hub string) (auditors, others []institutionChoice, err error) {
-	institutions, err := h.node.Institutions(v.Context())
+func (h *complaintHandlers) institutionsWithKeys(pc *pageContext, hub string) (auditors, others []institutionChoice, err error) {
+	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, nil, err
 	}
-	keys, _, err := h.node.SealingKeys(v.Context())
+	keys, _, err := h.node.SealingKeys(pc.Context())
 	if err != nil {
 		return nil, nil, err
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -51,48 +51,48 @@ func (h *complaintHandlers) institutionsWithKeys(v *visit, hub string) (auditors
 }
 
 // shareTexts re-encrypts a complaint's texts for one more institution.
-func (h *complaintHandlers) shareTexts(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (h *complaintHandlers) shareTexts(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	complaint, err := h.findComplaint(v, v.PathValue("id"))
+	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	size, err := h.shareTextsWith(v, complaint, v.PostForm.Get("reader"))
+	size, err := h.shareTextsWith(pc, complaint, pc.PostForm.Get("reader"))
 	if err != nil {
-		return h.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
+		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
 	}
-	return v.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
+	return pc.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
 }
 
-func (h *complaintHandlers) shareTextsWith(v *visit, complaint *apiv1.Complaint, reader string) (size uint64, err error) {
+func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Complaint, reader string) (size uint64, err error) {
 	if reader == "" {
-		return 0, errors.New(v.translate("reader: is missing; choose an institution"))
+		return 0, errors.New(pc.translate("reader: is missing; choose an institution"))
 	}
-	readers, err := h.possibleReaders(v, complaint, h.node.Profile().Reporter)
+	readers, err := h.possibleReaders(pc, complaint, h.node.Profile().Reporter)
 	if err == nil {
 		reader, err = resolveInstitution("reader", readers, reader)
 	}
 	if err != nil {
 		return 0, err
 	}
-	sealer, err := client.NewSealer(v.Context(), h.node)
+	sealer, err := client.NewSealer(pc.Context(), h.node)
 	if err != nil {
 		return 0, err
 	}
 	h.keysMu.RLock()
-	sealedAnswer, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
+	shareAct, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
 	h.keysMu.RUnlock()
 	if errors.Is(err, client.ErrNothingToShare) {
-		err = errors.New(v.translate("complaint: has no text that the sealing_keys of your profile can open"))
+		err = errors.New(pc.translate("complaint: has no text that the sealing_keys of your profile can open"))
 	}
 	if err != nil {
 		return 0, err
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return 0, err
 	}
-	return v.submitComplaintAnswer(author, sealedAnswer)
+	return pc.submitComplaintAnswer(author, shareAct)
 }

@@ -36,9 +36,8 @@ type Console struct {
 	guard *guard
 	pages http.Handler
 
-	// openingsPath is the path of openings.txt. Each line of that file, called an opening, proves
-	// which institution is behind a pseudonymous reporter id. The path is empty for members, which
-	// may not learn the institutions' names.
+	// openingsPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
+	// names. It is empty for members, which may not learn the names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
 	isPractice   bool        // see [Console.MarkPractice]
@@ -54,21 +53,21 @@ type Console struct {
 	language       atomic.Pointer[locale] // nil means the browser's preference
 	theme          atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
 	userName       atomic.Pointer[string] // the user's name; nil if unknown
-	labels         fieldLabels
-	checks         recentChecks
+	fieldLabels    fieldLabels
+	recentChecks   recentChecks
 	reports        reportStore
 	alerts         alertCache
 	identifiers    knownIdentifiers
 	ruleSets       sync.Map      // ruleSet by version; a published set never changes
-	trials         sync.Map      // summary of the last trial, by the SHA-256 of the rule set
+	trialSummaries sync.Map      // summary of the last trial, by the SHA-256 of the rule set
 	todayCounter   ledgerCounter // events for the hub's start page
 	weeklyCounter  ledgerCounter // new listings per institution and week
 	nodeStatus     nodeStatusCache
 	outages        outageTracker
-	counts         menuCounts
+	menuCounts     menuCounts
 	stoppedCache   backgroundValue[*stoppedSummary]
 	yesterdayCache backgroundValue[*dayTotals]
-	months         sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
+	monthCounts    sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
 	lastDayCache   backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
 	newLeafReader  func() (leafReader, error)
 }
@@ -89,19 +88,19 @@ func New(node Node, address, directory string) *Console {
 	return c
 }
 
-// pages maps ServeMux patterns to handlers.
-type pages map[string]func(*visit) error
+// routeTable maps ServeMux patterns to handlers.
+type routeTable map[string]func(*pageContext) error
 
 // pageGroups returns the handlers of all pages, grouped by topic.
-func (c *Console) pageGroups() []pages {
-	return []pages{c.riskPages(), c.complaintPages(), c.partnerPages(), c.hubPages(), c.auditPages(), c.searchPages()}
+func (c *Console) pageGroups() []routeTable {
+	return []routeTable{c.riskPages(), c.complaintPages(), c.partnerPages(), c.hubPages(), c.auditPages(), c.searchPages()}
 }
 
 func (c *Console) routes() *http.ServeMux {
 	mux := http.NewServeMux()
-	fallbacks := pages{
-		"GET /{$}": func(v *visit) error { return v.redirect(c.menu[0].Path()) },
-		"/":        func(v *visit) error { return errNoPage },
+	fallbacks := routeTable{
+		"GET /{$}": func(pc *pageContext) error { return pc.redirect(c.menu[0].Path()) },
+		"/":        func(pc *pageContext) error { return errPageNotFound },
 	}
 	for _, group := range append(c.pageGroups(), fallbacks) {
 		for pattern, handler := range group {
@@ -110,7 +109,7 @@ func (c *Console) routes() *http.ServeMux {
 		}
 	}
 	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {
-		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, name) })
+		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, embeddedFiles, name) })
 	}
 	return mux
 }

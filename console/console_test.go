@@ -59,10 +59,10 @@ func (node *fakeNode) Submit(_ context.Context, in *apiv1.SubmitRequest) (*apiv1
 
 // webClient is a minimal browser, without scripts, that is logged in to a console.
 type webClient struct {
-	t      *testing.T
-	client *http.Client
-	root   string // base URL of all pages, ending in a slash
-	link   string // the one-time link used to log in
+	t       *testing.T
+	client  *http.Client
+	baseURL string // ends in a slash
+	link    string // the one-time link used to log in
 }
 
 var refreshHeader = regexp.MustCompile(`^0; url=(.*)$`)
@@ -70,20 +70,20 @@ var refreshHeader = regexp.MustCompile(`^0; url=(.*)$`)
 // startConsole serves a console until the test ends.
 func startConsole(t *testing.T, n console.Node) *console.Console {
 	t.Helper()
-	return startInDirectory(t, n, t.TempDir())
+	return startConsoleInDirectory(t, n, t.TempDir())
 }
 
-// startInDirectory serves a console whose profile is in directory.
-func startInDirectory(t *testing.T, node console.Node, directory string) *console.Console {
+// startConsoleInDirectory serves a console whose profile is in directory.
+func startConsoleInDirectory(t *testing.T, node console.Node, directory string) *console.Console {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return startOnListener(t, node, directory, listener)
+	return startConsoleOnListener(t, node, directory, listener)
 }
 
-func startOnListener(t *testing.T, node console.Node, directory string, listener net.Listener) *console.Console {
+func startConsoleOnListener(t *testing.T, node console.Node, directory string, listener net.Listener) *console.Console {
 	t.Helper()
 	c := console.New(node, listener.Addr().String(), directory)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -110,7 +110,7 @@ func openLink(t *testing.T, c *console.Console, page string) *webClient {
 	jar, _ := cookiejar.New(nil)
 	web := &webClient{t: t, client: &http.Client{Jar: jar}, link: c.Link(page)}
 	t.Cleanup(web.client.CloseIdleConnections)
-	web.root, _, _ = strings.Cut(web.link, "open/")
+	web.baseURL, _, _ = strings.Cut(web.link, "open/")
 	response, err := web.client.Get(web.link)
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func openLink(t *testing.T, c *console.Console, page string) *webClient {
 // get fetches a page and returns its body. It fails the test unless the status is wantStatus.
 func (web *webClient) get(wantStatus int, page string) string {
 	web.t.Helper()
-	response, err := web.client.Get(web.root + page)
+	response, err := web.client.Get(web.baseURL + page)
 	return web.readBody(wantStatus, response, err)
 }
 
@@ -137,7 +137,7 @@ func (web *webClient) post(wantStatus int, page string, fields ...string) string
 	for i := 0; i < len(fields); i += 2 {
 		form.Add(fields[i], fields[i+1])
 	}
-	response, err := web.client.PostForm(web.root+page, form)
+	response, err := web.client.PostForm(web.baseURL+page, form)
 	return web.readBody(wantStatus, response, err)
 }
 
@@ -167,14 +167,14 @@ func wantTexts(t *testing.T, page string, texts ...string) {
 	}
 }
 
-func TestConsoleLinkOpensNamedPage(t *testing.T) {
+func TestConsoleLinkOpensTargetPage(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "ask")
 	wantTexts(t, web.get(200, "ask"), "Subjects of the payment")
 }
 
 func TestLanguageFollowsBrowserUntilUserChooses(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
-	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, web.root+"ask", nil)
+	request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, web.baseURL+"ask", nil)
 	request.Header.Set("Accept-Language", "zh-TW,zh;q=0.9,en;q=0.8")
 	response, err := web.client.Do(request)
 	wantTexts(t, web.readBody(200, response, err), `lang="zh-CN"`, "交易涉及的主体", "?lang=en")
@@ -183,7 +183,7 @@ func TestLanguageFollowsBrowserUntilUserChooses(t *testing.T) {
 	wantTexts(t, web.get(200, "ask"), "交易涉及的主体")
 }
 
-func TestReloadedAnswerIsNotCheckedAgain(t *testing.T) {
+func TestReloadDoesNotRepeatCheck(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{answer: &apiv1.CheckResponse{Advice: "deny", Root: make([]byte, 32)}}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.post(200, "ask", "kind", "phone", "value", "13800138000"), "deny", "13800138000")
@@ -193,7 +193,7 @@ func TestReloadedAnswerIsNotCheckedAgain(t *testing.T) {
 	}
 }
 
-func TestBadInputIsExplainedAndStaysInForm(t *testing.T) {
+func TestCheckFormKeepsInvalidInput(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{answer: &apiv1.CheckResponse{Advice: "allow"}}}
 	web := openConsole(t, node, "")
 	for _, tc := range []struct {

@@ -18,20 +18,20 @@ import (
 // factsView lists the facts that the rules saw about a subject.
 type factsView struct{ About, Facts string }
 
-func (c *Console) decisionPage(v *visit) error { return c.showDecision(v, "", nil) }
+func (c *Console) decisionPage(pc *pageContext) error { return c.showDecision(pc, "", nil) }
 
 // decisionFromURL fetches the decision whose id is in the request path. A decision is the stored
 // record of a check's answer.
-func (c *Console) decisionFromURL(v *visit) (*apiv1.Decision, error) {
-	id := v.PathValue("id")
+func (c *Console) decisionFromURL(pc *pageContext) (*apiv1.Decision, error) {
+	id := pc.PathValue("id")
 	if _, err := hex.DecodeString(id); err != nil {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
-	return c.node.Decision(v.Context(), id)
+	return c.node.Decision(pc.Context(), id)
 }
 
-// factsText lists facts under the names used in rules. It omits zero and false values, because
-// rules see the same values when a fact is unknown.
+// factsText lists facts under the names used in rules. It omits zero and false values, which rules
+// cannot distinguish from unknown facts.
 func factsText(facts *apiv1.Facts) string {
 	var parts []string
 	facts.ProtoReflect().Range(func(descriptor protoreflect.FieldDescriptor, value protoreflect.Value) bool {
@@ -59,27 +59,27 @@ func factsText(facts *apiv1.Facts) string {
 
 // recordOutcome handles the form that records how a payment ended. If the payment has a transaction
 // id, the outcome applies to all of its decisions.
-func (c *Console) recordOutcome(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) recordOutcome(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	decision, err := c.node.Decision(v.Context(), v.PathValue("id"))
+	decision, err := c.node.Decision(pc.Context(), pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
 	outcome := &apiv1.PaymentOutcome{}
-	note := strings.TrimSpace(v.PostForm.Get("note"))
-	err = errors.Join(client.SetOutcome(outcome, "result", v.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
+	note := strings.TrimSpace(pc.PostForm.Get("note"))
+	err = errors.Join(client.SetOutcome(outcome, "result", pc.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
 	if err == nil && outcome.Result == "" {
 		err = newPageError("请选择交易结果", "result: is missing; choose how the payment ended")
 	}
 	if err == nil {
-		err = c.saveOutcome(v.Context(), decision, outcome)
+		err = c.saveOutcome(pc.Context(), decision, outcome)
 	}
 	if err != nil {
-		return c.showDecision(v, note, err)
+		return c.showDecision(pc, note, err)
 	}
-	return v.redirect("decisions/" + decision.Id)
+	return pc.redirect("decisions/" + decision.Id)
 }
 
 // saveOutcome records an outcome for the decision's payment only, even if other payments share
@@ -110,15 +110,14 @@ func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID 
 	return decisions, err
 }
 
-// recordIdentityCheck records that the payer passed the identity check that the advice step_up asks
-// for.
-func (c *Console) recordIdentityCheck(v *visit) error {
-	decision, err := c.decisionFromURL(v)
+// recordIdentityCheck records that the payer passed an identity check.
+func (c *Console) recordIdentityCheck(pc *pageContext) error {
+	decision, err := c.decisionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	if _, err := c.node.AddIdentityCheckOf(v.Context(), decision, client.IdentityCheck{Passed: true}); err != nil {
-		return c.showDecision(v, "", err)
+	if _, err := c.node.AddIdentityCheckOf(pc.Context(), decision, client.IdentityCheck{Passed: true}); err != nil {
+		return c.showDecision(pc, "", err)
 	}
-	return v.redirect("decisions/" + decision.Id + "?identified=yes")
+	return pc.redirect("decisions/" + decision.Id + "?identified=yes")
 }

@@ -24,7 +24,7 @@ type decisionsView struct {
 	Subject subjectRow // the subject entered in the form
 	About   string     // the subject filter, as returned by encodeSubject
 	Named   string     // label for that subject's role and kind
-	Choice  subjectChoice
+	Choice  subjectOptions
 	Fault   *errorView
 	Rows    []decisionRow
 	Next    string   // URL of the next page
@@ -73,9 +73,9 @@ type decisionResults struct {
 	lastResponse *apiv1.ListDecisionsResponse
 }
 
-func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (results decisionResults, err error) {
+func (c *Console) findDecisions(pc *pageContext, request *apiv1.ListDecisionsRequest) (results decisionResults, err error) {
 	results.lastResponse = &apiv1.ListDecisionsResponse{}
-	results.next, err = c.node.Decisions(v.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
+	results.next, err = c.node.Decisions(pc.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			results.rows = append(results.rows, newDecisionRow(d))
 		}
@@ -85,22 +85,22 @@ func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (
 	return results, err
 }
 
-func (c *Console) decisionsPage(v *visit) error {
-	query := v.URL.Query()
-	request, form, err := parseFilter(query)
+func (c *Console) decisionsPage(pc *pageContext) error {
+	query := pc.URL.Query()
+	request, form, err := parseDecisionFilter(query)
 	page := &decisionsView{Form: form, Subject: subjectRow{Kind: risk.KindAccount.String()}}
 	if len(query) == 0 {
-		page.Totals = c.stoppedTotals(v)
+		page.Totals = c.stoppedTotals(pc)
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.About, page.Named = query.Get("subject"), v.subjectLabel(request.Subject.Role, request.Subject.Kind)
+			page.About, page.Named = query.Get("subject"), pc.subjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = subjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		request.Limit = rowsPerPage
 		var results decisionResults
-		results, err = c.findDecisions(v, request)
-		page.Rows, page.Gaps = results.rows, v.explainMissingDecisions(request, &results)
+		results, err = c.findDecisions(pc, request)
+		page.Rows, page.Gaps = results.rows, pc.explainMissingDecisions(request, &results)
 		if results.next != "" {
 			query.Set("after", results.next)
 			page.Next = pageURL("decisions", query)
@@ -108,47 +108,47 @@ func (c *Console) decisionsPage(v *visit) error {
 	}
 	query.Del("after")
 	page.Sheet = pageURL("decisions.csv", query)
-	return v.showDecisions(page, err)
+	return pc.showDecisions(page, err)
 }
 
-func (v *visit) showDecisions(page *decisionsView, err error) error {
+func (pc *pageContext) showDecisions(page *decisionsView, err error) error {
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)
 	}
-	page.Fault, page.Choice = v.explainError(err), identifierChoices
-	return v.show(status, "decisions.html", "Decisions", pageURL("decisions", v.URL.Query()), page)
+	page.Fault, page.Choice = pc.explainError(err), allSubjectOptions
+	return pc.render(status, "decisions.html", "Decisions", pageURL("decisions", pc.URL.Query()), page)
 }
 
 // explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
-func (v *visit) explainMissingDecisions(request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
+func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
 	if names := results.lastResponse.Unreachable; len(names) > 0 {
-		gaps = append(gaps, v.translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
+		gaps = append(gaps, pc.translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
 	}
 	if results.lastResponse.LeftOut > 0 {
-		gaps = append(gaps, v.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", results.lastResponse.LeftOut))
+		gaps = append(gaps, pc.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", results.lastResponse.LeftOut))
 	}
 	switch allowedFrom, advisedFrom := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowedFrom > 0 && advisedFrom > 0:
-		gaps = append(gaps, v.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowedFrom), formatTime(advisedFrom)))
+		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowedFrom), formatTime(advisedFrom)))
 	case allowedFrom > 0:
-		gaps = append(gaps, v.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowedFrom)))
+		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowedFrom)))
 	default:
-		gaps = append(gaps, v.translate("Answers are kept since %s.", formatTime(results.lastResponse.KeptFromMs)))
+		gaps = append(gaps, pc.translate("Answers are kept since %s.", formatTime(results.lastResponse.KeptFromMs)))
 	}
 	return gaps
 }
 
 // searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The URL
 // contains only keyed hashes of the identifier, which keeps the identifier out of browser history.
-func (c *Console) searchDecisions(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) searchDecisions(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
 	query := url.Values{}
-	for _, f := range filterForm() {
-		value := strings.TrimSpace(v.PostForm.Get(f.Name))
+	for _, f := range decisionFilterForm() {
+		value := strings.TrimSpace(pc.PostForm.Get(f.Name))
 		if millis, day, err := client.ParseLocalTime(value); f.Type != "" && err == nil && day == "" && value != "" {
 			value = time.UnixMilli(millis).Format(time.RFC3339) // adds the time zone, for sharing
 		}
@@ -156,35 +156,35 @@ func (c *Console) searchDecisions(v *visit) error {
 			query.Set(f.Name, value)
 		}
 	}
-	subject := subjectRow{v.PostForm.Get("role"), v.PostForm.Get("kind"), strings.TrimSpace(v.PostForm.Get("value"))}
-	if subjectTokens := v.PostForm.Get("subject"); subjectTokens != "" {
+	subject := subjectRow{pc.PostForm.Get("role"), pc.PostForm.Get("kind"), strings.TrimSpace(pc.PostForm.Get("value"))}
+	if subjectTokens := pc.PostForm.Get("subject"); subjectTokens != "" {
 		query.Set("subject", subjectTokens)
 	}
 	if subject.Value != "" {
-		tokens, err := c.node.DecisionSubject(v.Context(), subject.fieldName(), subject.Value)
+		tokens, err := c.node.DecisionSubject(pc.Context(), subject.fieldName(), subject.Value)
 		if err != nil {
-			_, form, _ := parseFilter(query)
-			return v.showDecisions(&decisionsView{Form: form, Subject: subject}, err)
+			_, form, _ := parseDecisionFilter(query)
+			return pc.showDecisions(&decisionsView{Form: form, Subject: subject}, err)
 		}
 		query.Set("subject", encodeSubject(tokens))
 	}
-	return v.redirect(pageURL("decisions", query))
+	return pc.redirect(pageURL("decisions", query))
 }
 
-func (c *Console) decisionsCSV(v *visit) error {
-	request, _, err := parseFilter(v.URL.Query())
+func (c *Console) decisionsCSV(pc *pageContext) error {
+	request, _, err := parseDecisionFilter(pc.URL.Query())
 	if err != nil {
 		return err
 	}
 	request.Limit = maxCSVRows
-	results, err := c.findDecisions(v, request)
+	results, err := c.findDecisions(pc, request)
 	if err != nil {
 		return err // a partial file would look complete
 	}
 	if len(results.lastResponse.Unreachable) > 0 {
-		return errors.New(v.explainMissingDecisions(request, &results)[0])
+		return errors.New(pc.explainMissingDecisions(request, &results)[0])
 	}
-	table := [][]string{{v.translate("Time"), v.translate("Advice"), v.translate("Transaction id"), v.translate("Amount"), v.translate("Currency"), v.translate("Phase"), v.translate("Reasons"), v.translate("Outcome"), v.translate("Decision"), v.translate("Authorization")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("Advice"), pc.translate("Transaction id"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Phase"), pc.translate("Reasons"), pc.translate("Outcome"), pc.translate("Decision"), pc.translate("Authorization")}}
 	for _, r := range results.rows {
 		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Why, cmp.Or(r.Found, r.Authorized), r.ID, r.Authorized})
 	}
@@ -192,5 +192,5 @@ func (c *Console) decisionsCSV(v *visit) error {
 	if results.next != "" {
 		name = "decisions-newest-10000"
 	}
-	return v.sendCSV(name, table)
+	return pc.sendCSV(name, table)
 }

@@ -21,7 +21,7 @@ func TestDecisionSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	token := bytes.Repeat([]byte{0xab}, 16)
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1"), subject: &apiv1.Subject{Kind: "phone", Role: "payer", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: token}}}}}
 	web := openConsole(t, node, "")
-	response, err := web.client.PostForm(web.root+"decisions", map[string][]string{"role": {"payer"}, "kind": {"phone"}, "value": {"13800138000"}, "advice": {"limit"}})
+	response, err := web.client.PostForm(web.baseURL+"decisions", map[string][]string{"role": {"payer"}, "kind": {"phone"}, "value": {"13800138000"}, "advice": {"limit"}})
 	page := web.readBody(200, response, err)
 	if address := response.Request.URL.String(); strings.Contains(address, "13800138000") || strings.Contains(page, "13800138000") {
 		t.Errorf("URL %s or its page leaks the identifier", address)
@@ -44,7 +44,7 @@ func TestDecisionSearchIncludesLastDay(t *testing.T) {
 	wantTexts(t, web.get(400, "decisions?from=soon"), "“From”: ")
 }
 
-func TestDecisionListNamesMissingDecisions(t *testing.T) {
+func TestDecisionListWarnsWhenIncomplete(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Unreachable, node.pastDecisions.LeftOut, node.pastDecisions.Next = []string{"n3"}, 7, "older"
 	web := openConsole(t, node, "")

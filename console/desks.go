@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Roles that a certificate can carry.
+// The roles that have their own menu. A user's role comes from the certificate.
 const roleMember, roleHub, roleAuditor = "member", "hub", "auditor"
 
 // section is a page in a menu, together with all pages below its path.
@@ -39,9 +39,9 @@ var sections = []section{
 	{"then", "Past answers"},
 }
 
-// sectionByPath gives the section of pages whose path is not below the section's own path. The key
-// is the first segment of the page's path.
-var sectionByPath = map[string]string{"found": "listings"}
+// sectionByFirstSegment assigns a section to pages outside that section's path. For example, the
+// pages under "found" belong to the section "listings".
+var sectionByFirstSegment = map[string]string{"found": "listings"}
 
 // menuEntry is a top-level menu item. Its pages appear as tabs.
 type menuEntry struct {
@@ -62,9 +62,9 @@ func newMenuEntry(title, chinese, icon, paths string) menuEntry {
 	return e
 }
 
-// hubListings replaces the title "Our listings", which at the hub could be read as all listings of
-// the network.
-var hubListings = section{Path: "listings", Title: "Listings of the hub"}
+// hubListingsTab replaces the title "Our listings", which at the hub could be read as all listings
+// of the network.
+var hubListingsTab = section{Path: "listings", Title: "Listings of the hub"}
 
 // withTab replaces the tab that has the same path.
 func (e menuEntry) withTab(tab section) menuEntry {
@@ -86,7 +86,7 @@ var menus = map[string][]menuEntry{
 		newMenuEntry("Today", "今日", "home", "today inbox drafts"),
 		newMenuEntry("Rules", "规则", "rules", "rules rules/edit"),
 		newMenuEntry("Institutions", "机构", "institutions", "institutions permits month"),
-		newMenuEntry("Cases", "案件", "scales", "complaints listings report inspections holds warnings").withTab(hubListings),
+		newMenuEntry("Cases", "案件", "scales", "complaints listings report inspections holds warnings").withTab(hubListingsTab),
 		newMenuEntry("Nodes", "节点", "network", "network ask decisions exceptions"),
 	},
 	roleAuditor: {
@@ -111,7 +111,7 @@ func (c *Console) Pages() (paths []string) {
 // findMenuEntry returns the menu entry and the tab that contain a page, or zero values if the
 // role's menu has none.
 func (c *Console) findMenuEntry(path string) (entry menuEntry, tab string) {
-	path = cmp.Or(sectionByPath[firstSegment(path)], path)
+	path = cmp.Or(sectionByFirstSegment[firstSegment(path)], path)
 	for _, e := range c.menu {
 		for _, s := range e.Tabs {
 			if (path == s.Path || strings.HasPrefix(path, s.Path+"/")) && len(s.Path) > len(tab) {

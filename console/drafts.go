@@ -20,7 +20,7 @@ import (
 // collecting signatures. A node stores up to 64 drafts.
 const draftsPerPage = 20
 
-// draftRow is one draft in the list.
+// newDraftRow is one draft in the list.
 type draftRow struct {
 	ID, Head, Author, Comment, Fault string
 	Warnings                         int
@@ -45,30 +45,30 @@ type draftsView struct {
 	pager
 }
 
-func (c *Console) draftsPage(v *visit) error { return c.showDrafts(v, nil) }
+func (c *Console) draftsPage(pc *pageContext) error { return c.showDrafts(pc, nil) }
 
-func (c *Console) showDrafts(v *visit, formErr error) error {
-	rows, page, err := c.readDrafts(v, draftsPerPage)
+func (c *Console) showDrafts(pc *pageContext, formErr error) error {
+	rows, page, err := c.readDrafts(pc, draftsPerPage)
 	if err != nil {
 		return err
 	}
-	view := &draftsView{Rows: rows, pager: page, Fault: v.explainError(formErr)}
-	if size := v.URL.Query().Get("done"); isNumber(size) {
+	view := &draftsView{Rows: rows, pager: page, Fault: pc.explainError(formErr)}
+	if size := pc.URL.Query().Get("done"); isNumber(size) {
 		view.Done = size
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "drafts.html", "Second signatures", "drafts", view)
+	return pc.render(status, "drafts.html", "Second signatures", "drafts", view)
 }
 
-func (c *Console) readDrafts(v *visit, pageSize int) (rows []draftRow, page pager, err error) {
-	drafts, err := c.node.Drafts(v.Context())
+func (c *Console) readDrafts(pc *pageContext, pageSize int) (rows []draftRow, page pager, err error) {
+	drafts, err := c.node.Drafts(pc.Context())
 	if err != nil {
 		return nil, page, err
 	}
-	if page, err = v.newPager("drafts", len(drafts), pageSize); err != nil || len(drafts) == 0 {
+	if page, err = pc.newPager("drafts", len(drafts), pageSize); err != nil || len(drafts) == 0 {
 		return nil, page, err
 	}
 	ownKeys, err := c.profileKeyIDs()
@@ -76,7 +76,7 @@ func (c *Console) readDrafts(v *visit, pageSize int) (rows []draftRow, page page
 		return nil, page, err
 	}
 	for _, draft := range drafts[page.from:page.to] {
-		rows = append(rows, c.draftRow(v, draft, ownKeys))
+		rows = append(rows, c.newDraftRow(pc, draft, ownKeys))
 	}
 	return rows, page, nil
 }
@@ -90,26 +90,26 @@ func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 	return signer.KeyIDs(), nil
 }
 
-// draftRow describes what a draft would do in the network's current state, which may have changed
-// since the draft was written.
-func (c *Console) draftRow(v *visit, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
+// newDraftRow describes what a draft would do in the network's current state, which may have
+// changed since the draft was written.
+func (c *Console) newDraftRow(pc *pageContext, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
 	if draft.Err != nil {
 		row.Fault = draft.Err.Error()
 		return row
 	}
-	row.addSigners(v, draft.Draft, ownKeys)
-	explainer, err := c.explainer(v)
+	row.addSigners(pc, draft.Draft, ownKeys)
+	explainer, err := c.newExplainer(pc)
 	var effects []explain.Effect
 	if err == nil {
-		effects, err = explainer.Draft(v.Context(), draft.Draft)
+		effects, err = explainer.Draft(pc.Context(), draft.Draft)
 	}
 	if err != nil {
 		row.Fault = err.Error()
 		return row
 	}
-	row.Author = v.format(explainer.NameInstitution(draft.Draft.Author()))
-	row.Head = v.newEffectView(&effects[0]).Head
+	row.Author = pc.format(explainer.NameInstitution(draft.Draft.Author()))
+	row.Head = pc.newEffectView(&effects[0]).Head
 	for i := range effects {
 		row.Warnings += len(effects[i].Warnings)
 	}
@@ -117,7 +117,7 @@ func (c *Console) draftRow(v *visit, draft client.StoredDraft, ownKeys []risk.ID
 }
 
 // addSigners fills in which keys have signed and which have not.
-func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []risk.ID) {
+func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKeys []risk.ID) {
 	signerViews := func(ids []risk.ID) (out []signerView) {
 		for _, id := range ids {
 			out = append(out, signerView{id.String(), slices.Contains(ownKeys, id), len(ownKeys) > 0 && id == ownKeys[0]})
@@ -128,7 +128,7 @@ func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []ri
 	r.SignedBy, r.ToSign = signerViews(signedKeys), signerViews(missingKeys)
 	_, r.Comment = client.ParseOpenings(draft.Comment)
 	r.Ready, r.Mine = len(missingKeys) == 0, slices.ContainsFunc(r.ToSign, func(s signerView) bool { return s.Mine })
-	r.Ends, r.Left = draft.EndsAt().UnixMilli(), v.timeLeftText(wallclock.Until(draft.EndsAt()))
+	r.Ends, r.Left = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
 
 // timeLeftText formats d in hours and minutes.
@@ -139,20 +139,20 @@ func (l locale) timeLeftText(d time.Duration) string {
 	return l.translate("%d h %d min", int(d.Hours()), int(d.Minutes())%60)
 }
 
-func (c *Console) draftsCSV(v *visit) error {
-	rows, _, err := c.readDrafts(v, maxCSVRows)
+func (c *Console) draftsCSV(pc *pageContext) error {
+	rows, _, err := c.readDrafts(pc, maxCSVRows)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Draft"), v.translate("What it does"), v.translate("In the name of"), v.translate("Comment"), v.translate("Signed by"), v.translate("Still to sign"), v.translate("Valid until")}}
+	table := [][]string{{pc.translate("Draft"), pc.translate("What it does"), pc.translate("In the name of"), pc.translate("Comment"), pc.translate("Signed by"), pc.translate("Still to sign"), pc.translate("Valid until")}}
 	for _, r := range rows {
-		head := r.Head
+		summary := r.Head
 		if r.Fault != "" {
-			head = r.Fault
+			summary = r.Fault
 		}
-		table = append(table, []string{r.ID, head, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.ToSign), formatTime(r.Ends)})
+		table = append(table, []string{r.ID, summary, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.ToSign), formatTime(r.Ends)})
 	}
-	return v.sendCSV("drafts", table)
+	return pc.sendCSV("drafts", table)
 }
 
 func joinKeys(signers []signerView) string {
@@ -163,8 +163,8 @@ func joinKeys(signers []signerView) string {
 	return strings.Join(keys, " ")
 }
 
-// draftView is the page of one draft and its effects. The user can sign only if the console is able
-// to describe those effects.
+// draftView is the page of one draft and its effects. The user cannot sign a draft whose effects
+// the console cannot describe.
 type draftView struct {
 	draftRow
 	Deeds []draftEffect
@@ -172,7 +172,7 @@ type draftView struct {
 	// the draft has changed in the meantime.
 	Read           string
 	Subject        subjectRow
-	Choice         subjectChoice
+	Choice         subjectOptions
 	HasOnlyTokens  bool // subjects appear only as hashes, not in clear text
 	Problem        *errorView
 	Waits          bool // the user has signed and is waiting for others
@@ -182,16 +182,16 @@ type draftView struct {
 // draftEffect describes the effect of one command in a draft.
 type draftEffect struct {
 	effectView
-	OwnTrial string // result of a trial in this console; empty without one
+	OwnTrial string // result of this console's trial of the rule set, if any
 }
 
-func (c *Console) describeDraftEffect(v *visit, effect *explain.Effect, params risk.Params) draftEffect {
-	view := draftEffect{effectView: v.newEffectView(effect)}
-	view.Change = c.ruleChanges(v, params)
+func (c *Console) describeDraftEffect(pc *pageContext, effect *explain.Effect, params risk.Params) draftEffect {
+	view := draftEffect{effectView: pc.newEffectView(effect)}
+	view.Change = c.ruleChanges(pc, params)
 	if view.Set == 0 {
 		return view
 	}
-	if source, err := c.node.RuleSource(v.Context(), view.Set); err == nil {
+	if source, err := c.node.RuleSource(pc.Context(), view.Set); err == nil {
 		if ownTrial := c.lastTrial(source); ownTrial != nil && ownTrial.Text != view.Trial {
 			view.OwnTrial = ownTrial.Text
 		}
@@ -199,10 +199,10 @@ func (c *Console) describeDraftEffect(v *visit, effect *explain.Effect, params r
 	return view
 }
 
-func (c *Console) draftPage(v *visit) error { return c.showDraft(v, nil, subjectRow{}) }
+func (c *Console) draftPage(pc *pageContext) error { return c.showDraft(pc, nil, subjectRow{}) }
 
-func (c *Console) showDraft(v *visit, formErr error, subject subjectRow) error {
-	draft, err := c.findDraft(v)
+func (c *Console) showDraft(pc *pageContext, formErr error, subject subjectRow) error {
+	draft, err := c.findDraft(pc)
 	if err != nil {
 		return err
 	}
@@ -210,39 +210,39 @@ func (c *Console) showDraft(v *visit, formErr error, subject subjectRow) error {
 	if err != nil {
 		return err
 	}
-	page := &draftView{draftRow: draftRow{ID: draft.ID().String()}, Read: hashCommands(draft), Subject: subject, Choice: identifierChoices, HasSeveralKeys: len(ownKeys) > 1}
-	page.addSigners(v, draft, ownKeys)
-	effects, author, err := c.explainDraft(v, draft, subject, nil)
+	page := &draftView{draftRow: draftRow{ID: draft.ID().String()}, Read: hashCommands(draft), Subject: subject, Choice: allSubjectOptions, HasSeveralKeys: len(ownKeys) > 1}
+	page.addSigners(pc, draft, ownKeys)
+	effects, author, err := c.explainDraft(pc, draft, subject, nil)
 	if formErr == nil {
 		formErr = err
 	}
 	if err != nil { // nobody should sign a draft that cannot be explained
 		page.Mine, page.Ready = false, false
 	}
-	page.Author, page.Problem = author, v.explainError(formErr)
+	page.Author, page.Problem = author, pc.explainError(formErr)
 	page.Waits = formErr == nil && !page.Mine && !page.Ready && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.Mine })
 	commands, _ := draft.Commands()
 	for i := range effects {
-		page.Deeds = append(page.Deeds, c.describeDraftEffect(v, &effects[i], commands[i].Params))
+		page.Deeds = append(page.Deeds, c.describeDraftEffect(pc, &effects[i], commands[i].Params))
 	}
 	page.HasOnlyTokens = slices.ContainsFunc(commands, func(command *risk.Command) bool { return len(command.Items) > 0 })
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
+	return pc.render(status, "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
 }
 
 // explainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
 // set, it fails unless the draft concerns that subject.
-func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject subjectRow, reader *client.Profile) ([]explain.Effect, string, error) {
+func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, readerProfile *client.Profile) ([]explain.Effect, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
 		kind, err := risk.ParseKind(subject.Kind)
 		if err != nil {
 			return nil, "", fmt.Errorf("kind: %w", err)
 		}
-		keys, err := c.node.FreshKeyring(v.Context())
+		keys, err := c.node.FreshKeyring(pc.Context())
 		if err != nil {
 			return nil, "", err
 		}
@@ -252,13 +252,13 @@ func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject sub
 		}
 		expected = append(expected, &explain.Subject{Text: subject.Value, Asked: tokens})
 	}
-	explainer, err := c.explainer(v, expected...)
+	explainer, err := c.newExplainer(pc, expected...)
 	if err != nil {
 		return nil, "", err
 	}
-	explainer.ReaderProfile = reader
-	author := v.format(explainer.NameInstitution(draft.Author()))
-	effects, err := explainer.Draft(v.Context(), draft)
+	explainer.ReaderProfile = readerProfile
+	author := pc.format(explainer.NameInstitution(draft.Author()))
+	effects, err := explainer.Draft(pc.Context(), draft)
 	if err != nil {
 		return nil, author, draftError(err)
 	}
@@ -273,15 +273,15 @@ func draftError(err error) error {
 	return fmt.Errorf("draft: it %w", err)
 }
 
-func (c *Console) findDraft(v *visit) (*client.CommandDraft, error) {
-	drafts, err := c.node.Drafts(v.Context())
+func (c *Console) findDraft(pc *pageContext) (*client.CommandDraft, error) {
+	drafts, err := c.node.Drafts(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(drafts, func(d client.StoredDraft) bool { return d.ID == v.PathValue("id") })
+	index := slices.IndexFunc(drafts, func(d client.StoredDraft) bool { return d.ID == pc.PathValue("id") })
 	switch {
 	case index < 0:
-		return nil, errors.New(v.translate("draft: the node does not have it any more; it was sent or removed, or it has expired"))
+		return nil, errors.New(pc.translate("draft: the node does not have it any more; it was sent or removed, or it has expired"))
 	case drafts[index].Err != nil:
 		return nil, fmt.Errorf("draft: it %w", drafts[index].Err)
 	}
@@ -299,44 +299,44 @@ func hashCommands(d *client.CommandDraft) string {
 	return hex.EncodeToString(hash.Sum(nil))
 }
 
-func (c *Console) handleDraft(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) handleDraft(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	subject := subjectRow{Kind: v.PostForm.Get("kind"), Value: strings.TrimSpace(v.PostForm.Get("value"))}
-	action := v.PostForm.Get("do")
+	subject := subjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+	action := pc.PostForm.Get("do")
 	if action == "compare" {
-		return c.showDraft(v, nil, subject)
+		return c.showDraft(pc, nil, subject)
 	}
-	draft, err := c.findDraft(v)
+	draft, err := c.findDraft(pc)
 	if err != nil {
 		return err
 	}
-	if v.PostForm.Get("read") != hashCommands(draft) {
-		return c.showDraft(v, errors.New(v.translate("draft: it has changed since you read it; read it again before you sign it")), subject)
+	if pc.PostForm.Get("read") != hashCommands(draft) {
+		return c.showDraft(pc, errors.New(pc.translate("draft: it has changed since you read it; read it again before you sign it")), subject)
 	}
 	if action == "remove" {
-		if err := c.node.RemoveDraft(v.Context(), draft.ID().String()); err != nil {
+		if err := c.node.RemoveDraft(pc.Context(), draft.ID().String()); err != nil {
 			return err
 		}
-		return v.redirect("drafts")
+		return pc.redirect("drafts")
 	}
-	size, err := c.signDraft(v, draft, subject, action)
+	size, err := c.signDraft(pc, draft, subject, action)
 	switch {
 	case err != nil && size > 0: // the draft was sent, so its page may be gone
-		return c.showDrafts(v, err)
+		return c.showDrafts(pc, err)
 	case err != nil:
-		return c.showDraft(v, err, subject)
+		return c.showDraft(pc, err, subject)
 	case size > 0:
-		return v.redirect(fmt.Sprintf("drafts?done=%d", size))
+		return pc.redirect(fmt.Sprintf("drafts?done=%d", size))
 	}
-	return v.redirect("drafts/" + draft.ID().String())
+	return pc.redirect("drafts/" + draft.ID().String())
 }
 
 // signDraft signs a draft, sends it, or both, depending on action. It returns the ledger size after
 // sending, or zero if nothing was sent.
-func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
-	if _, _, err := c.explainDraft(v, draft, subject, nil); err != nil {
+func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
+	if _, _, err := c.explainDraft(pc, draft, subject, nil); err != nil {
 		return 0, err
 	}
 	signer, err := c.node.Cosigner()
@@ -348,16 +348,16 @@ func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjec
 		if err := signer.Cosign(draft); err != nil {
 			return 0, draftError(err)
 		}
-		if err := c.node.PutDraft(v.Context(), draft); err != nil {
+		if err := c.node.PutDraft(pc.Context(), draft); err != nil {
 			return 0, err
 		}
 	}
 	if _, missing := draft.Signers(); action == "sign" || len(missing) > 0 {
-		return 0, c.saveOpenings(v, draft)
+		return 0, c.saveOpenings(pc, draft)
 	}
-	receipts, err := draft.Send(v.Context(), signer)
-	if sentBefore, ok := errors.AsType[*client.SentBeforeError](err); ok {
-		err, receipts = nil, append(receipts, sentBefore.Receipt)
+	receipts, err := draft.Send(pc.Context(), signer)
+	if alreadySent, ok := errors.AsType[*client.SentBeforeError](err); ok {
+		err, receipts = nil, append(receipts, alreadySent.Receipt)
 	}
 	if err != nil {
 		return 0, err
@@ -371,20 +371,20 @@ func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjec
 			}
 		}
 	}
-	if err := errors.Join(c.node.RemoveDraft(v.Context(), draft.ID().String()), c.saveOpenings(v, draft)); err != nil {
+	if err := errors.Join(c.node.RemoveDraft(pc.Context(), draft.ID().String()), c.saveOpenings(pc, draft)); err != nil {
 		return size, err
 	}
 	if refusal != "" {
-		return size, errors.New(v.translate("draft: it was sent, and the network refused a part of it: %s", v.refusalText(refusal)))
+		return size, errors.New(pc.translate("draft: it was sent, and the network refused a part of it: %s", pc.refusalText(refusal)))
 	}
 	return size, nil
 }
 
 // uploadDraft stores an uploaded draft on the node, where others can read and sign it.
-func (c *Console) uploadDraft(v *visit) error {
-	text, _, err := v.readFormFile("file", maxFormBytes)
+func (c *Console) uploadDraft(pc *pageContext) error {
+	text, _, err := pc.readFormFile("file", maxFormBytes)
 	if err == nil && len(text) == 0 {
-		err = errors.New(v.translate("file: is missing; choose the draft that you were given"))
+		err = errors.New(pc.translate("file: is missing; choose the draft that you were given"))
 	}
 	var draft *client.CommandDraft
 	if err == nil {
@@ -393,13 +393,13 @@ func (c *Console) uploadDraft(v *visit) error {
 		}
 	}
 	if err == nil {
-		_, _, err = c.explainDraft(v, draft, subjectRow{}, nil)
+		_, _, err = c.explainDraft(pc, draft, subjectRow{}, nil)
 	}
 	if err == nil {
-		err = c.node.PutDraft(v.Context(), draft)
+		err = c.node.PutDraft(pc.Context(), draft)
 	}
 	if err != nil {
-		return c.showDrafts(v, err)
+		return c.showDrafts(pc, err)
 	}
-	return v.redirect("drafts/" + draft.ID().String())
+	return pc.redirect("drafts/" + draft.ID().String())
 }

@@ -39,73 +39,73 @@ type ruleProblem struct {
 	Code         string // the source line
 }
 
-// trialDays lists the periods that a trial can cover. A trial replays past payments against a rule
-// set to see what it would have answered.
-var trialDays = []string{"1", "7", "30"}
+// trialDayOptions lists the periods that a trial can cover. A trial replays past payments against a
+// rule set to see what it would have answered.
+var trialDayOptions = []string{"1", "7", "30"}
 
-func (c *Console) newEdit(source []byte) *editView {
-	return &editView{Source: string(source), CanChangeRules: c.node.Profile().Role() == roleHub, Days: field{Name: "days", Label: "Payments of the last days", Words: trialDays, Value: trialDays[0]}}
+func (c *Console) newEditView(source []byte) *editView {
+	return &editView{Source: string(source), CanChangeRules: c.node.Profile().Role() == roleHub, Days: field{Name: "days", Label: "Payments of the last days", Words: trialDayOptions, Value: trialDayOptions[0]}}
 }
 
-func (c *Console) editPage(v *visit) error {
-	sets, err := c.node.RuleSets(v.Context())
+func (c *Console) editPage(pc *pageContext) error {
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return err
 	}
 	version := sets.Active
-	if text := v.URL.Query().Get("version"); text != "" {
-		if version, err = v.parseVersion("version", text, sets); err != nil {
+	if text := pc.URL.Query().Get("version"); text != "" {
+		if version, err = pc.parseVersion("version", text, sets); err != nil {
 			return err
 		}
 	}
 	var source []byte
 	if version != 0 {
-		if source, err = c.node.RuleSource(v.Context(), version); err != nil {
+		if source, err = c.node.RuleSource(pc.Context(), version); err != nil {
 			return err
 		}
 	}
-	return v.show(http.StatusOK, "edit.html", "Edit rules", pageURL("rules/edit", v.URL.Query()), c.newEdit(source))
+	return pc.render(http.StatusOK, "edit.html", "Edit rules", pageURL("rules/edit", pc.URL.Query()), c.newEditView(source))
 }
 
 // editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
 // shows the editor again.
-func (c *Console) editRules(v *visit) error {
-	source, _, err := v.readFormFile("file", risk.MaxRuleSetBytes)
+func (c *Console) editRules(pc *pageContext) error {
+	source, _, err := pc.readFormFile("file", risk.MaxRuleSetBytes)
 	if err != nil {
 		return err
 	}
 	if len(source) == 0 {
-		source = []byte(v.PostForm.Get("source"))
+		source = []byte(pc.PostForm.Get("source"))
 	}
 	source = bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
-	page, program, err := c.compileSource(v, source)
+	page, program, err := c.compileSource(pc, source)
 	if err != nil {
 		return err
 	}
-	action := v.PostForm.Get("do")
+	action := pc.PostForm.Get("do")
 	if program == nil || action != "try" && action != "publish" {
-		return c.redirectToEditResult(v, page)
+		return c.redirectToEditResult(pc, page)
 	}
 	if action == "try" {
-		return c.startTrial(v, []byte(page.Source), "")
+		return c.startTrial(pc, []byte(page.Source), "")
 	}
-	version, err := c.publishSource(v, []byte(page.Source))
+	version, err := c.publishSource(pc, []byte(page.Source))
 	if err != nil {
-		page.Fault = v.explainError(err)
-		return c.redirectToEditResult(v, page)
+		page.Fault = pc.explainError(err)
+		return c.redirectToEditResult(pc, page)
 	}
-	return v.redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
+	return pc.redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
 }
 
 // redirectToEditResult stores the editor's state and redirects to it, so that the page can be
 // reloaded.
-func (c *Console) redirectToEditResult(v *visit, page *editView) error {
+func (c *Console) redirectToEditResult(pc *pageContext, page *editView) error {
 	number := c.tasks.start(func(context.Context, *task) (any, error) { return page, nil })
-	return v.redirect("rules/edit/" + strconv.Itoa(number))
+	return pc.redirect("rules/edit/" + strconv.Itoa(number))
 }
 
-func (c *Console) editResultPage(v *visit) error {
-	page, err := taskResult[*editView](c, v, "number", "Edit rules")
+func (c *Console) editResultPage(pc *pageContext) error {
+	page, err := taskResult[*editView](c, pc, "number", "Edit rules")
 	if page == nil || err != nil {
 		return err
 	}
@@ -113,36 +113,36 @@ func (c *Console) editResultPage(v *visit) error {
 	if page.Fault != nil {
 		status = http.StatusBadRequest
 	}
-	return v.show(status, "edit.html", "Edit rules", "", page)
+	return pc.render(status, "edit.html", "Edit rules", "", page)
 }
 
 // compileSource compiles a rule set and compares it with the active set. A text that contains only
 // individual rules is first merged into the active set. The program is nil if the text has errors.
-func (c *Console) compileSource(v *visit, source []byte) (*editView, *rules.Program, error) {
-	page := c.newEdit(source)
+func (c *Console) compileSource(pc *pageContext, source []byte) (*editView, *rules.Program, error) {
+	page := c.newEditView(source)
 	page.Checked = true
-	sets, err := c.node.RuleSets(v.Context())
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, nil, err
 	}
 	var activeSource []byte
 	var activeSet *rules.Set
 	if sets.Active != 0 {
-		if activeSource, activeSet, err = c.readRuleSet(v, sets.Active); err != nil {
+		if activeSource, activeSet, err = c.readRuleSet(pc, sets.Active); err != nil {
 			return nil, nil, err
 		}
 	}
 	if rules.IsRulesOnly(source) && activeSet != nil {
 		merged, err := rules.Merge(activeSource, source)
 		if err != nil {
-			return page, nil, page.addProblems(v, err)
+			return page, nil, page.addProblems(pc, err)
 		}
 		page.Merged = append(merged.Added, merged.Replaced...)
 		source, page.Source = merged.Source, string(merged.Source)
 	}
 	program, err := rules.CompileNew(source)
 	if err != nil {
-		return page, nil, page.addProblems(v, err)
+		return page, nil, page.addProblems(pc, err)
 	}
 	page.Rules = len(program.Rules())
 	for _, w := range program.Warnings() {
@@ -150,13 +150,13 @@ func (c *Console) compileSource(v *visit, source []byte) (*editView, *rules.Prog
 	}
 	editedSet, err := rules.Parse(source)
 	if err == nil && activeSet != nil {
-		page.Diff = v.diffRuleSets(activeSet, editedSet)
+		page.Diff = pc.diffRuleSets(activeSet, editedSet)
 	}
 	return page, program, err
 }
 
 // addProblems adds the rule problems in err to the page. Any other kind of error is returned.
-func (p *editView) addProblems(v *visit, err error) error {
+func (p *editView) addProblems(pc *pageContext, err error) error {
 	problems, ok := errors.AsType[rules.Problems](err)
 	if !ok {
 		return err
@@ -176,17 +176,17 @@ func (p *editView) newProblem(line, column int, rule, text string) ruleProblem {
 }
 
 // publishSource publishes a rule set without activating it.
-func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
-	author, err := v.author()
+func (c *Console) publishSource(pc *pageContext, source []byte) (uint32, error) {
+	author, err := pc.author()
 	if err != nil {
 		return 0, err
 	}
-	version, err := c.node.PublishRules(v.Context(), author, source)
+	version, err := c.node.PublishRules(pc.Context(), author, source)
 	if err != nil {
 		return 0, err
 	}
-	if summary, ok := c.trials.Load(sha256.Sum256(source)); ok { // the published text may have masked comments, and so another hash
-		published, err := c.node.RuleSource(v.Context(), version)
+	if summary, ok := c.trialSummaries.Load(sha256.Sum256(source)); ok { // publishing masks comments, which can change the hash
+		published, err := c.node.RuleSource(pc.Context(), version)
 		if err != nil {
 			return version, err
 		}
@@ -195,15 +195,14 @@ func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
 	return version, nil
 }
 
-// rememberTrial saves a trial's summary, so that it can be shown to the second person who has to
-// sign the rule set's activation.
+// rememberTrial saves a trial's summary for the person who cosigns the rule set's activation.
 func (c *Console) rememberTrial(source []byte, text string) {
-	c.trials.Store(sha256.Sum256(source), text)
+	c.trialSummaries.Store(sha256.Sum256(source), text)
 }
 
 // lastTrial returns the summary of this console's last trial of a rule set, or nil.
 func (c *Console) lastTrial(source []byte) *client.DraftTrial {
-	text, ok := c.trials.Load(sha256.Sum256(source))
+	text, ok := c.trialSummaries.Load(sha256.Sum256(source))
 	if !ok {
 		return nil
 	}
@@ -215,26 +214,26 @@ const progressDelay = 400 * time.Millisecond
 
 // taskResult returns the result of the task whose number is in the path variable pathVar. If the
 // task is still running, it renders a progress page and returns the zero value and a nil error.
-func taskResult[T any](c *Console, v *visit, pathVar, title string) (result T, err error) {
-	number, err := strconv.Atoi(v.PathValue(pathVar))
+func taskResult[T any](c *Console, pc *pageContext, pathVar, title string) (result T, err error) {
+	number, err := strconv.Atoi(pc.PathValue(pathVar))
 	if err != nil {
-		return result, errNoPage
+		return result, errPageNotFound
 	}
 	t := c.tasks.get(number)
 	if t == nil {
-		return result, errors.New(v.translate("path: this console no longer has this result; start again"))
+		return result, errors.New(pc.translate("path: this console no longer has this result; start again"))
 	}
 	select {
 	case <-t.done:
 	case <-time.After(progressDelay):
-		return result, v.showProgress(title, t)
+		return result, pc.showProgress(title, t)
 	}
 	if t.err != nil {
 		return result, t.err
 	}
 	result, isExpected := t.result.(T)
 	if !isExpected {
-		return result, errNoPage
+		return result, errPageNotFound
 	}
 	return result, nil
 }

@@ -14,12 +14,12 @@ import (
 type entryKind struct {
 	name            string
 	topic           *entryTopic
-	single          phrase        // text for a single entry
-	several         phrase        // text for several entries; %d is their count
+	singular        phrase        // text for one entry
+	plural          phrase        // text for several entries; %d is their count
 	button          phrase        // text of the button
-	defaultDeadline time.Duration // default deadline for entries that have none
+	defaultDeadline time.Duration // time allowed for entries without a deadline
 	hasOwnRows      bool          // list the first few entries individually
-	isUrgent        bool          // must be handled promptly; no page reads this
+	isUrgent        bool          // currently unused
 }
 
 // phrase is a text in English and Chinese.
@@ -28,17 +28,17 @@ type phrase [2]string
 // These patterns match a count followed by an English plural, so that withCount can substitute the
 // singular if the count is 1.
 var (
-	plural    = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)s\b`)
-	pluralIes = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)ies\b`)
+	pluralPattern    = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)s\b`)
+	pluralIesPattern = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)ies\b`)
 )
 
 // withCount returns p in the page's language, with n substituted for %d.
 func (l locale) withCount(p phrase, n int) string {
 	english := p[0]
 	if n == 1 {
-		english = plural.ReplaceAllString(pluralIes.ReplaceAllString(english, "%d ${1}y"), "%d $1")
+		english = pluralPattern.ReplaceAllString(pluralIesPattern.ReplaceAllString(english, "%d ${1}y"), "%d $1")
 	}
-	return strings.ReplaceAll(l.either(english, p[1]), "%d", explain.FormatNumber(n))
+	return strings.ReplaceAll(l.localize(english, p[1]), "%d", explain.FormatNumber(n))
 }
 
 // entryTopic groups related kinds of inbox entries. name is used in URLs, badge is shown before
@@ -63,79 +63,79 @@ var (
 	ruleTopic      = &entryTopic{"rules", phrase{"Rules", "规则"}, phrase{}}
 	otherTopic     = &entryTopic{"others", phrase{"Notice", "通知"}, phrase{}}
 
-	decideButton, lookButton, answerButton, openButton = phrase{"Decide", "处理"}, phrase{"Look", "查看"}, phrase{"Answer", "答复"}, phrase{"Open", "查看"}
+	decideButton, viewButton, answerButton, openButton = phrase{"Decide", "处理"}, phrase{"Look", "查看"}, phrase{"Answer", "答复"}, phrase{"Open", "查看"}
 )
 
 const (
-	within1Minute = time.Minute
-	within3Hours  = 3 * time.Hour
-	within12Hours = 12 * time.Hour
-	within7Days   = 7 * 24 * time.Hour
-	within30Days  = 30 * 24 * time.Hour
+	oneMinute   = time.Minute
+	threeHours  = 3 * time.Hour
+	twelveHours = 12 * time.Hour
+	sevenDays   = 7 * 24 * time.Hour
+	thirtyDays  = 30 * 24 * time.Hour
 )
 
 var entryKinds = []entryKind{
-	{"payments_stopped", paymentTopic, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, lookButton, within1Minute, true, true},
-	{"hold_asked", holdTopic, phrase{"Hold the money of an order", "止付一笔订单资金"}, phrase{"Hold the money of %d orders", "止付 %d 笔订单资金"}, decideButton, within3Hours, true, true},
-	{"hold_longer", holdTopic, phrase{"Police or a court want a hold for longer", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds for longer", "公安或法院要求延长 %d 笔止付"}, decideButton, within3Hours, true, true},
-	{"hold_allowed", holdTopic, phrase{"A hold was allowed: hold the money, then confirm it", "已批准止付：请止付资金并登记"}, phrase{"%d holds were allowed: hold the money, then confirm it", "已批准 %d 笔止付：请止付资金并登记"}, openButton, within3Hours, true, true},
-	{"hold_withdrawn", holdTopic, phrase{"A hold is not needed any more: release the money", "对方已撤回止付：请解除止付"}, phrase{"%d holds are not needed any more: release the money", "对方已撤回 %d 笔止付：请解除止付"}, openButton, within3Hours, true, true},
-	{"hold_ending", holdTopic, phrase{"A hold ends soon", "止付即将到期"}, phrase{"%d holds end soon", "%d 笔止付即将到期"}, lookButton, within12Hours, true, false},
-	{"holds_doubted", holdTopic, phrase{"A merchant was cleared: look at your holds", "商户的名单记录已解除：请复核止付请求"}, phrase{"%d merchants were cleared: look at your holds", "%d 家商户的名单记录已解除：请复核止付请求"}, lookButton, within3Hours, true, false},
-	{"holds_kept", holdTopic, phrase{"Holds stay for police or a court after a lost complaint", "异议成立，凭文书的止付未撤回"}, phrase{"Holds stay for police or a court after %d lost complaints", "%d 起异议成立，凭文书的止付未撤回"}, lookButton, within3Hours, true, false},
-	{"holds_unmatched", holdTopic, phrase{"Holds may belong to a lost complaint", "部分止付可能涉及已成立的异议"}, phrase{"Holds may belong to %d lost complaints", "部分止付可能涉及 %d 起已成立的异议"}, lookButton, within3Hours, true, false},
-	{"holds_conceded", holdTopic, phrase{"Holds were withdrawn after a lost complaint", "异议成立，止付请求已撤回"}, phrase{"Holds were withdrawn after %d lost complaints", "%d 起异议成立，止付请求已撤回"}, lookButton, within7Days, true, false},
-	{"payments_passed", lookBackTopic, phrase{"%d payments passed before the payee was listed", "收款方被列入名单前已通过 %d 笔交易"}, phrase{"%d payees were listed after payments had passed", "%d 个收款方在交易通过后被列入名单"}, lookButton, within3Hours, false, true},
-	{"warning_received", warningTopic, phrase{"A partner warns of %d orders", "合作机构提示风险订单 %d 笔"}, phrase{"%d warnings of partners wait for an answer", "%d 份合作机构风险通知待答复"}, answerButton, within12Hours, true, false},
-	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that its customers have not paid", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that their customers have not paid", "%d 家合作机构请求止付的订单并非其客户支付"}, lookButton, within12Hours, false, false},
-	{"escrow_possible", escrowTopic, phrase{"You can keep a reported merchant's money until delivery", "可对一个被报送的商户启动资金监管"}, phrase{"You can keep the money of %d merchants until delivery", "可对 %d 个被报送的商户启动资金监管"}, decideButton, within3Hours, false, true},
-	{"escrow_decide", escrowTopic, phrase{"Decide about %d orders in an escrow", "%d 笔监管订单待决定"}, phrase{"%d escrows wait for your decision", "%d 项资金监管待决定"}, decideButton, within12Hours, true, false},
-	{"escrow_expiring", escrowTopic, phrase{"An escrow ends soon, because its listings expire", "名单记录即将到期，一项资金监管将随之结束"}, phrase{"%d escrows end soon, because their listings expire", "名单记录即将到期，%d 项资金监管将随之结束"}, lookButton, within12Hours, false, false},
-	{"escrow_due", escrowTopic, phrase{"Pay out or return %d orders of an escrow", "%d 笔监管订单待结算或退回"}, phrase{"%d escrows have orders to pay out or return", "%d 项资金监管有订单待结算或退回"}, lookButton, within12Hours, false, false},
-	{"escrow_ended", escrowTopic, phrase{"An escrow has ended: the merchant gets its money", "一项资金监管已结束：资金应结算给商户"}, phrase{"%d escrows have ended: the merchants get their money", "%d 项资金监管已结束：资金应结算给商户"}, lookButton, within12Hours, false, false},
-	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended, and takes no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended, and take no new orders", "%d 项资金监管已暂停，不再接收新订单"}, lookButton, within12Hours, false, false},
-	{"escrow_needs_merchant", escrowTopic, phrase{"Name the merchant of an escrow again", "请重新指定资金监管的商户"}, phrase{"Name the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, lookButton, within12Hours, false, false},
-	{"complaint_waits", objectionTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, within12Hours, true, false},
-	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is late", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, within1Minute, true, false},
-	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, within12Hours, false, false},
-	{"products_asked", productTopic, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, openButton, within12Hours, false, false},
-	{"subject_listed", customerTopic, phrase{"A customer of yours was listed", "一个本机构客户被列入名单"}, phrase{"%d customers of yours were listed", "%d 个本机构客户被列入名单"}, lookButton, within12Hours, false, false},
-	{"link_asked", linkTopic, phrase{"Does a merchant of yours belong to a case?", "请确认一家本机构商户是否属于已报送案件"}, phrase{"Do %d merchants of yours belong to cases?", "请确认 %d 家本机构商户是否属于已报送案件"}, answerButton, within12Hours, false, false},
-	{"link_requested", linkTopic, phrase{"An acquirer has found a reported merchant under a new number", "收单机构申请将新商户编号关联至案件"}, phrase{"Acquirers have found %d reported merchants under new numbers", "收单机构申请将 %d 个新商户编号关联至案件"}, decideButton, within12Hours, false, false},
-	{"link_entered", linkTopic, phrase{"The hub has linked a merchant of yours to a case", "清算机构已将一家本机构商户关联至案件"}, phrase{"The hub has linked %d merchants of yours to cases", "清算机构已将 %d 家本机构商户关联至案件"}, lookButton, within7Days, false, false},
-	{"link_refused", linkTopic, phrase{"The hub has refused to link a merchant to a case", "清算机构已驳回商户关联申请"}, phrase{"The hub has refused to link %d merchants to cases", "清算机构已驳回 %d 项商户关联申请"}, lookButton, within7Days, false, false},
-	{"link_ended", linkTopic, phrase{"The link of a merchant to a case has ended", "商户与案件的关联已结束"}, phrase{"The links of %d merchants to cases have ended", "%d 家商户与案件的关联已结束"}, lookButton, within7Days, false, false},
-	{"link_passed", linkTopic, phrase{"You have asked the hub to link a merchant to a case", "已申请将商户关联至案件"}, phrase{"You have asked the hub to link %d merchants to cases", "已申请将 %d 家商户关联至案件"}, lookButton, within30Days, false, false},
-	{"listings_doubted", reportTopic, phrase{"New listings may be wrong", "一批新增名单记录可能有误"}, phrase{"%d imports may be wrong", "%d 次批量导入可能有误"}, lookButton, within3Hours, true, false},
-	{"import_hits_payees", reportTopic, phrase{"A list that you have imported names many payees of the last days", "本机构导入的名单中有大量近期收款方"}, phrase{"%d lists that you have imported name many payees of the last days", "本机构导入的 %d 份名单中有大量近期收款方"}, lookButton, within3Hours, true, false},
-	{"payments_can_go_on", paymentTopic, phrase{"%d payments that rules had stopped can go on", "%d 笔被规则拦截的交易现可继续"}, phrase{"Payments that rules had stopped can go on", "有被规则拦截的交易现可继续"}, lookButton, within3Hours, false, false},
-	{"payments_cleared", paymentTopic, phrase{"The listing behind payments that had passed was a mistake", "已通过交易收款方的名单记录属于误报"}, phrase{"%d listings behind payments that had passed were mistakes", "%d 条涉及已通过交易的名单记录属于误报"}, lookButton, within7Days, false, false},
-	{"subject_suspended", customerTopic, phrase{"The listing of a customer of yours is suspended", "一个本机构客户的名单记录已暂停"}, phrase{"The listings of %d customers of yours are suspended", "%d 个本机构客户的名单记录已暂停"}, lookButton, within7Days, false, false},
-	{"subject_cleared", customerTopic, phrase{"A customer of yours is not listed any more", "一个本机构客户已解除名单"}, phrase{"%d customers of yours are not listed any more", "%d 个本机构客户已解除名单"}, lookButton, within7Days, false, false},
-	{"report_lifted", reportTopic, phrase{"Somebody else has ended a listing of yours", "本机构报送的一条记录已被解除"}, phrase{"Others have ended listings of yours: %d", "本机构报送的 %d 条记录已被解除"}, lookButton, within7Days, false, false},
-	{"report_suspended", reportTopic, phrase{"The hub has suspended a listing of yours", "本机构报送的一条记录已被暂停"}, phrase{"The hub has suspended listings of yours: %d", "本机构报送的 %d 条记录已被暂停"}, lookButton, within7Days, false, false},
-	{"report_resumed", reportTopic, phrase{"A listing of yours is in force again", "本机构报送的一条记录已恢复"}, phrase{"%d listings of yours are in force again", "本机构报送的 %d 条记录已恢复"}, lookButton, within30Days, false, false},
-	{"reports_undone", reportTopic, phrase{"The hub has taken back reports of yours", "清算机构已撤回本机构的报送"}, phrase{"The hub has taken back %d imports of yours", "清算机构已撤回本机构的 %d 次导入"}, lookButton, within7Days, true, false},
-	{"word_lost_weight", reportTopic, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, lookButton, within7Days, false, false},
-	{"hold_answered", holdTopic, phrase{"A partner has answered your request", "合作机构已答复本机构的止付请求"}, phrase{"Partners have answered %d requests of yours", "合作机构已答复本机构的 %d 份止付请求"}, lookButton, within7Days, false, false},
-	{"hold_lapsed", holdTopic, phrase{"Nobody has answered your request in time", "本机构的止付请求逾期未获答复"}, phrase{"Nobody has answered %d requests of yours in time", "本机构的 %d 份止付请求逾期未获答复"}, lookButton, within7Days, false, false},
-	{"hold_ended", holdTopic, phrase{"A hold that you have asked for has ended", "本机构请求的止付已结束"}, phrase{"%d holds that you have asked for have ended", "本机构请求的 %d 笔止付已结束"}, lookButton, within7Days, false, false},
-	{"warning_answered", warningTopic, phrase{"A partner has answered your warning", "合作机构已答复本机构的风险通知"}, phrase{"Partners have answered %d warnings of yours", "合作机构已答复本机构的 %d 份风险通知"}, lookButton, within7Days, false, false},
-	{"complaint_moved", complaintTopic, phrase{"A complaint has a new step", "异议申诉有新进展"}, phrase{"%d complaints have new steps", "%d 起异议申诉有新进展"}, lookButton, within7Days, false, false},
-	{"complaint_ended", complaintTopic, phrase{"A complaint has ended", "异议申诉已办结"}, phrase{"%d complaints have ended", "%d 起异议申诉已办结"}, lookButton, within7Days, false, false},
-	{"complaint_passed", complaintTopic, phrase{"You have passed a complaint to the hub", "异议申诉已提交清算机构"}, phrase{"You have passed %d complaints to the hub", "%d 起异议申诉已提交清算机构"}, lookButton, within30Days, false, false},
-	{"product_asked", productTopic, phrase{"You have asked the hub for a product", "已申请开通产品"}, phrase{"You have asked the hub for %d products", "已申请开通 %d 项产品"}, lookButton, within30Days, false, false},
-	{"product_decided", productTopic, phrase{"The hub has decided about a product", "清算机构已处理产品申请"}, phrase{"The hub has decided about %d products", "清算机构已处理 %d 项产品申请"}, lookButton, within7Days, false, false},
-	{"exceptions_unneeded", customerTopic, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, lookButton, within7Days, false, false},
-	{"rule_refuses_good_customers", ruleTopic, phrase{"A rule refuses mostly good customers", "规则拦截的多为正常客户"}, phrase{"%d rules refuse mostly good customers", "%d 条规则拦截的多为正常客户"}, lookButton, within12Hours, true, false},
-	{"members_braked", ruleTopic, phrase{"A new rule set stops good payments", "新规则集误拦正常交易"}, phrase{"%d new rule sets stop good payments", "%d 个新规则集误拦正常交易"}, lookButton, within1Minute, true, true},
-	{"rules_braked", ruleTopic, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, lookButton, within3Hours, true, false},
-	{"purposes_changed", otherTopic, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, lookButton, within3Hours, true, false},
-	{"auditor_key_new", otherTopic, phrase{"An auditor has a new sealing key", "审计机构启用了新的加密密钥"}, phrase{"%d auditors have new sealing keys", "%d 家审计机构启用了新的加密密钥"}, lookButton, within7Days, true, false},
-	{"partner_suspended", otherTopic, phrase{"A partner is suspended", "一家合作机构已被暂停"}, phrase{"%d partners are suspended", "%d 家合作机构已被暂停"}, lookButton, within12Hours, true, false},
-	{"partner_exited", otherTopic, phrase{"A partner has left the network", "一家合作机构已退出网络"}, phrase{"%d partners have left the network", "%d 家合作机构已退出网络"}, lookButton, within7Days, true, false},
-	{"partner_resumed", otherTopic, phrase{"A partner is not suspended any more", "一家合作机构已恢复"}, phrase{"%d partners are not suspended any more", "%d 家合作机构已恢复"}, lookButton, within7Days, true, false},
-	{"rules_changed", ruleTopic, phrase{"The rules have changed", "规则已变更"}, phrase{"The rules have changed %d times", "规则已变更 %d 次"}, lookButton, within7Days, false, false},
+	{"payments_stopped", paymentTopic, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, viewButton, oneMinute, true, true},
+	{"hold_asked", holdTopic, phrase{"Hold the money of an order", "止付一笔订单资金"}, phrase{"Hold the money of %d orders", "止付 %d 笔订单资金"}, decideButton, threeHours, true, true},
+	{"hold_longer", holdTopic, phrase{"Police or a court want a hold for longer", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds for longer", "公安或法院要求延长 %d 笔止付"}, decideButton, threeHours, true, true},
+	{"hold_allowed", holdTopic, phrase{"A hold was allowed: hold the money, then confirm it", "已批准止付：请止付资金并登记"}, phrase{"%d holds were allowed: hold the money, then confirm it", "已批准 %d 笔止付：请止付资金并登记"}, openButton, threeHours, true, true},
+	{"hold_withdrawn", holdTopic, phrase{"A hold is not needed any more: release the money", "对方已撤回止付：请解除止付"}, phrase{"%d holds are not needed any more: release the money", "对方已撤回 %d 笔止付：请解除止付"}, openButton, threeHours, true, true},
+	{"hold_ending", holdTopic, phrase{"A hold ends soon", "止付即将到期"}, phrase{"%d holds end soon", "%d 笔止付即将到期"}, viewButton, twelveHours, true, false},
+	{"holds_doubted", holdTopic, phrase{"A merchant was cleared: look at your holds", "商户的名单记录已解除：请复核止付请求"}, phrase{"%d merchants were cleared: look at your holds", "%d 家商户的名单记录已解除：请复核止付请求"}, viewButton, threeHours, true, false},
+	{"holds_kept", holdTopic, phrase{"Holds stay for police or a court after a lost complaint", "异议成立，凭文书的止付未撤回"}, phrase{"Holds stay for police or a court after %d lost complaints", "%d 起异议成立，凭文书的止付未撤回"}, viewButton, threeHours, true, false},
+	{"holds_unmatched", holdTopic, phrase{"Holds may belong to a lost complaint", "部分止付可能涉及已成立的异议"}, phrase{"Holds may belong to %d lost complaints", "部分止付可能涉及 %d 起已成立的异议"}, viewButton, threeHours, true, false},
+	{"holds_conceded", holdTopic, phrase{"Holds were withdrawn after a lost complaint", "异议成立，止付请求已撤回"}, phrase{"Holds were withdrawn after %d lost complaints", "%d 起异议成立，止付请求已撤回"}, viewButton, sevenDays, true, false},
+	{"payments_passed", lookBackTopic, phrase{"%d payments passed before the payee was listed", "收款方被列入名单前已通过 %d 笔交易"}, phrase{"%d payees were listed after payments had passed", "%d 个收款方在交易通过后被列入名单"}, viewButton, threeHours, false, true},
+	{"warning_received", warningTopic, phrase{"A partner warns of %d orders", "合作机构提示风险订单 %d 笔"}, phrase{"%d warnings of partners wait for an answer", "%d 份合作机构风险通知待答复"}, answerButton, twelveHours, true, false},
+	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that its customers have not paid", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that their customers have not paid", "%d 家合作机构请求止付的订单并非其客户支付"}, viewButton, twelveHours, false, false},
+	{"escrow_possible", escrowTopic, phrase{"You can keep a reported merchant's money until delivery", "可对一个被报送的商户启动资金监管"}, phrase{"You can keep the money of %d merchants until delivery", "可对 %d 个被报送的商户启动资金监管"}, decideButton, threeHours, false, true},
+	{"escrow_decide", escrowTopic, phrase{"Decide about %d orders in an escrow", "%d 笔监管订单待决定"}, phrase{"%d escrows wait for your decision", "%d 项资金监管待决定"}, decideButton, twelveHours, true, false},
+	{"escrow_expiring", escrowTopic, phrase{"An escrow ends soon, because its listings expire", "名单记录即将到期，一项资金监管将随之结束"}, phrase{"%d escrows end soon, because their listings expire", "名单记录即将到期，%d 项资金监管将随之结束"}, viewButton, twelveHours, false, false},
+	{"escrow_due", escrowTopic, phrase{"Pay out or return %d orders of an escrow", "%d 笔监管订单待结算或退回"}, phrase{"%d escrows have orders to pay out or return", "%d 项资金监管有订单待结算或退回"}, viewButton, twelveHours, false, false},
+	{"escrow_ended", escrowTopic, phrase{"An escrow has ended: the merchant gets its money", "一项资金监管已结束：资金应结算给商户"}, phrase{"%d escrows have ended: the merchants get their money", "%d 项资金监管已结束：资金应结算给商户"}, viewButton, twelveHours, false, false},
+	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended, and takes no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended, and take no new orders", "%d 项资金监管已暂停，不再接收新订单"}, viewButton, twelveHours, false, false},
+	{"escrow_needs_merchant", escrowTopic, phrase{"Name the merchant of an escrow again", "请重新指定资金监管的商户"}, phrase{"Name the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, viewButton, twelveHours, false, false},
+	{"complaint_waits", objectionTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, twelveHours, true, false},
+	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is late", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, oneMinute, true, false},
+	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, twelveHours, false, false},
+	{"products_asked", productTopic, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, openButton, twelveHours, false, false},
+	{"subject_listed", customerTopic, phrase{"A customer of yours was listed", "一个本机构客户被列入名单"}, phrase{"%d customers of yours were listed", "%d 个本机构客户被列入名单"}, viewButton, twelveHours, false, false},
+	{"link_asked", linkTopic, phrase{"Does a merchant of yours belong to a case?", "请确认一家本机构商户是否属于已报送案件"}, phrase{"Do %d merchants of yours belong to cases?", "请确认 %d 家本机构商户是否属于已报送案件"}, answerButton, twelveHours, false, false},
+	{"link_requested", linkTopic, phrase{"An acquirer has found a reported merchant under a new number", "收单机构申请将新商户编号关联至案件"}, phrase{"Acquirers have found %d reported merchants under new numbers", "收单机构申请将 %d 个新商户编号关联至案件"}, decideButton, twelveHours, false, false},
+	{"link_entered", linkTopic, phrase{"The hub has linked a merchant of yours to a case", "清算机构已将一家本机构商户关联至案件"}, phrase{"The hub has linked %d merchants of yours to cases", "清算机构已将 %d 家本机构商户关联至案件"}, viewButton, sevenDays, false, false},
+	{"link_refused", linkTopic, phrase{"The hub has refused to link a merchant to a case", "清算机构已驳回商户关联申请"}, phrase{"The hub has refused to link %d merchants to cases", "清算机构已驳回 %d 项商户关联申请"}, viewButton, sevenDays, false, false},
+	{"link_ended", linkTopic, phrase{"The link of a merchant to a case has ended", "商户与案件的关联已结束"}, phrase{"The links of %d merchants to cases have ended", "%d 家商户与案件的关联已结束"}, viewButton, sevenDays, false, false},
+	{"link_passed", linkTopic, phrase{"You have asked the hub to link a merchant to a case", "已申请将商户关联至案件"}, phrase{"You have asked the hub to link %d merchants to cases", "已申请将 %d 家商户关联至案件"}, viewButton, thirtyDays, false, false},
+	{"listings_doubted", reportTopic, phrase{"New listings may be wrong", "一批新增名单记录可能有误"}, phrase{"%d imports may be wrong", "%d 次批量导入可能有误"}, viewButton, threeHours, true, false},
+	{"import_hits_payees", reportTopic, phrase{"A list that you have imported names many payees of the last days", "本机构导入的名单中有大量近期收款方"}, phrase{"%d lists that you have imported name many payees of the last days", "本机构导入的 %d 份名单中有大量近期收款方"}, viewButton, threeHours, true, false},
+	{"payments_can_go_on", paymentTopic, phrase{"%d payments that rules had stopped can go on", "%d 笔被规则拦截的交易现可继续"}, phrase{"Payments that rules had stopped can go on", "有被规则拦截的交易现可继续"}, viewButton, threeHours, false, false},
+	{"payments_cleared", paymentTopic, phrase{"The listing behind payments that had passed was a mistake", "已通过交易收款方的名单记录属于误报"}, phrase{"%d listings behind payments that had passed were mistakes", "%d 条涉及已通过交易的名单记录属于误报"}, viewButton, sevenDays, false, false},
+	{"subject_suspended", customerTopic, phrase{"The listing of a customer of yours is suspended", "一个本机构客户的名单记录已暂停"}, phrase{"The listings of %d customers of yours are suspended", "%d 个本机构客户的名单记录已暂停"}, viewButton, sevenDays, false, false},
+	{"subject_cleared", customerTopic, phrase{"A customer of yours is not listed any more", "一个本机构客户已解除名单"}, phrase{"%d customers of yours are not listed any more", "%d 个本机构客户已解除名单"}, viewButton, sevenDays, false, false},
+	{"report_lifted", reportTopic, phrase{"Somebody else has ended a listing of yours", "本机构报送的一条记录已被解除"}, phrase{"Others have ended listings of yours: %d", "本机构报送的 %d 条记录已被解除"}, viewButton, sevenDays, false, false},
+	{"report_suspended", reportTopic, phrase{"The hub has suspended a listing of yours", "本机构报送的一条记录已被暂停"}, phrase{"The hub has suspended listings of yours: %d", "本机构报送的 %d 条记录已被暂停"}, viewButton, sevenDays, false, false},
+	{"report_resumed", reportTopic, phrase{"A listing of yours is in force again", "本机构报送的一条记录已恢复"}, phrase{"%d listings of yours are in force again", "本机构报送的 %d 条记录已恢复"}, viewButton, thirtyDays, false, false},
+	{"reports_undone", reportTopic, phrase{"The hub has taken back reports of yours", "清算机构已撤回本机构的报送"}, phrase{"The hub has taken back %d imports of yours", "清算机构已撤回本机构的 %d 次导入"}, viewButton, sevenDays, true, false},
+	{"word_lost_weight", reportTopic, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, viewButton, sevenDays, false, false},
+	{"hold_answered", holdTopic, phrase{"A partner has answered your request", "合作机构已答复本机构的止付请求"}, phrase{"Partners have answered %d requests of yours", "合作机构已答复本机构的 %d 份止付请求"}, viewButton, sevenDays, false, false},
+	{"hold_lapsed", holdTopic, phrase{"Nobody has answered your request in time", "本机构的止付请求逾期未获答复"}, phrase{"Nobody has answered %d requests of yours in time", "本机构的 %d 份止付请求逾期未获答复"}, viewButton, sevenDays, false, false},
+	{"hold_ended", holdTopic, phrase{"A hold that you have asked for has ended", "本机构请求的止付已结束"}, phrase{"%d holds that you have asked for have ended", "本机构请求的 %d 笔止付已结束"}, viewButton, sevenDays, false, false},
+	{"warning_answered", warningTopic, phrase{"A partner has answered your warning", "合作机构已答复本机构的风险通知"}, phrase{"Partners have answered %d warnings of yours", "合作机构已答复本机构的 %d 份风险通知"}, viewButton, sevenDays, false, false},
+	{"complaint_moved", complaintTopic, phrase{"A complaint has a new step", "异议申诉有新进展"}, phrase{"%d complaints have new steps", "%d 起异议申诉有新进展"}, viewButton, sevenDays, false, false},
+	{"complaint_ended", complaintTopic, phrase{"A complaint has ended", "异议申诉已办结"}, phrase{"%d complaints have ended", "%d 起异议申诉已办结"}, viewButton, sevenDays, false, false},
+	{"complaint_passed", complaintTopic, phrase{"You have passed a complaint to the hub", "异议申诉已提交清算机构"}, phrase{"You have passed %d complaints to the hub", "%d 起异议申诉已提交清算机构"}, viewButton, thirtyDays, false, false},
+	{"product_asked", productTopic, phrase{"You have asked the hub for a product", "已申请开通产品"}, phrase{"You have asked the hub for %d products", "已申请开通 %d 项产品"}, viewButton, thirtyDays, false, false},
+	{"product_decided", productTopic, phrase{"The hub has decided about a product", "清算机构已处理产品申请"}, phrase{"The hub has decided about %d products", "清算机构已处理 %d 项产品申请"}, viewButton, sevenDays, false, false},
+	{"exceptions_unneeded", customerTopic, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, viewButton, sevenDays, false, false},
+	{"rule_refuses_good_customers", ruleTopic, phrase{"A rule refuses mostly good customers", "规则拦截的多为正常客户"}, phrase{"%d rules refuse mostly good customers", "%d 条规则拦截的多为正常客户"}, viewButton, twelveHours, true, false},
+	{"members_braked", ruleTopic, phrase{"A new rule set stops good payments", "新规则集误拦正常交易"}, phrase{"%d new rule sets stop good payments", "%d 个新规则集误拦正常交易"}, viewButton, oneMinute, true, true},
+	{"rules_braked", ruleTopic, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, viewButton, threeHours, true, false},
+	{"purposes_changed", otherTopic, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, viewButton, threeHours, true, false},
+	{"auditor_key_new", otherTopic, phrase{"An auditor has a new sealing key", "审计机构启用了新的加密密钥"}, phrase{"%d auditors have new sealing keys", "%d 家审计机构启用了新的加密密钥"}, viewButton, sevenDays, true, false},
+	{"partner_suspended", otherTopic, phrase{"A partner is suspended", "一家合作机构已被暂停"}, phrase{"%d partners are suspended", "%d 家合作机构已被暂停"}, viewButton, twelveHours, true, false},
+	{"partner_exited", otherTopic, phrase{"A partner has left the network", "一家合作机构已退出网络"}, phrase{"%d partners have left the network", "%d 家合作机构已退出网络"}, viewButton, sevenDays, true, false},
+	{"partner_resumed", otherTopic, phrase{"A partner is not suspended any more", "一家合作机构已恢复"}, phrase{"%d partners are not suspended any more", "%d 家合作机构已恢复"}, viewButton, sevenDays, true, false},
+	{"rules_changed", ruleTopic, phrase{"The rules have changed", "规则已变更"}, phrase{"The rules have changed %d times", "规则已变更 %d 次"}, viewButton, sevenDays, false, false},
 }
 
 // lookupEntryKind looks up an entry kind by name. It returns a generic kind for unknown names,
@@ -145,7 +145,7 @@ func lookupEntryKind(kindName string) *entryKind {
 		return &entryKinds[i]
 	}
 	name := phrase{strings.ReplaceAll(kindName, "_", " "), kindName}
-	return &entryKind{kindName, otherTopic, name, name, lookButton, within7Days, false, false}
+	return &entryKind{kindName, otherTopic, name, name, viewButton, sevenDays, false, false}
 }
 
 // describeEntry returns a one-sentence description of an inbox entry.
@@ -155,7 +155,7 @@ func (l locale) describeEntry(e *apiv1.InboxEntry) string {
 		n = int(e.Payments)
 	}
 	if e.Group != "" && n > 1 {
-		return l.withCount(lookupEntryKind(e.What).several, n)
+		return l.withCount(lookupEntryKind(e.What).plural, n)
 	}
-	return l.withCount(lookupEntryKind(e.What).single, n)
+	return l.withCount(lookupEntryKind(e.What).singular, n)
 }

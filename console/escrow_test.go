@@ -12,8 +12,8 @@ import (
 func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = nil
-	for _, what := range []string{"possible", "decide", "due", "suspended", "ended", "needs_merchant"} {
-		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: what, What: "escrow_" + what, State: "new", Escrow: "5a", Kind: "merchant", Code: 9, Count: 3, Reason: "complaint",
+	for _, kind := range []string{"possible", "decide", "due", "suspended", "ended", "needs_merchant"} {
+		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: kind, What: "escrow_" + kind, State: "new", Escrow: "5a", Kind: "merchant", Code: 9, Count: 3, Reason: "complaint",
 			AtMs: time.Now().UnixMilli(), DueMs: time.Now().Add(time.Hour).UnixMilli()})
 	}
 	web := openConsole(t, node, "inbox")
@@ -51,23 +51,23 @@ func (*fakeEscrowData) EscrowNotice(_ context.Context, in *apiv1.GetEscrowNotice
 	return "notice in " + in.Language, nil
 }
 
-func (n *fakeEscrowData) ChangeEscrow(_ context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
-	n.escrowChanges = append(n.escrowChanges, in)
+func (node *fakeEscrowData) ChangeEscrow(_ context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
+	node.escrowChanges = append(node.escrowChanges, in)
 	return &apiv1.Escrow{}, nil
 }
 
-func TestPersonDecidesAboutAnEscrow(t *testing.T) {
+func TestEscrowDecisionForm(t *testing.T) {
 	const page = "escrows/" + escrowID
-	n := busyNode(time.Now())
-	web := openConsole(t, n, page)
+	node := busyNode(time.Now())
+	web := openConsole(t, node, page)
 	wantTexts(t, web.get(200, page), "3600.00", "3000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
 	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
 	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "choose one", `value="closed"`)
 	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "give the date")
 	wantTexts(t, web.post(400, page, "decision", "return", "words", "closed", "kept", "2"), "have just changed")
 	web.post(200, page, "decision", "return", "words", "closed", "kept", "1")
-	if len(n.escrowChanges) != 1 || n.escrowChanges[0].Change != "return" || n.escrowChanges[0].Words != "closed" {
-		t.Errorf("the node got %v", n.escrowChanges)
+	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {
+		t.Errorf("the node got %v", node.escrowChanges)
 	}
 	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "纳入监管", "退回付款人", "notice in zh")
 }

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// maxReadExceptions limits how many exceptions a page reads. An exception overrides the
+	// maxExceptionsToRead limits how many exceptions a page reads. An exception overrides the
 	// network's advice about one identifier, on the institution's own nodes only. Exceptions
 	// created by an import are skipped, because they expire with their listings.
-	maxReadExceptions = 10_000
+	maxExceptionsToRead = 10_000
 	// maxComparedExceptions limits how many exceptions a page compares with the current listings.
 	maxComparedExceptions = 200
 )
@@ -51,25 +51,25 @@ type exceptionRow struct {
 	override *apiv1.Override
 }
 
-// readExceptions returns the exceptions that were not created by an import, sorted by rank and then
-// by expiry.
-func (c *Console) readExceptions(v *visit) (rows []exceptionRow, hasMore, isPartial bool, err error) {
-	exceptions, hasMore, err := c.node.OverridesWithoutListing(v.Context(), maxReadExceptions)
+// readExceptions returns the exceptions that were not created by an import. They are sorted by
+// [exceptionRow.rank] and then by expiry.
+func (c *Console) readExceptions(pc *pageContext) (rows []exceptionRow, hasMore, isPartial bool, err error) {
+	exceptions, hasMore, err := c.node.OverridesWithoutListing(pc.Context(), maxExceptionsToRead)
 	if err != nil {
 		return nil, false, false, err
 	}
-	network, err := c.node.Network(v.Context())
+	network, err := c.node.Network(pc.Context())
 	if err != nil {
 		return nil, false, false, err
 	}
 	for _, exception := range exceptions {
 		query := url.Values{"subject": {exceptionSubject(exception)}}
-		rows = append(rows, exceptionRow{Kind: v.subjectLabel("", exception.Kind), Advice: exception.Advice, Comment: exception.Comment, ExpiresMS: exception.ExpiresAtMs, override: exception,
+		rows = append(rows, exceptionRow{Kind: pc.subjectLabel("", exception.Kind), Advice: exception.Advice, Comment: exception.Comment, ExpiresMS: exception.ExpiresAtMs, override: exception,
 			Ended:  client.HasEndedWithEpoch(exception, network.Epochs),
 			Extend: pageURL("exceptions/extend", query), End: pageURL("exceptions/end", query)})
 	}
 	slices.SortStableFunc(rows, func(a, b exceptionRow) int { return cmp.Compare(a.ExpiresMS, b.ExpiresMS) })
-	isPartial, err = c.compareWithListings(v, rows)
+	isPartial, err = c.compareWithListings(pc, rows)
 	slices.SortStableFunc(rows, func(a, b exceptionRow) int {
 		return cmp.Compare(b.rank(), a.rank())
 	})
@@ -101,8 +101,8 @@ func exceptionSubject(exception *apiv1.Override) string {
 // compareWithListings sets ClearedMS in each row whose subject is no longer listed because the
 // listings were withdrawn. Such an exception is probably obsolete. isPartial reports that some rows
 // were skipped.
-func (c *Console) compareWithListings(v *visit, rows []exceptionRow) (isPartial bool, err error) {
-	ctx, cancel := context.WithTimeout(v.Context(), pageWait)
+func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isPartial bool, err error) {
+	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
 	defer cancel()
 	group, groupContext := errgroup.WithContext(ctx)
 	group.SetLimit(8)
@@ -127,20 +127,20 @@ func (c *Console) compareWithListings(v *visit, rows []exceptionRow) (isPartial 
 			return err
 		})
 	}
-	if err = group.Wait(); ctx.Err() != nil && v.Context().Err() == nil {
+	if err = group.Wait(); ctx.Err() != nil && pc.Context().Err() == nil {
 		return true, nil
 	}
 	return isPartial, err
 }
 
-func (c *Console) exceptionsPage(v *visit) error { return c.showExceptions(v, nil) }
+func (c *Console) exceptionsPage(pc *pageContext) error { return c.showExceptions(pc, nil) }
 
-func (c *Console) showExceptions(v *visit, formErr error) error {
-	page := &exceptionsView{New: v.exceptionForm()}
-	for i, prefill := 0, c.subjectFromURL(v.URL.Query()); i < len(page.New); i++ { // prefill the subject given in the URL
+func (c *Console) showExceptions(pc *pageContext, formErr error) error {
+	page := &exceptionsView{New: pc.exceptionForm()}
+	for i, prefill := 0, c.subjectFromURL(pc.URL.Query()); i < len(page.New); i++ { // prefill the subject given in the URL
 		page.New[i].Value = cmp.Or(prefill.Get(page.New[i].Name), page.New[i].Value)
 	}
-	rows, hasMore, isPartial, err := c.readExceptions(v)
+	rows, hasMore, isPartial, err := c.readExceptions(pc)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (c *Console) showExceptions(v *visit, formErr error) error {
 			page.StoppingCount++
 		}
 	}
-	offset, _ := strconv.Atoi(v.URL.Query().Get("from")) // defaults to the first page
+	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
 	offset = max(0, min(offset, len(rows)))
 	page.Rows = rows[offset:min(offset+rowsPerPage, len(rows))]
 	if offset+rowsPerPage < len(rows) {
@@ -163,12 +163,12 @@ func (c *Console) showExceptions(v *visit, formErr error) error {
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
+		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
 		for i := range page.New {
-			page.New[i].Value = v.PostForm.Get(page.New[i].Name)
+			page.New[i].Value = pc.PostForm.Get(page.New[i].Name)
 		}
 	}
-	return v.show(status, "exceptions.html", "Exceptions", pageURL("exceptions", v.URL.Query()), page)
+	return pc.render(status, "exceptions.html", "Exceptions", pageURL("exceptions", pc.URL.Query()), page)
 }
 
 func (l locale) exceptionForm() []field {
@@ -177,35 +177,35 @@ func (l locale) exceptionForm() []field {
 		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Why; it is shown with the answer"}}
 }
 
-func (c *Console) addException(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) addException(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	exception := client.Exception{Value: strings.TrimSpace(v.PostForm.Get("value")), Comment: strings.TrimSpace(v.PostForm.Get("comment"))}
+	exception := client.Exception{Value: strings.TrimSpace(pc.PostForm.Get("value")), Comment: strings.TrimSpace(pc.PostForm.Get("comment"))}
 	var errs [3]error
-	exception.Kind, errs[0] = risk.ParseKind(v.PostForm.Get("kind"))
-	exception.Advice, errs[1] = risk.ParseAdvice(v.PostForm.Get("advice"))
-	exception.Until, errs[2] = endOfDay(v.PostForm.Get("until"))
+	exception.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
+	exception.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
+	exception.Until, errs[2] = endOfDay(pc.PostForm.Get("until"))
 	err := errors.Join(errs[:]...)
 	if err == nil && exception.Comment == "" {
 		err = newPageError("请填写原因，供查看查询结果的同事参考", "comment: is missing; give the reason, which is shown with the answer")
 	}
 	if err == nil {
-		_, err = c.node.PutOverride(v.Context(), exception)
+		_, err = c.node.PutOverride(pc.Context(), exception)
 	}
 	if err != nil {
-		return c.showExceptions(v, err)
+		return c.showExceptions(pc, err)
 	}
-	return v.redirect("exceptions")
+	return pc.redirect("exceptions")
 }
 
 // exceptionFromURL returns the exception for the subject given in the URL.
-func (c *Console) exceptionFromURL(v *visit) (*apiv1.Override, error) {
-	subject := v.URL.Query().Get("subject")
+func (c *Console) exceptionFromURL(pc *pageContext) (*apiv1.Override, error) {
+	subject := pc.URL.Query().Get("subject")
 	if _, err := parseSubject(subject); err != nil || subject == "" {
 		return nil, errInvalidSubject
 	}
-	exceptions, _, err := c.node.OverridesWithoutListing(v.Context(), maxReadExceptions)
+	exceptions, _, err := c.node.OverridesWithoutListing(pc.Context(), maxExceptionsToRead)
 	if err != nil {
 		return nil, err
 	}
@@ -216,72 +216,72 @@ func (c *Console) exceptionFromURL(v *visit) (*apiv1.Override, error) {
 	return exceptions[index], nil
 }
 
-func (c *Console) extendExceptionPage(v *visit) error { return c.showExtendException(v, nil) }
+func (c *Console) extendExceptionPage(pc *pageContext) error { return c.showExtendException(pc, nil) }
 
-func (c *Console) showExtendException(v *visit, formErr error) error {
-	exception, err := c.exceptionFromURL(v)
+func (c *Console) showExtendException(pc *pageContext, formErr error) error {
+	exception, err := c.exceptionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	return v.showConfirm(&confirmView{Title: "Extend an exception", Texts: []string{v.translate("%s, %s: %s.", v.subjectLabel("", exception.Kind), v.word(exception.Advice), exception.Comment),
-		v.translate("It ends on %s. If you extend it, all nodes of your institution give this answer until the day that you choose, whatever is listed.", formatTime(exception.ExpiresAtMs))},
+	return pc.showConfirm(&confirmView{Title: "Extend an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
+		pc.translate("It ends on %s. If you extend it, all nodes of your institution give this answer until the day that you choose, whatever is listed.", formatTime(exception.ExpiresAtMs))},
 		Fields: []field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
-		Action: v.translate("Extend it"), Back: "exceptions"}, formErr)
+		Action: pc.translate("Extend it"), Back: "exceptions"}, formErr)
 }
 
-func (c *Console) extendException(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) extendException(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	exception, err := c.exceptionFromURL(v)
+	exception, err := c.exceptionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	until, err := endOfDay(v.PostForm.Get("until"))
+	until, err := endOfDay(pc.PostForm.Get("until"))
 	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
 		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception lasts that long already; choose a later day")
 	}
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()
-		_, err = c.node.PutOverrides(v.Context(), []*apiv1.Override{exception})
+		_, err = c.node.PutOverrides(pc.Context(), []*apiv1.Override{exception})
 	}
 	if err != nil {
-		return c.showExtendException(v, err)
+		return c.showExtendException(pc, err)
 	}
-	return v.redirect("exceptions")
+	return pc.redirect("exceptions")
 }
 
-func (c *Console) endExceptionPage(v *visit) error {
-	exception, err := c.exceptionFromURL(v)
+func (c *Console) endExceptionPage(pc *pageContext) error {
+	exception, err := c.exceptionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	return v.showConfirm(&confirmView{Title: "Take back an exception", Texts: []string{v.translate("%s, %s: %s.", v.subjectLabel("", exception.Kind), v.word(exception.Advice), exception.Comment),
-		v.translate("The nodes of your institution then answer by the listings again, as they do for all other subjects.")},
-		Action: v.translate("Take it back"), Back: "exceptions"}, nil)
+	return pc.showConfirm(&confirmView{Title: "Take back an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
+		pc.translate("The nodes of your institution then answer by the listings again, as they do for all other subjects.")},
+		Action: pc.translate("Take it back"), Back: "exceptions"}, nil)
 }
 
-func (c *Console) endException(v *visit) error {
-	exception, err := c.exceptionFromURL(v)
+func (c *Console) endException(pc *pageContext) error {
+	exception, err := c.exceptionFromURL(pc)
 	if err == nil {
-		_, err = c.node.EndOverrides(v.Context(), []*apiv1.Override{{Kind: exception.Kind, Tokens: exception.Tokens}})
+		_, err = c.node.EndOverrides(pc.Context(), []*apiv1.Override{{Kind: exception.Kind, Tokens: exception.Tokens}})
 	}
 	if err != nil {
 		return err
 	}
-	return v.redirect("exceptions")
+	return pc.redirect("exceptions")
 }
 
-func (c *Console) exceptionsCSV(v *visit) error {
-	rows, hasMore, _, err := c.readExceptions(v)
+func (c *Console) exceptionsCSV(pc *pageContext) error {
+	rows, hasMore, _, err := c.readExceptions(pc)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Kind"), v.translate("Advice"), v.translate("Ends"), v.translate("Why"), v.translate("Listing taken back"), v.translate("Without effect")}}
+	table := [][]string{{pc.translate("Kind"), pc.translate("Advice"), pc.translate("Ends"), pc.translate("Why"), pc.translate("Listing taken back"), pc.translate("Without effect")}}
 	for _, r := range rows {
 		ended := ""
 		if r.Ended {
-			ended = v.translate("yes")
+			ended = pc.translate("yes")
 		}
 		table = append(table, []string{r.Kind, r.Advice, formatTime(r.ExpiresMS), r.Comment, formatTime(r.ClearedMS), ended})
 	}
@@ -289,5 +289,5 @@ func (c *Console) exceptionsCSV(v *visit) error {
 	if hasMore {
 		name = "exceptions-of-the-first-10000"
 	}
-	return v.sendCSV(name, table)
+	return pc.sendCSV(name, table)
 }

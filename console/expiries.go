@@ -10,8 +10,8 @@ import (
 // maxExpiries limits how many certificates and keys the network page lists.
 const maxExpiries = 8
 
-// expiry is the expiration of a certificate or a key. Soon is true if it is less than renewWithin
-// away.
+// expiry is the expiration of a certificate or a key. IsSoon is true if it is less than
+// renewalPeriod away.
 type expiry struct {
 	Text string
 	AtMS int64
@@ -20,25 +20,25 @@ type expiry struct {
 
 // findExpiries returns the upcoming expirations of node certificates and institution signing keys,
 // earliest first.
-func (c *Console) findExpiries(v *visit, nodes []nodeView) (expiries []expiry, err error) {
+func (c *Console) findExpiries(pc *pageContext, nodes []nodeView) (expiries []expiry, err error) {
 	for _, n := range nodes {
 		if n.CertificateExpiresAtMs != 0 {
-			expiries = append(expiries, expiry{fmt.Sprintf(v.either("Certificate of %s (%s)", "节点 %s（%s）的证书"), n.Name, n.Institution), n.CertificateExpiresAtMs, n.Ending})
+			expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Certificate of %s (%s)", "节点 %s（%s）的证书"), n.Name, n.Institution), n.CertificateExpiresAtMs, n.Ending})
 		}
 	}
-	institutions, err := c.node.Institutions(v.Context())
+	institutions, err := c.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	reporterNames, err := c.loadNames(v)
+	reporterNames, err := c.loadNames(pc)
 	if err != nil {
 		return nil, err
 	}
-	now := v.now()
+	now := pc.now()
 	for _, institution := range institutions {
 		for _, key := range institution.AuthorKeys {
 			if key.RetiredAtMs > now.UnixMilli() {
-				expiries = append(expiries, expiry{fmt.Sprintf(v.either("Signing key %.8s… of %s", "签名密钥 %.8s…（%s）"), key.Id, reporterNames.displayName(institution.Reporter)), key.RetiredAtMs, time.UnixMilli(key.RetiredAtMs).Sub(now) < renewWithin})
+				expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Signing key %.8s… of %s", "签名密钥 %.8s…（%s）"), key.Id, reporterNames.displayName(institution.Reporter)), key.RetiredAtMs, time.UnixMilli(key.RetiredAtMs).Sub(now) < renewalPeriod})
 			}
 		}
 	}

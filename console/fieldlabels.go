@@ -29,9 +29,9 @@ var (
 		regexp.MustCompile(`<input name="([\w-]+)"(?: value="[^"]*")? aria-label="([^"]+)"`)}
 	// fieldErrorPrefix matches the "name: " prefix of an error about a field.
 	fieldErrorPrefix = regexp.MustCompile(`(?m)(^|<p>|；)([a-z][a-z0-9_.]*)(: |：)((?:is|are|must|has|have|needs) )?`)
-	// inputNames maps the field names used in errors to the names of the HTML inputs, where they
-	// differ.
-	inputNames = map[string]string{"amount": "amount_decimal", "order": "orders"}
+	// inputNameByErrorField maps the field names used in errors to the names of the HTML inputs,
+	// where they differ.
+	inputNameByErrorField = map[string]string{"amount": "amount_decimal", "order": "orders"}
 )
 
 const errorStartTag, errorEndTag = `role="alert"><p>`, `</div>`
@@ -76,13 +76,13 @@ func shortLabel(label string) string {
 
 // replaceFieldNames rewrites the error messages in a rendered page, replacing API field names with
 // the labels that the user sees.
-func (v *visit) replaceFieldNames(page []byte) []byte {
-	labels := &v.console.labels
-	labelsOnPage := labels.add(v.locale, page)
+func (pc *pageContext) replaceFieldNames(page []byte) []byte {
+	labels := &pc.console.fieldLabels
+	labelsOnPage := labels.add(pc.locale, page)
 	findLabel := func(name string) string {
 		name = name[strings.LastIndexByte(name, '.')+1:]
-		prefixedName := v.PostForm.Get("act") + "-" + name // pages with several forms prefix their field names
-		return cmp.Or(labelsOnPage[prefixedName], labelsOnPage[name], labelsOnPage[inputNames[name]], labels.find(v.locale, prefixedName), labels.find(v.locale, name), labels.find(v.locale, inputNames[name]))
+		prefixedName := pc.PostForm.Get("act") + "-" + name // pages with several forms prefix their field names
+		return cmp.Or(labelsOnPage[prefixedName], labelsOnPage[name], labelsOnPage[inputNameByErrorField[name]], labels.find(pc.locale, prefixedName), labels.find(pc.locale, name), labels.find(pc.locale, inputNameByErrorField[name]))
 	}
 	var out []byte
 	for {
@@ -91,7 +91,7 @@ func (v *visit) replaceFieldNames(page []byte) []byte {
 		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // if so, the English part stays unchanged
+		hasEnglishSentence := pc.chinese && bytes.Contains(message, []byte("</p><p>")) // if so, the English part stays unchanged
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)

@@ -14,9 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// filterForm returns the fields of the decision search. Their values end up in the URL, so there is
-// no field for a subject's identifier: URLs may contain only its keyed hashes, called tokens.
-func filterForm() []field {
+// decisionFilterForm returns the fields of the decision search. Their values end up in the URL, so
+// there is no field for a subject's identifier: URLs may contain only its keyed hashes, called
+// tokens.
+func decisionFilterForm() []field {
 	adviceNames := make([]string, 0, risk.Deny)
 	for a := risk.Observe; a.Valid(); a++ {
 		adviceNames = append(adviceNames, a.String())
@@ -36,12 +37,12 @@ func filterForm() []field {
 // inputTimeLayout is the layout of an HTML datetime-local input. Values are in the local time zone.
 const inputTimeLayout = "2006-01-02T15:04"
 
-// parseFilter parses a decision search. It returns the request and the form filled with the parsed
-// values.
-func parseFilter(query url.Values) (*apiv1.ListDecisionsRequest, []field, error) {
+// parseDecisionFilter parses a decision search. It returns the request and the form filled with the
+// parsed values.
+func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []field, error) {
 	request := &apiv1.ListDecisionsRequest{TransactionId: query.Get("transaction"), Advice: query.Get("advice"), Rule: query.Get("rule"),
 		Listing: query.Get("listing"), Phase: query.Get("phase"), Outcome: query.Get("outcome"), After: query.Get("after")}
-	form := filterForm()
+	form := decisionFilterForm()
 	var errs []error
 	for i := range form {
 		f := &form[i]

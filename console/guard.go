@@ -79,7 +79,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	pathSecret, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	if r.Host != g.address || !equalSecrets(pathSecret, g.secret) {
-		refuse(w)
+		respondForbidden(w)
 		return false
 	}
 	if key, isLink := strings.CutPrefix(rest, "open/"); isLink && r.Method == http.MethodGet {
@@ -87,7 +87,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	if !g.isAdmitted(r) {
-		refuse(w)
+		respondForbidden(w)
 		return false
 	}
 	if rest != papersPath { // uploads to papersPath are limited by maxPapersSize instead
@@ -110,9 +110,9 @@ func (g *guard) isAdmitted(r *http.Request) bool {
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// redeemLink redeems a one-time link and sets the cookie. The link may have been clicked on another
-// site, and browsers withhold SameSite=Strict cookies after a cross-site redirect. redeemLink
-// therefore does not redirect. It responds with a page that refreshes to the target.
+// redeemLink redeems a one-time link and sets the cookie. It responds with a page that refreshes to
+// the target. A redirect would fail for a link clicked on another site, because browsers then
+// withhold SameSite=Strict cookies.
 func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	g.mu.Lock()
 	page, ok := g.unusedLinks[key]
@@ -124,7 +124,7 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	}
 	g.mu.Unlock()
 	if !ok {
-		refuse(w)
+		respondForbidden(w)
 		return
 	}
 	http.SetCookie(w, &g.cookie)
@@ -134,7 +134,7 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	fmt.Fprintf(w, "<!doctype html><title>risknet</title><link rel=\"icon\" href=\"/%s/icon.svg\"><a href=\"%s\">risknet</a>\n", g.secret, html.EscapeString(target))
 }
 
-func refuse(w http.ResponseWriter) {
+func respondForbidden(w http.ResponseWriter) {
 	http.Error(w, "This console lets in the browser that has opened its link, and each link works once. Run risknet console again for a new one, or start risknet demo again if the link is from there.\n"+
 		"If somebody else may have used your link, end the console with Ctrl-C.\n\n"+
 		"控制台仅允许打开过其链接的浏览器访问，每个链接只能使用一次。请重新运行 risknet console 获取新链接；演示中的链接，请重新运行 risknet demo。\n"+

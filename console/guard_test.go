@@ -45,8 +45,8 @@ func TestCookiesSentToAnotherPortDoNotOpenConsole(t *testing.T) {
 		http.SetCookie(w, &http.Cookie{Name: "other", Value: "1", Path: "/"})
 	}))
 	defer otherServer.Close()
-	if scheme, rest, _ := strings.Cut(web.root, "127.0.0.1:"); scheme != "http://" || !strings.HasPrefix(otherServer.URL, "http://127.0.0.1:") || rest == "" {
-		t.Fatalf("%s and %s are not on the same host", web.root, otherServer.URL)
+	if scheme, rest, _ := strings.Cut(web.baseURL, "127.0.0.1:"); scheme != "http://" || !strings.HasPrefix(otherServer.URL, "http://127.0.0.1:") || rest == "" {
+		t.Fatalf("%s and %s are not on the same host", web.baseURL, otherServer.URL)
 	}
 	for _, page := range []string{"/", "/ask", "/open/x"} {
 		web.requestStatus(web.client, http.MethodGet, otherServer.URL+page, nil)
@@ -54,7 +54,7 @@ func TestCookiesSentToAnotherPortDoNotOpenConsole(t *testing.T) {
 	if len(cookies) == 0 {
 		t.Fatal("test setup: the other server received no cookies")
 	}
-	consoleURL, _ := url.Parse(web.root)
+	consoleURL, _ := url.Parse(web.baseURL)
 	for _, page := range []string{"/", "/ask", consoleURL.Path, consoleURL.Path + "ask"} {
 		got := web.requestStatus(&http.Client{}, http.MethodGet, "http://"+consoleURL.Host+page, func(r *http.Request) {
 			for _, c := range cookies {
@@ -67,7 +67,7 @@ func TestCookiesSentToAnotherPortDoNotOpenConsole(t *testing.T) {
 	}
 }
 
-func TestRequestsOfOtherSitesAreRefused(t *testing.T) {
+func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	for _, tc := range []struct {
 		name, method, header, value string
@@ -82,7 +82,7 @@ func TestRequestsOfOtherSitesAreRefused(t *testing.T) {
 		{"DNS rebinding", "GET", "Host", "rebound.example", 403},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			got := web.requestStatus(web.client, tc.method, web.root+"ask", func(r *http.Request) {
+			got := web.requestStatus(web.client, tc.method, web.baseURL+"ask", func(r *http.Request) {
 				r.Header.Set(tc.header, tc.value)
 				if tc.header == "Host" {
 					r.Host = tc.value
@@ -97,7 +97,7 @@ func TestRequestsOfOtherSitesAreRefused(t *testing.T) {
 
 func TestPagesHaveStrictHeaders(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
-	response, err := web.client.Get(web.root + "ask")
+	response, err := web.client.Get(web.baseURL + "ask")
 	web.readBody(200, response, err)
 	for header, want := range map[string]string{"Cache-Control": "no-store", "X-Frame-Options": "DENY", "Referrer-Policy": "same-origin",
 		"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"} {

@@ -8,14 +8,14 @@ import (
 )
 
 func TestHitsShowOneRowPerRuleAndMode(t *testing.T) {
-	few := &apiv1.Tally{All: &apiv1.Count{Few: 2}}
-	exactly := func(n uint64) *apiv1.Tally { return &apiv1.Tally{All: &apiv1.Count{Payments: n}} }
-	node, _ := hostileHub(t)
+	suppressedTally := &apiv1.Tally{All: &apiv1.Count{Few: 2}}
+	exactTally := func(n uint64) *apiv1.Tally { return &apiv1.Tally{All: &apiv1.Count{Payments: n}} }
+	node, _ := hostileHubNode(t)
 	node.hits = &apiv1.HitsResult{Reach: &apiv1.Reach{Institutions: 1, Missing: []*apiv1.Missing{{Name: "bank", Why: "cannot be reached"}}}, Rules: []*apiv1.RuleHits{
-		{Rule: "rare", Mode: "on", Live: few, Shadow: few},
-		{Rule: "tried", Mode: "shadow", Live: few, Shadow: few},
-		{Rule: "promoted", Mode: "on", Live: exactly(40), Shadow: exactly(30)},
-		{Rule: "frequent", Mode: "on", Live: exactly(900), Shadow: few},
+		{Rule: "rare", Mode: "on", Live: suppressedTally, Shadow: suppressedTally},
+		{Rule: "tried", Mode: "shadow", Live: suppressedTally, Shadow: suppressedTally},
+		{Rule: "promoted", Mode: "on", Live: exactTally(40), Shadow: exactTally(30)},
+		{Rule: "frequent", Mode: "on", Live: exactTally(900), Shadow: suppressedTally},
 	}}
 	page := openConsole(t, node, "").post(200, "rules/hits")
 	wantInOrder(t, page, "hundreds of payments to one merchant", "missing: bank", "Ask the members again",

@@ -50,23 +50,23 @@ type holdView struct {
 
 // partnerStep is one message exchanged about a hold or a warning.
 type partnerStep struct {
-	AtMS, TakenMS int64 // when it was sent and received, in Unix ms
+	AtMS, TakenMS int64
 	Who, Text     string
 	Words         string // the sender's note
 }
 
-var messageTexts = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
+var messageLabels = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
 	{Name: partner.Allow, Label: "allows it"}, {Name: partner.Held, Label: "holds the money"}, {Name: partner.Refused, Label: "refuses"}, {Name: partner.Released, Label: "has released the money"},
 	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "looks at it"},
 	{Name: partner.Done, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
 
 // partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
-// none for operators, who may not read them.
-func (c *Console) partnerSteps(v *visit, id string) (steps []partnerStep, err error) {
+// none for read-only users.
+func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep, err error) {
 	if !c.canWrite() {
 		return nil, nil
 	}
-	err = c.node.PartnerMessages(v.Context(), id, func(stored *apiv1.KeptMessage) error {
+	err = c.node.PartnerMessages(pc.Context(), id, func(stored *apiv1.KeptMessage) error {
 		m := &apiv1.PartnerMessage{}
 		if err := proto.Unmarshal(stored.GetSigned().GetMessage(), m); err != nil {
 			return err
@@ -74,11 +74,11 @@ func (c *Console) partnerSteps(v *visit, id string) (steps []partnerStep, err er
 		sender := m.From
 		switch {
 		case m.What == partner.Allow && m.By == "acceptance":
-			sender = v.translate("Automatic approval")
+			sender = pc.translate("Automatic approval")
 		case m.What == partner.Allow:
 			sender = m.By
 		}
-		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: stored.GetReceipt().GetAtMs(), Who: sender, Text: v.lookupLabel(messageTexts, m.What), Words: m.Words})
+		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: stored.GetReceipt().GetAtMs(), Who: sender, Text: pc.lookupLabel(messageLabels, m.What), Words: m.Words})
 		return nil
 	})
 	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.AtMS, b.AtMS) })
@@ -87,8 +87,8 @@ func (c *Console) partnerSteps(v *visit, id string) (steps []partnerStep, err er
 
 var errNoPartnerRecord = newPageError("未找到该记录；办结半年后记录即被删除", "id: there is no such record here; records are deleted half a year after their end")
 
-func (c *Console) holdByID(v *visit, id string) (hold *apiv1.Hold, err error) {
-	err = c.node.Holds(v.Context(), &apiv1.ListHoldsRequest{Id: id}, func(h *apiv1.Hold) error {
+func (c *Console) holdByID(pc *pageContext, id string) (hold *apiv1.Hold, err error) {
+	err = c.node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Id: id}, func(h *apiv1.Hold) error {
 		hold = h
 		return nil
 	})
@@ -98,43 +98,43 @@ func (c *Console) holdByID(v *visit, id string) (hold *apiv1.Hold, err error) {
 	return hold, err
 }
 
-func (c *Console) holdPage(v *visit) error { return c.showHold(v, url.Values{}, nil) }
+func (c *Console) holdPage(pc *pageContext) error { return c.showHold(pc, url.Values{}, nil) }
 
 // showHold renders a hold, with its forms prefilled from values.
-func (c *Console) showHold(v *visit, values url.Values, formErr error) error {
-	hold, err := c.holdByID(v, v.PathValue("id"))
+func (c *Console) showHold(pc *pageContext, values url.Values, formErr error) error {
+	hold, err := c.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	page, err := c.newHoldView(v, hold, values)
+	page, err := c.newHoldView(pc, hold, values)
 	if err != nil {
 		return err
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
+		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
 	}
-	return v.show(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
+	return pc.render(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
 
-func (c *Console) newHoldView(v *visit, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
-	page = &holdView{holdRow: v.holdRow(hold), Asked: v.money(hold.Amount, hold.Currency), Waits: v.undeliveredReason(hold), Notice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, OpenForm: values.Get("act")}
-	page.Sentence = fmt.Sprintf(v.either("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
+func (c *Console) newHoldView(pc *pageContext, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
+	page = &holdView{holdRow: pc.newHoldRow(hold), Asked: pc.formatMoney(hold.Amount, hold.Currency), Waits: pc.undeliveredReason(hold), Notice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, OpenForm: values.Get("act")}
+	page.Sentence = fmt.Sprintf(pc.localize("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
 	if hold.Received {
-		page.Sentence = fmt.Sprintf(v.either("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
+		page.Sentence = fmt.Sprintf(pc.localize("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
 	}
-	if page.Steps, err = c.partnerSteps(v, hold.Id); err != nil {
+	if page.Steps, err = c.partnerSteps(pc, hold.Id); err != nil {
 		return nil, err
 	}
 	if fields.WaitsForPerson(hold) {
-		if page.Record, err = c.trackRecord(v, hold.Partner); err != nil {
+		if page.Record, err = c.describeTrackRecord(pc, hold.Partner); err != nil {
 			return nil, err
 		}
 	}
 	if c.canWrite() {
-		page.Forms = v.holdForms(hold, v.now().UnixMilli(), values)
+		page.Forms = pc.holdForms(hold, pc.now().UnixMilli(), values)
 		if !hold.Received && (hold.State == partner.Lapsed || hold.State == partner.Expired) {
-			page.Again = pageURL("holds/ask", repeatedRequest(hold))
+			page.Again = pageURL("holds/ask", repeatRequestValues(hold))
 		}
 	}
 	if hold.Group != "" {
@@ -144,36 +144,36 @@ func (c *Console) newHoldView(v *visit, hold *apiv1.Hold, values url.Values) (pa
 		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
 		page.Merchant, page.Number = subjectURL(merchant), c.identifiers.lookup(merchant)
 	}
-	c.addPayment(v, page)
+	c.addPaymentLink(pc, page)
 	return page, nil
 }
 
-// addPayment adds a link to the order's payment, if this institution checked that payment. Errors
-// are ignored, because the page works without the link.
-func (c *Console) addPayment(v *visit, page *holdView) {
-	answers, err := c.decisionsWithTransactionID(v.Context(), page.Order)
-	if err != nil || len(answers) == 0 {
+// addPaymentLink adds a link to the order's payment, if this institution checked that payment.
+// Errors are ignored, because the page works without the link.
+func (c *Console) addPaymentLink(pc *pageContext, page *holdView) {
+	decisions, err := c.decisionsWithTransactionID(pc.Context(), page.Order)
+	if err != nil || len(decisions) == 0 {
 		return
 	}
-	page.Payment = "decisions/" + answers[0].Id
-	for i, s := range answers[0].Subjects {
+	page.Payment = "decisions/" + decisions[0].Id
+	for i, s := range decisions[0].Subjects {
 		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 && (len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
 			page.Merchant, page.Number = subjectURL(s), c.identifiers.lookup(s)
-			page.Listed = slices.ContainsFunc(answers[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
+			page.Listed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
 			return
 		}
 	}
 }
 
-// trackRecord summarizes how an institution's earlier requests turned out.
-func (c *Console) trackRecord(v *visit, institution string) (string, error) {
-	list, err := v.partners()
-	index := slices.IndexFunc(list, func(p *apiv1.Partner) bool { return p.Institution == institution })
+// describeTrackRecord summarizes how an institution's earlier requests turned out.
+func (c *Console) describeTrackRecord(pc *pageContext, institution string) (string, error) {
+	partners, err := pc.partners()
+	index := slices.IndexFunc(partners, func(p *apiv1.Partner) bool { return p.Institution == institution })
 	if index < 0 {
 		return "", err
 	}
-	r := list[index].Received
-	return v.translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(), r.GetWrong(), r.GetNotTheirs()), err
+	r := partners[index].Received
+	return pc.translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(), r.GetWrong(), r.GetNotTheirs()), err
 }
 
 type holdNoticeView struct {
@@ -184,18 +184,18 @@ type holdNoticeView struct {
 }
 
 // holdNotice shows a printable notice for the merchant, in the language that the user selects.
-func (c *Console) holdNotice(v *visit) error {
-	query := v.URL.Query()
-	noticeLocale := v.locale
+func (c *Console) holdNotice(pc *pageContext) error {
+	query := pc.URL.Query()
+	noticeLocale := pc.locale
 	if query.Has("in") {
 		noticeLocale = parseLocale(query.Get("in"))
 	}
-	request := &apiv1.GetHoldNoticeRequest{Id: v.PathValue("id"), Language: "en", Contact: strings.TrimSpace(query.Get("contact"))}
+	request := &apiv1.GetHoldNoticeRequest{Id: pc.PathValue("id"), Language: "en", Contact: strings.TrimSpace(query.Get("contact"))}
 	if noticeLocale.chinese {
 		request.Language = "zh"
 	}
-	text, err := c.node.HoldNotice(v.Context(), request)
-	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Fault: v.explainError(err)}
+	text, err := c.node.HoldNotice(pc.Context(), request)
+	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Fault: pc.explainError(err)}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
 	page.Other = pageURL(noticeURL, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
@@ -203,5 +203,5 @@ func (c *Console) holdNotice(v *visit) error {
 	if err != nil {
 		status = httpStatus(err)
 	}
-	return v.show(status, "holdnotice.html", "Notice for the merchant", pageURL(noticeURL, query), page)
+	return pc.render(status, "holdnotice.html", "Notice for the merchant", pageURL(noticeURL, query), page)
 }

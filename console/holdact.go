@@ -15,8 +15,7 @@ import (
 )
 
 // holdForm is a form for answering or changing a hold, which is a request to withhold the money of
-// an order. Act names the action. A page has several of these forms, so Act is also used as a
-// prefix for the field names.
+// an order. A page has several of these forms, so the field names are prefixed with Action.
 type holdForm struct {
 	Act, Title, Explanation, Button string
 	Fields                          []field
@@ -34,9 +33,9 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 	}
 	switch {
 	case hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend || canCorrectRefusal && hold.AllowedBy != "":
-		forms = append(forms, l.heldForm(hold, values))
+		forms = append(forms, l.confirmHeldForm(hold, values))
 	case fields.IsHeld(hold) && !hold.Withdrawn:
-		correctionForm := l.heldForm(hold, values)
+		correctionForm := l.confirmHeldForm(hold, values)
 		correctionForm.Title, correctionForm.Explanation, correctionForm.Button = l.translate("Correct the amount"), l.translate("If another amount is held than this page says."), l.translate("Correct it")
 		forms = append(forms, correctionForm)
 	}
@@ -64,22 +63,22 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 }
 
 func (l locale) allowForm(hold *apiv1.Hold) holdForm {
-	howLong := fmt.Sprintf(l.either("for %d hours at most", "最长 %d 小时"), hold.Hours)
+	durationText := fmt.Sprintf(l.localize("for %d hours at most", "最长 %d 小时"), hold.Hours)
 	if hold.WantedUntilMs != 0 {
-		howLong = l.either("until ", "止付至 ") + formatTime(hold.WantedUntilMs)
+		durationText = l.localize("until ", "止付至 ") + formatTime(hold.WantedUntilMs)
 	}
 	f := holdForm{Act: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow it"),
 		Explanation: l.translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
-			partner.Amount(hold.Amount, hold.Currency), hold.Order, howLong)}
+			partner.Amount(hold.Amount, hold.Currency), hold.Order, durationText)}
 	if fields.IsHeld(hold) {
 		f.Explanation = l.translate("Police or a court want the money held until %s. Reference: %s", formatTime(hold.WantedUntilMs), hold.Reference)
 	}
 	return f
 }
 
-// heldForm returns the form for confirming that the money is held. An acquirer needs this form if
-// its settlement system does not send the confirmation automatically.
-func (l locale) heldForm(h *apiv1.Hold, values url.Values) holdForm {
+// confirmHeldForm returns the form for confirming that the money is held. An acquirer needs this
+// form if its settlement system does not send the confirmation automatically.
+func (l locale) confirmHeldForm(h *apiv1.Hold, values url.Values) holdForm {
 	return holdForm{Act: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
 		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first, because only money that a customer of %s has paid may be held.", h.Partner),
 		Fields: l.prefixFields(partner.Held, values,
@@ -104,8 +103,8 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 		Explanation: l.translate("Do this as soon as the suspicion is gone. The money is then released.")})
 }
 
-func (l locale) reasonField(words fields.Words) field {
-	return field{Name: "reason", Label: "The reason", Options: l.wordOptions(words, option{"", l.translate("Choose one")})}
+func (l locale) reasonField(reasons fields.Words) field {
+	return field{Name: "reason", Label: "The reason", Options: l.wordOptions(reasons, option{"", l.translate("Choose one")})}
 }
 
 // prefixFields prefixes the field names with act and fills in the submitted values.
@@ -120,55 +119,55 @@ func (l locale) prefixFields(act string, values url.Values, fields ...field) []f
 }
 
 // actOnHold handles a submitted holdForm.
-func (c *Console) actOnHold(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) actOnHold(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	hold, err := c.holdByID(v, v.PathValue("id"))
+	hold, err := c.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	act := v.PostForm.Get("act")
-	formValue := func(name string) string { return strings.TrimSpace(v.PostForm.Get(act + "-" + name)) }
+	act := pc.PostForm.Get("act")
+	formValue := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(act + "-" + name)) }
 	if act == partner.Withdraw || act == partner.Extend {
-		err = c.changeHold(v, hold, act, formValue)
+		err = c.changeHold(pc, hold, act, formValue)
 	} else {
-		err = c.answerHold(v, hold, act, formValue)
+		err = c.answerHold(pc, hold, act, formValue)
 	}
 	if err != nil {
-		return c.showHold(v, v.PostForm, err)
+		return c.showHold(pc, pc.PostForm, err)
 	}
-	return v.redirect("holds/" + hold.Id)
+	return pc.redirect("holds/" + hold.Id)
 }
 
-func (c *Console) changeHold(v *visit, h *apiv1.Hold, act string, formValue func(string) string) (err error) {
+func (c *Console) changeHold(pc *pageContext, h *apiv1.Hold, act string, formValue func(string) string) (err error) {
 	request := &apiv1.ChangeHoldRequest{Id: h.Id, Change: act, Reference: formValue("reference")}
 	if request.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
-		return errNoDate
+		return errInvalidDate
 	}
-	_, err = c.node.ChangeHold(v.Context(), request)
+	_, err = c.node.ChangeHold(pc.Context(), request)
 	return err
 }
 
-func (c *Console) answerHold(v *visit, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
+func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
 	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
-	if seenCount, err := strconv.ParseUint(v.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
-		request.Said = uint32(seenCount)
+	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
+		request.Said = uint32(seenMessages)
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
 		return errNoReason
 	}
 	if act == partner.Held {
-		if err := v.parseHeldForm(request, hold, formValue); err != nil {
+		if err := pc.parseConfirmHeldForm(request, hold, formValue); err != nil {
 			return err
 		}
 	}
-	_, err = c.node.AnswerHold(v.Context(), request)
+	_, err = c.node.AnswerHold(pc.Context(), request)
 	return err
 }
 
 var (
-	errNoDate        = newPageError("日期无法识别，请按 2026-12-31 填写", "until: is not a date; write it as 2026-12-31")
+	errInvalidDate   = newPageError("日期无法识别，请按 2026-12-31 填写", "until: is not a date; write it as 2026-12-31")
 	errNoReason      = newPageError("请选择原因", "reason: is missing; choose one")
 	errNoOrderAmount = newPageError("请核实并填写订单总金额", "whole: is missing; look up the whole amount of the order")
 	errNoPayer       = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up whose customer paid the order")
@@ -176,7 +175,7 @@ var (
 		"payer: the order was not paid by a customer of the institution that asks, so its money must not be held; release it, and refuse with that reason")
 )
 
-func (l locale) parseHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
+func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
 	if request.Amount, err = fields.Amount("amount", formValue("amount"), hold.Currency); err != nil {
 		return err
 	}
@@ -200,14 +199,14 @@ func (l locale) parseHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold
 	}
 	if text := formValue("until"); text != "" {
 		if request.UntilMs, _, err = client.ParseLocalTime(text); err != nil {
-			return errNoDate
+			return errInvalidDate
 		}
 	}
 	return nil
 }
 
-// repeatedRequest returns the form values for repeating an earlier request.
-func repeatedRequest(h *apiv1.Hold) url.Values {
+// repeatRequestValues returns the form values for repeating an earlier request.
+func repeatRequestValues(h *apiv1.Hold) url.Values {
 	return url.Values{"partner": {h.Partner}, "order": {h.Order}, "amount": {figures.Money(h.Amount, h.Currency)}, "currency": {h.Currency},
 		"code": {strconv.Itoa(int(h.Code))}, "note": {h.Words}}
 }

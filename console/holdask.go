@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// askHoldView is the page for asking an acquirer to withhold the money of an order. It shows the
-// form first, then a summary to confirm.
-type askHoldView struct {
+// holdRequestView is the page for asking an acquirer to withhold the money of an order. It shows
+// the form first, then a summary to confirm.
+type holdRequestView struct {
 	Fields  []field
 	Summary []string // empty while the form is being edited
 	Fault   *errorView
@@ -22,49 +22,51 @@ type askHoldView struct {
 	Departure string
 }
 
-func (c *Console) askHoldPage(v *visit) error { return c.showAskHold(v, v.URL.Query(), nil, nil) }
+func (c *Console) askHoldPage(pc *pageContext) error {
+	return c.showAskHold(pc, pc.URL.Query(), nil, nil)
+}
 
 // showAskHold renders the form, prefilled from values.
-func (c *Console) showAskHold(v *visit, values url.Values, summary []string, formErr error) error {
-	partners, err := v.partnerChoices(values.Get("partner"))
+func (c *Console) showAskHold(pc *pageContext, values url.Values, summary []string, formErr error) error {
+	partners, err := pc.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &askHoldView{Summary: summary, Fault: v.explainError(formErr), Fields: partnerFormFields(v.locale, fields.HoldRequestForm, values, partners)}
-	if page.Departure, err = v.departureText(values.Get("partner")); err != nil {
+	page := &holdRequestView{Summary: summary, Fault: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.HoldRequestForm, values, partners)}
+	if page.Departure, err = pc.unavailablePartnerText(values.Get("partner")); err != nil {
 		return err
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "holdask.html", "Ask for a hold", "holds/ask", page)
+	return pc.render(status, "holdask.html", "Ask for a hold", "holds/ask", page)
 }
 
 // askHold shows a summary of the request, and sends the request once the user confirms.
-func (c *Console) askHold(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) askHold(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	form := v.PostForm
+	form := pc.PostForm
 	if form.Get("do") == "change" {
-		return c.showAskHold(v, form, nil, nil)
+		return c.showAskHold(pc, form, nil, nil)
 	}
-	if err := v.resolvePartner(form); err != nil {
-		return c.showAskHold(v, form, nil, err)
+	if err := pc.resolvePartner(form); err != nil {
+		return c.showAskHold(pc, form, nil, err)
 	}
 	request, err := readHoldRequest(form)
 	if err != nil {
-		return c.showAskHold(v, form, nil, err)
+		return c.showAskHold(pc, form, nil, err)
 	}
 	if form.Get("do") != "send" {
-		return c.showAskHold(v, form, v.requestSummary(request), nil)
+		return c.showAskHold(pc, form, pc.requestSummary(request), nil)
 	}
-	hold, err := c.node.AskHold(v.Context(), request)
+	hold, err := c.node.AskHold(pc.Context(), request)
 	if err != nil {
-		return c.showAskHold(v, form, nil, err)
+		return c.showAskHold(pc, form, nil, err)
 	}
-	return v.redirect("holds/" + hold.Id)
+	return pc.redirect("holds/" + hold.Id)
 }
 
 // readHoldRequest parses the form. The hours are ignored if a police or court order sets the end
@@ -84,7 +86,7 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 // requestSummary describes a request's effects, for confirmation.
 func (l locale) requestSummary(request *apiv1.AskHoldRequest) []string {
 	texts := []string{l.translate("%s is asked to hold %s of order %s.", request.Partner, partner.Amount(request.Amount, request.Currency), request.Order),
-		l.translate("Risk type: %s", cmp.Or(l.riskType(request.Code), strconv.Itoa(int(request.Code))))}
+		l.translate("Risk type: %s", cmp.Or(l.riskTypeName(request.Code), strconv.Itoa(int(request.Code))))}
 	if request.Merchant != "" {
 		texts = append(texts, l.translate("Merchant: %s. The partner gets only its token.", request.Merchant))
 	}

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-const hour = int64(time.Hour / time.Millisecond)
+const msPerHour = int64(time.Hour / time.Millisecond)
 
 // holdMessages fills in the sender, recipient and time of each message. The messages belong to a
 // hold between a wallet and an acquirer, and are one second apart.
@@ -32,32 +32,32 @@ func holdMessages(steps ...*apiv1.PartnerMessage) (list []partner.Message) {
 }
 
 func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
-	ask := func() *apiv1.PartnerMessage {
+	askMessage := func() *apiv1.PartnerMessage {
 		return &apiv1.PartnerMessage{What: partner.Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 24}
 	}
-	allow := func() *apiv1.PartnerMessage {
+	allowMessage := func() *apiv1.PartnerMessage {
 		return &apiv1.PartnerMessage{What: partner.Allow, UntilMs: 1_000 * 3_600_000, By: "Li"}
 	}
 	heldMessage := func() *apiv1.PartnerMessage {
-		return &apiv1.PartnerMessage{What: partner.Held, Amount: 500, OrderAmount: 500, PaidBy: "wallet", UntilMs: 20 * hour}
+		return &apiv1.PartnerMessage{What: partner.Held, Amount: 500, OrderAmount: 500, PaidBy: "wallet", UntilMs: 20 * msPerHour}
 	}
 	extendMessage := func() *apiv1.PartnerMessage {
-		return &apiv1.PartnerMessage{What: partner.Extend, Reference: "No. 7", UntilMs: 90 * hour}
+		return &apiv1.PartnerMessage{What: partner.Extend, Reference: "No. 7", UntilMs: 90 * msPerHour}
 	}
-	newAnswer := func(what, reason string) *apiv1.PartnerMessage {
-		return &apiv1.PartnerMessage{What: what, Reason: reason}
+	newAnswer := func(kind, reason string) *apiv1.PartnerMessage {
+		return &apiv1.PartnerMessage{What: kind, Reason: reason}
 	}
 	for _, tc := range []struct {
 		name  string
 		steps []partner.Message
 		now   int64
 	}{
-		{"asked", holdMessages(ask()), 0}, {"allowed", holdMessages(ask(), allow()), 0}, {"lapsed", holdMessages(ask()), 3 * hour}, {"withdrawn", holdMessages(ask(), newAnswer(partner.Withdraw, "")), 0},
-		{"refused", holdMessages(ask(), newAnswer(partner.Refused, "no_balance")), 0}, {"refused long ago", holdMessages(ask(), newAnswer(partner.Refused, "no_balance")), 3 * hour},
-		{"held", holdMessages(ask(), allow(), heldMessage()), 0}, {"held until a past time", holdMessages(ask(), allow(), heldMessage()), 21 * hour}, {"held and withdrawn", holdMessages(ask(), allow(), heldMessage(), newAnswer(partner.Withdraw, "")), 0},
-		{"extension requested", holdMessages(ask(), allow(), heldMessage(), extendMessage()), 0}, {"extension allowed", holdMessages(ask(), allow(), heldMessage(), extendMessage(), allow()), 0},
-		{"extension refused", holdMessages(ask(), allow(), heldMessage(), extendMessage(), newAnswer(partner.Refused, "")), 0},
-		{"released", holdMessages(ask(), allow(), heldMessage(), newAnswer(partner.Released, "cleared")), 0}, {"returned", holdMessages(ask(), allow(), heldMessage(), newAnswer(partner.Returned, "")), 0},
+		{"asked", holdMessages(askMessage()), 0}, {"allowed", holdMessages(askMessage(), allowMessage()), 0}, {"lapsed", holdMessages(askMessage()), 3 * msPerHour}, {"withdrawn", holdMessages(askMessage(), newAnswer(partner.Withdraw, "")), 0},
+		{"refused", holdMessages(askMessage(), newAnswer(partner.Refused, "no_balance")), 0}, {"refused long ago", holdMessages(askMessage(), newAnswer(partner.Refused, "no_balance")), 3 * msPerHour},
+		{"held", holdMessages(askMessage(), allowMessage(), heldMessage()), 0}, {"held until a past time", holdMessages(askMessage(), allowMessage(), heldMessage()), 21 * msPerHour}, {"held and withdrawn", holdMessages(askMessage(), allowMessage(), heldMessage(), newAnswer(partner.Withdraw, "")), 0},
+		{"extension requested", holdMessages(askMessage(), allowMessage(), heldMessage(), extendMessage()), 0}, {"extension allowed", holdMessages(askMessage(), allowMessage(), heldMessage(), extendMessage(), allowMessage()), 0},
+		{"extension refused", holdMessages(askMessage(), allowMessage(), heldMessage(), extendMessage(), newAnswer(partner.Refused, "")), 0},
+		{"released", holdMessages(askMessage(), allowMessage(), heldMessage(), newAnswer(partner.Released, "cleared")), 0}, {"returned", holdMessages(askMessage(), allowMessage(), heldMessage(), newAnswer(partner.Returned, "")), 0},
 	} {
 		now := max(tc.now, 60_000)
 		for _, institution := range []string{"acquirer", "wallet"} {
@@ -66,12 +66,12 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				for _, f := range (locale{}).holdForms(partner.HoldOf(tc.steps, now).ViewFor(institution), now, url.Values{}) {
 					offered = append(offered, f.Act)
 				}
-				for _, message := range []*apiv1.PartnerMessage{allow(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
+				for _, message := range []*apiv1.PartnerMessage{allowMessage(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
 					h := partner.HoldOf(tc.steps, now)
 					message.From, message.To, message.AtMs = institution, map[string]string{"acquirer": "wallet", "wallet": "acquirer"}[institution], now
 					message.Late = message.What == partner.Returned && partner.WentToMerchant(&h.Hold) // a real node would set this
 					if message.What == partner.Extend {
-						message.UntilMs = 200 * hour
+						message.UntilMs = 200 * msPerHour
 					}
 					if message.What == partner.Held && h.ValidateHoldAllowed(message.AtMs, message.UntilMs) != nil || h.Apply(message) != nil {
 						continue
@@ -80,14 +80,14 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				}
 				// Package partner also accepts a repeated message and a change of approver. The
 				// page deliberately has no forms for these.
-				isRepeated := func(what string) bool {
+				isRedundant := func(kind string) bool {
 					h := partner.HoldOf(tc.steps, now)
-					if what == partner.Held && h.Withdrawn || h.State == partner.Refused && h.ViewFor("acquirer").ToDo == "" && (what == partner.Refused || what == partner.Withdraw) {
+					if kind == partner.Held && h.Withdrawn || h.State == partner.Refused && h.ViewFor("acquirer").ToDo == "" && (kind == partner.Refused || kind == partner.Withdraw) {
 						return true
 					}
-					return what == partner.Allow && h.AllowedBy != "" || h.Withdrawn && (what == partner.Withdraw || what == partner.Extend)
+					return kind == partner.Allow && h.AllowedBy != "" || h.Withdrawn && (kind == partner.Withdraw || kind == partner.Extend)
 				}
-				allowed = slices.DeleteFunc(allowed, isRepeated)
+				allowed = slices.DeleteFunc(allowed, isRedundant)
 				slices.Sort(offered)
 				slices.Sort(allowed)
 				if !slices.Equal(offered, allowed) {

@@ -25,7 +25,7 @@ type holdGroupView struct {
 }
 
 // holdGroupForm is the form that answers all waiting holds of a group. Count and Amount are the
-// number and the total amount of the orders that the page showed.
+// number and total amount of those holds.
 type holdGroupForm struct {
 	holdForm
 	Count  int
@@ -36,13 +36,13 @@ func holdGroupURL(id string) string {
 	return pageURL("holds", url.Values{"group": {id}, "state": {"all"}})
 }
 
-// holdGroupViewOf returns the group specified in the URL, or nil if the URL specifies none.
-func (c *Console) holdGroupViewOf(v *visit, id string, values url.Values) (*holdGroupView, error) {
+// newHoldGroupView returns the view of the group with the given id, or nil if id is empty.
+func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values) (*holdGroupView, error) {
 	if id == "" {
 		return nil, nil
 	}
 	var group []*apiv1.Hold
-	if err := c.node.Holds(v.Context(), &apiv1.ListHoldsRequest{Group: id}, func(h *apiv1.Hold) error {
+	if err := c.node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Group: id}, func(h *apiv1.Hold) error {
 		group = append(group, h)
 		return nil
 	}); err != nil {
@@ -52,59 +52,59 @@ func (c *Console) holdGroupViewOf(v *visit, id string, values url.Values) (*hold
 		return nil, errNoPartnerRecord
 	}
 	first := group[0]
-	page := &holdGroupView{ID: id, Type: v.riskType(first.Code), Words: first.Words,
-		Sentence: v.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
+	page := &holdGroupView{ID: id, Type: pc.riskTypeName(first.Code), Words: first.Words,
+		Sentence: pc.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
 	if first.Received {
-		page.Sentence = v.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
+		page.Sentence = pc.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
 	}
 	if _, canAnswer := c.node.(holdGroupNode); !canAnswer || !c.canWrite() {
 		return page, nil
 	}
-	page.Forms = v.holdGroupForms(group, values)
+	page.Forms = pc.holdGroupForms(group, values)
 	var err error
 	if len(page.Forms) > 0 {
-		page.Record, err = c.trackRecord(v, first.Partner)
+		page.Record, err = c.describeTrackRecord(pc, first.Partner)
 	}
 	return page, err
 }
 
 func (l locale) holdGroupForms(group []*apiv1.Hold, values url.Values) (forms []holdGroupForm) {
-	if waiting := partner.Answerable(group, partner.Allow); len(waiting) > 0 {
-		sum, currency := partner.Sum(waiting)
-		forms = append(forms, holdGroupForm{holdForm{Act: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow all %d", len(waiting)),
+	if pending := partner.Answerable(group, partner.Allow); len(pending) > 0 {
+		sum, currency := partner.Sum(pending)
+		forms = append(forms, holdGroupForm{holdForm{Act: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow all %d", len(pending)),
 			Explanation: l.translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
-				partner.Amount(sum, currency), waiting[0].Hours)}, len(waiting), sum})
+				partner.Amount(sum, currency), pending[0].Hours)}, len(pending), sum})
 	}
-	if waiting := partner.Answerable(group, partner.Refused); len(waiting) > 0 {
-		sum, _ := partner.Sum(waiting)
-		forms = append(forms, holdGroupForm{holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(waiting)),
+	if pending := partner.Answerable(group, partner.Refused); len(pending) > 0 {
+		sum, _ := partner.Sum(pending)
+		forms = append(forms, holdGroupForm{holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(pending)),
 			Explanation: l.translate("Nothing is held, and the partner reads the reason."),
-			Fields:      l.prefixFields("all", values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(waiting), sum})
+			Fields:      l.prefixFields("all", values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(pending), sum})
 	}
 	return forms
 }
 
 // answerHoldGroup allows or refuses the waiting holds of a group.
-func (c *Console) answerHoldGroup(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) answerHoldGroup(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	form := v.PostForm
+	form := pc.PostForm
 	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
 	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
 	node, canAnswer := c.node.(holdGroupNode)
 	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
-		return errForm
+		return errUnreadableForm
 	}
 	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
 		Count: uint32(count), Amount: amount}
 	err := errNoReason
 	if request.Answer != partner.Refused || request.Reason != "" {
-		_, err = node.AnswerHoldGroup(v.Context(), request)
+		_, err = node.AnswerHoldGroup(pc.Context(), request)
 	}
 	if err != nil {
-		v.URL.RawQuery = url.Values{"group": {request.Group}, "state": {"all"}}.Encode()
-		return c.showHolds(v, form, err)
+		pc.URL.RawQuery = url.Values{"group": {request.Group}, "state": {"all"}}.Encode()
+		return c.showHolds(pc, form, err)
 	}
-	return v.redirect(holdGroupURL(request.Group))
+	return pc.redirect(holdGroupURL(request.Group))
 }

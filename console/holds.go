@@ -14,30 +14,30 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxReadHolds limits how many holds or warnings a page reads. The most recently changed are read
+// maxHoldsToRead limits how many holds or warnings a page reads. The most recently changed are read
 // first.
-const maxReadHolds = 5_000
+const maxHoldsToRead = 5_000
 
-// holdRow is a hold with its display texts. A hold is one institution's request that another
+// newHoldRow is a hold with its display texts. A hold is one institution's request that another
 // withhold the money of an order.
 type holdRow struct {
 	*apiv1.Hold
-	StateText, Why, Type, DirectionText string // Why is the reason given with the answer
+	StateText, Why, Type, DirectionText string
 	Money                               string // the amount held or, if none, the amount requested
 	Next                                string // the next step; empty once the hold has ended
 	NextMS                              int64  // deadline of the next step, in Unix ms
 	Ours                                bool   // it is this institution's turn
 }
 
-func (l locale) holdRow(h *apiv1.Hold) holdRow {
+func (l locale) newHoldRow(h *apiv1.Hold) holdRow {
 	text := func(name string) string { return l.format(fields.Hold.Text(h, name)) }
-	row := holdRow{Hold: h, StateText: text("state"), Why: text("reason"), Type: text("code"), DirectionText: text("direction"), Money: l.money(cmp.Or(h.Held, h.Amount), h.Currency), Next: text("next"), Ours: holdRank(h) < 2}
+	row := holdRow{Hold: h, StateText: text("state"), Why: text("reason"), Type: text("code"), DirectionText: text("direction"), Money: l.formatMoney(cmp.Or(h.Held, h.Amount), h.Currency), Next: text("next"), Ours: holdRank(h) < 2}
 	_, row.NextMS = fields.NextStep(h)
 	return row
 }
 
-// openRow is a row that the user can select, or "open", to show its details beside the list.
-type openRow struct {
+// selectableHoldRow is a row that the user can select to show its details beside the list.
+type selectableHoldRow struct {
 	holdRow
 	Link string
 	Open bool
@@ -46,7 +46,7 @@ type openRow struct {
 type holdsView struct {
 	Filter  []field
 	Choices []filterLink
-	Rows    []openRow
+	Rows    []selectableHoldRow
 	Open    *holdView      // the selected hold
 	Group   *holdGroupView // nil unless the URL selects a group
 	Waiting int            // number of holds awaiting our decision
@@ -60,20 +60,20 @@ type holdsView struct {
 }
 
 // partnerFilter returns the filter fields shared by the lists of holds and warnings.
-func (c *Console) partnerFilter(v *visit, states fields.Words) ([]field, error) {
-	query := v.URL.Query()
-	partners, err := v.partnerChoices(query.Get("partner"))
+func (c *Console) partnerFilter(pc *pageContext, states fields.Words) ([]field, error) {
+	query := pc.URL.Query()
+	partners, err := pc.partnerChoices(query.Get("partner"))
 	return []field{
-		{Name: "state", Label: "State", Value: query.Get("state"), Options: v.wordOptions(states, option{"", v.translate("Open")}, option{"all", v.translate("All")})},
-		{Name: "partner", Label: "Partner", Value: query.Get("partner"), Example: v.translate("All"), Institutions: partners},
-		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: v.wordOptions(fields.Directions, option{"", v.translate("All")})},
+		{Name: "state", Label: "State", Value: query.Get("state"), Options: pc.wordOptions(states, option{"", pc.translate("Open")}, option{"all", pc.translate("All")})},
+		{Name: "partner", Label: "Partner", Value: query.Get("partner"), Example: pc.translate("All"), Institutions: partners},
+		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: pc.wordOptions(fields.Directions, option{"", pc.translate("All")})},
 		{Name: "order", Label: "Order", Value: query.Get("order")}}, err
 }
 
-// wordOptions returns the leading options followed by one option per word.
+// wordOptions appends one option per word to options.
 func (l locale) wordOptions(words fields.Words, options ...option) []option {
 	for _, w := range words {
-		options = append(options, option{w.Name, l.either(w.English, w.Chinese)})
+		options = append(options, option{w.Name, l.localize(w.English, w.Chinese)})
 	}
 	return options
 }
@@ -94,9 +94,9 @@ var errLimitReached = errors.New("enough was read")
 
 // findHolds returns the holds that match the filter, sorted by holdRank. Within a rank, holds that
 // need action are sorted by deadline, and the rest by most recent change.
-func (c *Console) findHolds(v *visit) (list []*apiv1.Hold, isPartial bool, err error) {
-	query := v.URL.Query()
-	if err := v.resolvePartner(query); err != nil {
+func (c *Console) findHolds(pc *pageContext) (holds []*apiv1.Hold, isPartial bool, err error) {
+	query := pc.URL.Query()
+	if err := pc.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
 	request := &apiv1.ListHoldsRequest{States: allowedStates(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
@@ -105,18 +105,18 @@ func (c *Console) findHolds(v *visit) (list []*apiv1.Hold, isPartial bool, err e
 	if request.Order != "" && query.Get("state") == "" { // a search by order includes closed holds
 		request.States = nil
 	}
-	err = c.node.Holds(v.Context(), request, func(hold *apiv1.Hold) error {
-		if len(list) == maxReadHolds {
+	err = c.node.Holds(pc.Context(), request, func(hold *apiv1.Hold) error {
+		if len(holds) == maxHoldsToRead {
 			return errLimitReached
 		}
 		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, translatePartnerFault(hold.Waits))
-		list = append(list, hold)
+		holds = append(holds, hold)
 		return nil
 	})
 	if errors.Is(err, errLimitReached) {
 		isPartial, err = true, nil
 	}
-	slices.SortStableFunc(list, func(a, b *apiv1.Hold) int {
+	slices.SortStableFunc(holds, func(a, b *apiv1.Hold) int {
 		if order := cmp.Compare(holdRank(a), holdRank(b)); order != 0 {
 			return order
 		}
@@ -127,7 +127,7 @@ func (c *Console) findHolds(v *visit) (list []*apiv1.Hold, isPartial bool, err e
 		}
 		return cmp.Compare(b.Cursor, a.Cursor)
 	})
-	return list, isPartial, err
+	return holds, isPartial, err
 }
 
 // holdRank returns 0 if a hold awaits this institution's decision, 1 if it needs another action
@@ -163,107 +163,107 @@ type filterLink struct {
 
 // filterHolds returns the quick filter links and the holds that match the selected filter. When the
 // URL filters by state or order, it returns no links and all holds.
-func (v *visit) filterHolds(list []*apiv1.Hold) (choices []filterLink, selected []*apiv1.Hold, err error) {
-	query := v.URL.Query()
-	kind := query.Get("kind")
+func (pc *pageContext) filterHolds(holds []*apiv1.Hold) (choices []filterLink, selected []*apiv1.Hold, err error) {
+	query := pc.URL.Query()
+	filterName := query.Get("kind")
 	if query.Get("state") != "" || query.Get("order") != "" {
-		return nil, list, nil
+		return nil, holds, nil
 	}
-	err = errHoldKind
+	err = errUnknownHoldFilter
 	for _, name := range []string{"open", "page", "kind"} {
 		query.Del(name)
 	}
-	for _, k := range holdFilters {
+	for _, filter := range holdFilters {
 		var matching []*apiv1.Hold
-		for _, hold := range list {
-			if k.matches(hold) {
+		for _, hold := range holds {
+			if filter.matches(hold) {
 				matching = append(matching, hold)
 			}
 		}
-		if k.name != "" {
-			query.Set("kind", k.name)
+		if filter.name != "" {
+			query.Set("kind", filter.name)
 		}
-		choices = append(choices, filterLink{v.either(k.english, k.chinese), pageURL("holds", query), explain.FormatNumber(len(matching)), k.name == kind})
-		if k.name == kind {
+		choices = append(choices, filterLink{pc.localize(filter.english, filter.chinese), pageURL("holds", query), explain.FormatNumber(len(matching)), filter.name == filterName})
+		if filter.name == filterName {
 			selected, err = matching, nil
 		}
 	}
 	return choices, selected, err
 }
 
-var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be left out")
+var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be left out")
 
-func (c *Console) holdsPage(v *visit) error { return c.showHolds(v, url.Values{}, nil) }
+func (c *Console) holdsPage(pc *pageContext) error { return c.showHolds(pc, url.Values{}, nil) }
 
 // showHolds renders the list of holds. Holds that were requested together form a group, and can be
 // answered with one form. If submitting that form failed, groupErr is the error and values holds
 // the user's input.
-func (c *Console) showHolds(v *visit, values url.Values, groupErr error) error {
-	query := v.URL.Query()
+func (c *Console) showHolds(pc *pageContext, values url.Values, groupErr error) error {
+	query := pc.URL.Query()
 	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
 	var err error
-	if page.Filter, err = c.partnerFilter(v, fields.HoldStates); err != nil {
+	if page.Filter, err = c.partnerFilter(pc, fields.HoldStates); err != nil {
 		return err
 	}
-	list, isPartial, err := c.findHolds(v)
-	for _, hold := range list {
+	holds, isPartial, err := c.findHolds(pc)
+	for _, hold := range holds {
 		if fields.WaitsForPerson(hold) {
 			page.Waiting++
 		}
 	}
 	if err == nil {
 		page.Partly = isPartial
-		page.Choices, list, err = v.filterHolds(list)
+		page.Choices, holds, err = pc.filterHolds(holds)
 	}
 	if err == nil {
-		page.pager, err = v.newPager("holds", len(list), rowsPerPage)
+		page.pager, err = pc.newPager("holds", len(holds), rowsPerPage)
 	}
 	if err == nil {
-		list = list[page.from:page.to]
+		holds = holds[page.from:page.to]
 	}
 	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // with a group selected, show a hold only on request
-		page.Open, err = c.openHold(v, query.Get("open"), list)
+		page.Open, err = c.selectedHoldView(pc, query.Get("open"), holds)
 	}
 	if err == nil {
-		page.Group, err = c.holdGroupViewOf(v, query.Get("group"), values)
+		page.Group, err = c.newHoldGroupView(pc, query.Get("group"), values)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault, list = httpStatus(err), v.explainError(err), nil
+		status, page.Fault, holds = httpStatus(err), pc.explainError(err), nil
 	} else if groupErr != nil {
-		status, page.Fault = httpStatus(groupErr), v.explainError(groupErr)
+		status, page.Fault = httpStatus(groupErr), pc.explainError(groupErr)
 	}
-	for _, h := range list {
+	for _, h := range holds {
 		query.Set("open", h.Id)
-		page.Rows = append(page.Rows, openRow{v.holdRow(h), pageURL("holds", query), page.Open != nil && page.Open.Id == h.Id})
+		page.Rows = append(page.Rows, selectableHoldRow{pc.newHoldRow(h), pageURL("holds", query), page.Open != nil && page.Open.Id == h.Id})
 	}
-	return v.show(status, "holds.html", "Hold requests", pageURL("holds", v.URL.Query()), page)
+	return pc.render(status, "holds.html", "Hold requests", pageURL("holds", pc.URL.Query()), page)
 }
 
-// openHold returns the hold to show beside the list: the one with the given id or, by default, the
-// first.
-func (c *Console) openHold(v *visit, id string, list []*apiv1.Hold) (*holdView, error) {
+// selectedHoldView returns the hold to show beside the list: the one with the given id or, by
+// default, the first.
+func (c *Console) selectedHoldView(pc *pageContext, id string, holds []*apiv1.Hold) (*holdView, error) {
 	if id == "" {
-		if len(list) == 0 {
+		if len(holds) == 0 {
 			return nil, nil
 		}
-		return c.newHoldView(v, list[0], url.Values{})
+		return c.newHoldView(pc, holds[0], url.Values{})
 	}
-	hold, err := c.holdByID(v, id)
+	hold, err := c.holdByID(pc, id)
 	if err != nil {
 		return nil, err
 	}
-	return c.newHoldView(v, hold, url.Values{})
+	return c.newHoldView(pc, hold, url.Values{})
 }
 
-func (c *Console) holdsCSV(v *visit) error {
-	list, _, err := c.findHolds(v)
+func (c *Console) holdsCSV(pc *pageContext) error {
+	holds, _, err := c.findHolds(pc)
 	if err == nil {
-		_, list, err = v.filterHolds(list)
+		_, holds, err = pc.filterHolds(holds)
 	}
 	if err != nil {
 		return err
 	}
-	return v.sendCSV("holds", fields.Hold.Sheet(list, v.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
+	return pc.sendCSV("holds", fields.Hold.Sheet(holds, pc.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
 		"reference", "answer_words", "ended_at", "waits", "returned_at"))
 }

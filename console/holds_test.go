@@ -92,7 +92,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	web.get(404, "holds/none")
 }
 
-func TestHoldRequestNamesColleagueAndEffects(t *testing.T) {
+func TestHoldPageShowsEffectsAndAssignee(t *testing.T) {
 	node := acquirerNode()
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
 	wantTexts(t, web.get(200, holdPage), "holds up to 1,250.00 CNY of order A-2 at once, for 24 hours at most")
@@ -173,7 +173,7 @@ func TestSmallHoldsCanBeApprovedAutomatically(t *testing.T) {
 	wantTexts(t, web.get(200, "holds/partners.csv"), "wallet,Requests from partners,7,0,5")
 }
 
-func TestOperatorsOnlyReadHoldsAndAuditorsHaveNone(t *testing.T) {
+func TestHoldAccessByRole(t *testing.T) {
 	web := openConsole(t, withRole(t, acquirerNode(), "operator"), "")
 	for _, path := range []string{"holds", "holds/" + holdID, "warnings/" + warningID, "holds/partners"} {
 		if _, page, _ := strings.Cut(web.get(200, path), "<main"); strings.Contains(page, `method="post"`) || strings.Contains(page, "holds/ask") {
@@ -185,7 +185,7 @@ func TestOperatorsOnlyReadHoldsAndAuditorsHaveNone(t *testing.T) {
 	}
 }
 
-func TestInboxLeadsToHoldsWarningsAndPartners(t *testing.T) {
+func TestInboxLinksToHoldsWarningsAndPartners(t *testing.T) {
 	node := acquirerNode()
 	due := time.Now().UnixMilli()
 	node.inbox = []*apiv1.InboxEntry{
@@ -200,7 +200,7 @@ func TestInboxLeadsToHoldsWarningsAndPartners(t *testing.T) {
 }
 
 // An approved request still lapses unless the money is withheld in time.
-func TestAllowedHoldIsNotHeldYet(t *testing.T) {
+func TestApprovedHoldIsShownAsPending(t *testing.T) {
 	node := acquirerNode()
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "Li", partner.ToHold
 	node.inbox = []*apiv1.InboxEntry{{Id: "1", What: "hold_allowed", State: "new", Partner: "wallet", Hold: holdID, Order: "A-2", DueMs: node.holds[1].AnswerByMs, Outcome: partner.Asked}}
@@ -230,7 +230,7 @@ func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
 }
 
 // The pages accept the same spellings of amounts and currencies as the command line.
-func TestAmountsAreReadInUsualForms(t *testing.T) {
+func TestFormsAcceptCommonAmountFormats(t *testing.T) {
 	for _, spelling := range [][2]string{{"人民币", "500元"}, {"人民币元", "¥500.00"}, {"ＣＮＹ", "５００"}, {"rmb", "CNY 500"}} {
 		node := acquirerNode()
 		web := openConsole(t, node, "")

@@ -13,22 +13,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// hostileLedger returns a ledger with [hostile] in every field that the auditor's pages show.
+// hostileLedger returns a ledger with [hostileText] in every field that the auditor's pages show.
 func hostileLedger() *fakeLedger {
-	entry := newLine(0, hostile, audit.Phrase{Format: "%s", Args: []any{hostile}})
-	entry.Why, entry.Refusal, entry.Results = hostile, hostile, []risk.Outcome{{Status: risk.Created}}
+	entry := newLedgerLine(0, hostileText, audit.Phrase{Format: "%s", Args: []any{hostileText}})
+	entry.Why, entry.Refusal, entry.Results = hostileText, hostileText, []risk.Outcome{{Status: risk.Created}}
 	answer := fillHostile(&apiv1.CheckResponse{})
-	return &fakeLedger{lines: []*audit.Line{entry}, nodes: []*apiv1.Node{{Name: hostile, Institution: hostile, Id: risk.ID{}.String()}}, pastAnswer: answer, account: audit.VerificationResult{
-		Report: &audit.Report{SignedBy: hostile, Signer: hostile, Cosigners: []audit.Cosigner{{Node: hostile, Institution: hostile}}},
-		Nodes:  []audit.NodeReport{{Name: hostile, Institution: hostile, Err: errors.New(hostile), Wrong: true}, {Name: hostile, Institution: hostile, Err: errors.New(hostile)}},
-		Alarms: []audit.Alarm{{Text: hostile, Accused: []string{hostile}}}}}
+	return &fakeLedger{lines: []*audit.Line{entry}, nodes: []*apiv1.Node{{Name: hostileText, Institution: hostileText, Id: risk.ID{}.String()}}, pastAnswer: answer, result: audit.VerificationResult{
+		Report: &audit.Report{SignedBy: hostileText, Signer: hostileText, Cosigners: []audit.Cosigner{{Node: hostileText, Institution: hostileText}}},
+		Nodes:  []audit.NodeReport{{Name: hostileText, Institution: hostileText, Err: errors.New(hostileText), Wrong: true}, {Name: hostileText, Institution: hostileText, Err: errors.New(hostileText)}},
+		Alarms: []audit.Alarm{{Text: hostileText, Accused: []string{hostileText}}}}}
 }
 
-// hostileAuditor returns a client for an auditor's console that has verified hostileLedger.
-func hostileAuditor(t *testing.T) *webClient {
+// openHostileAuditorConsole returns a client for an auditor's console that has verified
+// hostileLedger.
+func openHostileAuditorConsole(t *testing.T) *webClient {
 	console.UseAuditLedger(t, hostileLedger())
 	node := hostileNode()
-	node.profile = client.Profile{Reporter: risk.ID{}.String(), Institution: hostile}
+	node.profile = client.Profile{Reporter: risk.ID{}.String(), Institution: hostileText}
 	node.institutions = []*apiv1.Institution{{Reporter: risk.ID{}.String()}}
 	web := openConsole(t, withAuditorRole(t, node), "")
 	web.post(200, "verify")
@@ -38,9 +39,9 @@ func hostileAuditor(t *testing.T) *webClient {
 
 func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
-		web := hostileAuditor(t)
+		web := openHostileAuditorConsole(t)
 		web.get(200, "network?lang="+language)
-		web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40])
+		web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40])
 		for name, page := range map[string]string{
 			"verify":  web.get(200, "verify"),
 			"ledger":  web.get(200, "ledger"),
@@ -67,7 +68,7 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 }
 
 func TestAuditorCSVsHaveNoFormulas(t *testing.T) {
-	web := hostileAuditor(t)
+	web := openHostileAuditorConsole(t)
 	for _, name := range []string{"verify.csv", "ledger.csv", "ledger/0.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControls(t, text)
@@ -75,18 +76,18 @@ func TestAuditorCSVsHaveNoFormulas(t *testing.T) {
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)
 		}
-		escaped := 0
+		escapedCells := 0
 		for _, row := range rows[1:] {
 			for _, cell := range row {
 				if strings.HasPrefix(cell, "'=cmd()") {
-					escaped++
+					escapedCells++
 				}
 				if strings.HasPrefix(cell, "=") {
 					t.Errorf("%s: unescaped formula %q", name, cell)
 				}
 			}
 		}
-		if escaped == 0 && name != "ledger/0.csv" { // this file contains only protocol terms
+		if escapedCells == 0 && name != "ledger/0.csv" { // this file contains only protocol terms
 			t.Errorf("%s: no escaped formula found in %q", name, rows[1:])
 		}
 	}

@@ -12,10 +12,10 @@ import (
 
 const complaintID = "5a386e6b68a2007898b5d3ce4845ae65"
 
-// hostileComplaints returns a node with a complaint that has [hostile] in every field. The
+// hostileComplaintNode returns a node with a complaint that has [hostileText] in every field. The
 // complainant's statement is encrypted for the profile's key, whose public half is in the node's
 // sealingKeys.
-func hostileComplaints(t *testing.T) *fakeNode {
+func hostileComplaintNode(t *testing.T) *fakeNode {
 	t.Helper()
 	node := hostileRiskNode()
 	file := filepath.Join(t.TempDir(), "own.seal")
@@ -24,31 +24,31 @@ func hostileComplaints(t *testing.T) *fakeNode {
 		t.Fatal(err)
 	}
 	node.profile.SealingKeys, node.sealingKeys = []string{file}, map[string][]byte{"1": public}
-	statement, _, err := client.Seal(client.ComplaintContent{Text: hostile, Papers: []client.Paper{{Name: hostile, Holder: hostile, SHA256: hostile}}}, node.sealingKeys, "1")
+	statement, _, err := client.Seal(client.ComplaintContent{Text: hostileText, Papers: []client.Paper{{Name: hostileText, Holder: hostileText, SHA256: hostileText}}}, node.sealingKeys, "1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := fillHostile(&apiv1.Complaint{})
 	c.Id, c.Steps[0].Words = complaintID, statement.Data
 	node.complaints = []*apiv1.Complaint{c}
-	node.waitingRequests = []client.PassedRequest{{ID: hostile, Institution: hostile, Text: []byte(hostile)}, {ID: hostile, Institution: hostile, Text: []byte(hostile)}}
+	node.waitingRequests = []client.PassedRequest{{ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}, {ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}}
 	return node
 }
 
 func TestHostileTextsAreEscapedInComplaints(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
-		web := openConsole(t, hostileComplaints(t), "")
+		web := openConsole(t, hostileComplaintNode(t), "")
 		web.get(200, "complaints?lang="+language)
-		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostile)
+		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostileText)
 		for name, page := range map[string]string{
 			"complaints":      web.get(200, "complaints"),
 			"complaint":       web.get(200, "complaints/"+complaintID),
 			"passed on":       web.post(200, "complaints/passed"),
-			"objection":       web.postPaper(200, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "ground", "not_me", "note", line),
+			"objection":       web.postWithDocument(200, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "ground", "not_me", "note", line),
 			"objection, sent": web.post(200, "complaints/objected/0") + web.get(200, "complaints/"+complaintID),
-			"form again":      web.postPaper(400, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "note", line),
+			"form again":      web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "note", line),
 			"wrong receipt":   web.post(400, "complaints", "receipt", line),
-			"wrong answer":    web.postPaper(400, "complaints/papers", "a.pdf", "a", "do", "answer", "id", complaintID, "act", line, "note", line),
+			"wrong answer":    web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "answer", "id", complaintID, "act", line, "note", line),
 			"notice":          web.get(200, "decisions/"+decisionID+"/appeal?objection=0"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
@@ -63,8 +63,8 @@ func TestHostileTextsAreEscapedInComplaints(t *testing.T) {
 }
 
 func TestComplaintCSVHasNoFormulas(t *testing.T) {
-	node := hostileComplaints(t)
-	node.complaints[0].Id = hostile
+	node := hostileComplaintNode(t)
+	node.complaints[0].Id = hostileText
 	text := strings.TrimPrefix(openConsole(t, node, "").get(200, "complaints.csv"), "\ufeff")
 	wantNoControls(t, text)
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
@@ -79,7 +79,7 @@ func TestComplaintCSVHasNoFormulas(t *testing.T) {
 }
 
 func TestComplaintPagesRejectBadInput(t *testing.T) {
-	node := hostileComplaints(t)
+	node := hostileComplaintNode(t)
 	web := openConsole(t, node, "")
 	for _, page := range []string{"complaints/x", "complaints/passed/7", "complaints/passed/x"} {
 		web.get(404, page)
@@ -87,14 +87,14 @@ func TestComplaintPagesRejectBadInput(t *testing.T) {
 	for _, page := range []string{"complaints/0b6d5c1e8f2a4d7c9e3b1a5f60718293", "complaints?view=x", "complaints?page=9", "complaints/objected/7", "complaints/objected/-1", "complaints/new", "complaints/new?listing=x", "complaints/drafts/x"} {
 		web.get(400, page)
 	}
-	wantTexts(t, web.postPaper(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "because"), "ground")
-	wantTexts(t, web.postPaper(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "note", strings.Repeat("x", 5000)), "at most 4096")
-	wantTexts(t, web.postPaper(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "kept", "{"), "form: cannot be read")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "because"), "ground")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "note", strings.Repeat("x", 5000)), "at most 4096")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "kept", "{"), "form: cannot be read")
 	tooManyPapers := []string{"do", "object", "listing", "41.7", "ground", "not_me"}
 	for range 21 {
 		tooManyPapers = append(tooManyPapers, "kept", `{"name":"a.pdf"}`)
 	}
-	wantTexts(t, web.postPaper(400, "complaints/papers", "", "", tooManyPapers...), "at most 20")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", tooManyPapers...), "at most 20")
 	web.post(400, "complaints/papers", "do", "object")
 	web.post(400, "complaints/"+complaintID, "act", "because")
 	web.post(400, "complaints/"+complaintID, "act", "confirm because")

@@ -57,11 +57,11 @@ func newDraft(t *testing.T, node *fakeNode, params risk.Params, comment string) 
 	return draftedErr.Draft
 }
 
-// hostileHub returns a node and a draft for the hub's pages. Every externally supplied text is
-// [hostile].
-func hostileHub(t *testing.T) (*fakeNode, *client.CommandDraft) {
+// hostileHubNode returns a node and a draft for the hub's pages. Every externally supplied text is
+// [hostileText].
+func hostileHubNode(t *testing.T) (*fakeNode, *client.CommandDraft) {
 	node := hostileNode()
-	node.sets = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: hostile}, {Version: 2, State: "published"}}}
+	node.sets = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: hostileText}, {Version: 2, State: "published"}}}
 	node.source = []byte(hostileRules)
 	node.hits, node.trialResult = fillHostile(&apiv1.HitsResult{}), fillHostile(&apiv1.TrialResult{})
 	node.trialResult.Reach.Institutions = 1
@@ -71,20 +71,20 @@ func hostileHub(t *testing.T) (*fakeNode, *client.CommandDraft) {
 	node.statusRows = []*apiv1.StatusRow{fillHostile(&apiv1.StatusRow{})}
 	permit := fillHostile(&apiv1.Permit{})
 	permit.Product = "app"
-	node.permits = &apiv1.ListPermitsResponse{Products: []*apiv1.Product{{Id: "app", Name: hostile, NameZh: hostile}}, Permits: []*apiv1.Permit{permit}}
-	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: hostile}, Institution: hostile}}
+	node.permits = &apiv1.ListPermitsResponse{Products: []*apiv1.Product{{Id: "app", Name: hostileText, NameZh: hostileText}}, Permits: []*apiv1.Permit{permit}}
+	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: hostileText}, Institution: hostileText}}
 	node.codes.List = []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}}}}
 	otherInstitution := fillHostile(&apiv1.Institution{})
 	otherInstitution.Reporter, otherInstitution.Stage, otherInstitution.AuthorKeys = otherReporter, "sandbox", nil
 	node.institutions = []*apiv1.Institution{otherInstitution}
-	draft := newDraft(t, node, &risk.SwitchRule{Version: 1, Rule: "large", Millis: 3_600_000}, hostile)
+	draft := newDraft(t, node, &risk.SwitchRule{Version: 1, Rule: "large", Millis: 3_600_000}, hostileText)
 	author := &apiv1.Institution{Reporter: risk.ID{}.String(), Role: "hub", AuthorKeys: node.institutions[1].AuthorKeys} // the reporter that fakeNode.Author signs as
 	node.institutions = append(node.institutions, author)
 	return node, draft
 }
 
 func TestHostileTextsAreEscapedForHub(t *testing.T) {
-	node, draft := hostileHub(t)
+	node, draft := hostileHubNode(t)
 	id := draft.ID().String()
 	for _, language := range []string{"en", "zh-CN"} {
 		web := openConsole(t, node, "")
@@ -95,14 +95,14 @@ func TestHostileTextsAreEscapedForHub(t *testing.T) {
 			"draft":        web.get(200, "drafts/"+id),
 			"compare":      web.get(200, "rules/compare?from=1&to=2"),
 			"edit":         web.get(200, "rules/edit"),
-			"edited":       web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostile),
+			"edited":       web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostileText),
 			"trial":        web.post(200, "rules/trials", "version", "1"),
 			"hits":         web.post(200, "rules/hits"),
 			"order":        web.get(200, "rules/change?do=off&rule=large"),
 			"permits":      web.get(200, "permits"),
 			"institutions": web.get(200, "institutions"),
 			"institution":  web.get(200, "institutions/"+otherReporter),
-			"newcomer":     web.postFile(400, "institutions/new", "key.pub", []byte(hostile), "name", hostile[:40]),
+			"newcomer":     web.postFile(400, "institutions/new", "key.pub", []byte(hostileText), "name", hostileText[:40]),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantNoControls(t, page)
@@ -118,7 +118,7 @@ func TestHostileTextsAreEscapedForHub(t *testing.T) {
 }
 
 func TestHubCSVsHaveNoFormulas(t *testing.T) {
-	node, _ := hostileHub(t)
+	node, _ := hostileHubNode(t)
 	web := openConsole(t, node, "")
 	web.post(200, "rules/trials", "version", "1") // task 0
 	web.post(200, "rules/hits")                   // task 1
@@ -140,7 +140,7 @@ func TestHubCSVsHaveNoFormulas(t *testing.T) {
 }
 
 func TestHostileTextsOfLedgerAreEscaped(t *testing.T) {
-	node, _ := hostileHub(t)
+	node, _ := hostileHubNode(t)
 	command := &risk.Command{Time: 1, NotAfter: 2, Params: &risk.SwitchRule{Version: 1, Rule: "=cmd()|<script>alert(1)</script>\u202e"}, Signers: []risk.Signer{{Algorithm: risk.Ed25519}}}
 	header, err := command.Encode()
 	if err != nil {
@@ -158,7 +158,7 @@ func TestHostileTextsOfLedgerAreEscaped(t *testing.T) {
 }
 
 func TestChangedDraftIsNotSigned(t *testing.T) {
-	node, draft := hostileHub(t)
+	node, draft := hostileHubNode(t)
 	node.receipt = &apiv1.Receipt{Result: "accepted", Leaf: 40}
 	web := openConsole(t, node, "drafts")
 	page := web.get(200, "drafts/"+draft.ID().String())
@@ -178,7 +178,7 @@ func TestChangedDraftIsNotSigned(t *testing.T) {
 
 func TestCommandWithoutExplanationCannotBeSigned(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1}}}
-	draft := newDraft(t, node, &risk.RevokeCertificate{Fingerprint: risk.Hash{1}}, "") // a kind of command that is never signed as a draft
+	draft := newDraft(t, node, &risk.RevokeCertificate{Fingerprint: risk.Hash{1}}, "") // not allowed in drafts
 	web := openConsole(t, node, "drafts")
 	wantTexts(t, web.get(200, "drafts"), "do not sign it")
 	page := web.get(400, "drafts/"+draft.ID().String())
@@ -203,8 +203,8 @@ func TestErrorsInRuleSetShowTheirLine(t *testing.T) {
 		"These rules were added to the set in force:", "1 rule is new: new-one", "No errors.")
 }
 
-func TestMembersAreAskedOnlyWhenButtonIsPressed(t *testing.T) {
-	node, _ := hostileHub(t)
+func TestMembersAreQueriedOnlyOnRequest(t *testing.T) {
+	node, _ := hostileHubNode(t)
 	web := openConsole(t, node, "rules")
 	for _, page := range []string{"rules", "today", "rules/change?do=activate&version=2", "rules/edit"} {
 		if web.get(200, page); node.memberRequests != 0 {

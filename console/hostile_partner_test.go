@@ -8,12 +8,12 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// addHostilePartners adds holds, warnings and partners filled with [hostile] text. Ids and states
-// stay valid so that the pages can be found.
+// addHostilePartners adds holds, warnings and partners filled with [hostileText] text. Ids and
+// states stay valid so that the pages can be found.
 func addHostilePartners(node *fakeNode) *fakeNode {
-	askedHold, heldMoney, sentRequest := fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{})
-	askedHold.Id, askedHold.State, askedHold.Received, askedHold.AllowedBy = holdID, "asked", true, ""
-	heldMoney.Id, heldMoney.State, heldMoney.Received = strings.Repeat("a", 32), "held", true
+	receivedRequest, activeHold, sentRequest := fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{})
+	receivedRequest.Id, receivedRequest.State, receivedRequest.Received, receivedRequest.AllowedBy = holdID, "asked", true, ""
+	activeHold.Id, activeHold.State, activeHold.Received = strings.Repeat("a", 32), "held", true
 	sentRequest.Id, sentRequest.State = strings.Repeat("b", 32), "lapsed"
 	warning, answeredWarning := fillHostile(&apiv1.OrderWarning{}), fillHostile(&apiv1.OrderWarning{})
 	warning.Id, warning.State, warning.Received, warning.EndedAtMs, answeredWarning.Id = warningID, "delivered", true, 0, strings.Repeat("c", 32)
@@ -21,7 +21,7 @@ func addHostilePartners(node *fakeNode) *fakeNode {
 	if err != nil {
 		panic(err)
 	}
-	node.holds, node.warnings, node.partners, node.notice = []*apiv1.Hold{askedHold, heldMoney, sentRequest}, []*apiv1.OrderWarning{warning, answeredWarning}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}, hostile+"\n\n"+hostile
+	node.holds, node.warnings, node.partners, node.notice = []*apiv1.Hold{receivedRequest, activeHold, sentRequest}, []*apiv1.OrderWarning{warning, answeredWarning}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}, hostileText+"\n\n"+hostileText
 	node.messages = []*apiv1.KeptMessage{{Signed: &apiv1.SignedMessage{Message: message}}}
 	return node
 }
@@ -36,12 +36,12 @@ func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 			"hold":             web.get(200, "holds/"+strings.Repeat("a", 32)),
 			"lapsed hold":      web.get(200, "holds/"+strings.Repeat("b", 32)),
 			"notice":           web.get(200, "holds/"+holdID+"/notice"),
-			"hold form":        web.post(400, "holds/ask", "words", hostile, "order", hostile),
-			"hold summary":     web.post(200, "holds/ask", "partner", hostile, "order", "W-9", "words", hostile, "code", "12", "currency", "CNY", "amount", "1"),
+			"hold form":        web.post(400, "holds/ask", "words", hostileText, "order", hostileText),
+			"hold summary":     web.post(200, "holds/ask", "partner", hostileText, "order", "W-9", "words", hostileText, "code", "12", "currency", "CNY", "amount", "1"),
 			"warnings":         web.get(200, "warnings"),
 			"warning":          web.get(200, "warnings/"+warningID),
 			"answered warning": web.get(200, "warnings/"+strings.Repeat("c", 32)),
-			"warning form":     web.post(400, "warnings/send", "orders", hostile),
+			"warning form":     web.post(400, "warnings/send", "orders", hostileText),
 			"partners":         web.get(200, "holds/partners"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
@@ -64,16 +64,16 @@ func TestPartnerCSVsHaveNoFormulas(t *testing.T) {
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)
 		}
-		escaped := 0
+		escapedCells := 0
 		for _, cell := range rows[1] {
 			if strings.HasPrefix(cell, "'=cmd()") {
-				escaped++
+				escapedCells++
 			}
 			if strings.HasPrefix(cell, "=") {
 				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
-		if escaped == 0 {
+		if escapedCells == 0 {
 			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}

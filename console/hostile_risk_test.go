@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// hostileRiskNode returns a node with [hostile] text for the risk officer's pages. Ids, kinds and
-// states stay valid so that the pages can be found.
+// hostileRiskNode returns a node with [hostileText] text for the risk officer's pages. Ids, kinds
+// and states stay valid so that the pages can be found.
 func hostileRiskNode() *fakeNode {
 	node := hostileNode()
 	listing := fillHostile(&apiv1.Listing{})
@@ -29,10 +29,10 @@ func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
 		web := openConsole(t, hostileRiskNode(), "")
 		web.get(200, "ask?lang="+language)
-		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostile)
+		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostileText)
 		for name, page := range map[string]string{
 			"trial":                 web.postReport(200, "bad.txt", line, "kind", "phone"),
-			"report form":           web.postReport(400, "bad.txt", line, "kind", "", "reference", hostile+"."),
+			"report form":           web.postReport(400, "bad.txt", line, "kind", "", "reference", hostileText+"."),
 			"listings":              web.get(200, "listings"),
 			"listings of a subject": web.get(200, "listings"+subjectQuery),
 			"listing":               web.get(200, "listings/41.7"+subjectQuery),
@@ -66,16 +66,16 @@ func TestRiskCSVsHaveNoFormulas(t *testing.T) {
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)
 		}
-		escaped := 0
+		escapedCells := 0
 		for _, cell := range rows[1] {
 			if strings.HasPrefix(cell, "'=cmd()") {
-				escaped++
+				escapedCells++
 			}
 			if strings.HasPrefix(cell, "=") {
 				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
-		if escaped == 0 {
+		if escapedCells == 0 {
 			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// hostile is attacker-controlled text. It contains a spreadsheet formula, a script and control
+// hostileText is attacker-controlled text. It contains a spreadsheet formula, a script and control
 // characters.
-const hostile = "=cmd()|<script>alert(1)</script>\"'><b>\x1b[2J\r\u202eright\u200f\u2028"
+const hostileText = "=cmd()|<script>alert(1)</script>\"'><b>\x1b[2J\r\u202eright\u200f\u2028"
 
-// fillHostile sets every string field of a message to hostile, and adds one element to each list of
-// strings or messages.
+// fillHostile sets every string field of a message to hostileText, and adds one element to each
+// list of strings or messages.
 func fillHostile[M proto.Message](message M) M {
 	fillMessage(message.ProtoReflect(), 4)
 	return message
@@ -33,19 +33,19 @@ func fillMessage(m protoreflect.Message, depth int) {
 			element := m.Mutable(f).List().AppendMutable()
 			fillMessage(element.Message(), depth-1)
 		case f.IsList() && isText:
-			m.Mutable(f).List().Append(protoreflect.ValueOfString(hostile))
+			m.Mutable(f).List().Append(protoreflect.ValueOfString(hostileText))
 		case f.IsList():
 		case f.Message() != nil:
 			fillMessage(m.Mutable(f).Message(), depth-1)
 		case isText:
-			m.Set(f, protoreflect.ValueOfString(hostile))
+			m.Set(f, protoreflect.ValueOfString(hostileText))
 		case f.Kind() == protoreflect.Int64Kind:
 			m.Set(f, protoreflect.ValueOfInt64(1_790_000_000_000))
 		}
 	}
 }
 
-// hostileNode returns a node whose responses have [hostile] in every field.
+// hostileNode returns a node whose responses have [hostileText] in every field.
 func hostileNode() *fakeNode {
 	node := &fakeNode{fakeRiskData: fakeRiskData{answer: fillHostile(&apiv1.CheckResponse{}), pastDecisions: fillHostile(&apiv1.ListDecisionsResponse{})}, fakeAuditData: fakeAuditData{status: fillHostile(&apiv1.StatusResponse{}), institution: fillHostile(&apiv1.Institution{})}, fakeHubData: fakeHubData{sets: fillHostile(&apiv1.RuleSetsResponse{})}, profile: client.Profile{Reporter: "1"}}
 	node.sets.Active, node.sets.Running = 1, 1
@@ -58,7 +58,7 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 		web := openConsole(t, hostileNode(), "")
 		web.get(200, "ask?lang="+language)
 		for name, page := range map[string]string{
-			"ask":       web.post(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40]),
+			"ask":       web.post(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40]),
 			"decisions": web.get(200, "decisions"),
 			"decision":  web.get(200, "decisions/"+decisionID),
 			"network":   web.get(200, "network"),
@@ -75,7 +75,7 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 	}
 }
 
-// wantNoControls fails the test if text contains any of the control characters in hostile.
+// wantNoControls fails the test if text contains any of the control characters in hostileText.
 func wantNoControls(t *testing.T, text string) {
 	t.Helper()
 	if index := strings.IndexAny(text, "\x1b\u202e\u200f\u2028"); index >= 0 {
@@ -92,16 +92,16 @@ func TestCSVsHaveNoFormulas(t *testing.T) {
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)
 		}
-		escaped := 0
+		escapedCells := 0
 		for _, cell := range rows[1] {
 			if strings.HasPrefix(cell, "'=cmd()") {
-				escaped++
+				escapedCells++
 			}
 			if strings.HasPrefix(cell, "=") {
 				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
-		if escaped == 0 {
+		if escapedCells == 0 {
 			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}

@@ -31,8 +31,8 @@ func (phone *phoneBrowser) pressElement(selector string) {
 	phone.pressKeys(kb.Enter)
 }
 
-// saveFile presses a button that downloads a file, waits for the file, and returns its path.
-func (phone *phoneBrowser) saveFile(selector string) string {
+// downloadFile presses a button that downloads a file, waits for the file, and returns its path.
+func (phone *phoneBrowser) downloadFile(selector string) string {
 	phone.t.Helper()
 	dir := phone.t.TempDir()
 	if _, err := chromedp.Call(phone.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: browser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir}); err != nil {
@@ -55,11 +55,11 @@ func (phone *phoneBrowser) saveFile(selector string) string {
 
 // expectedTexts holds the expected texts in one language.
 type expectedTexts struct {
-	language, applied, approved, testing, passed, trial, needsSecondSigner, sent, signed, live, you string
-	moveToSigned, ruleID, noErrors, newRule, inForce, today                                         string
+	language, applied, approved, conformance, passed, trial, needsSecondSigner, sent, signed, live, ownKeyLabel string
+	moveToSigned, ruleID, noErrors, newRule, inForce, startPageEvent                                            string
 }
 
-var bothLanguages = []expectedTexts{
+var textsByLanguage = []expectedTexts{
 	{"en", "Applied", "Admission approved", "Conformance test", "Passed: all", "Trial in production", "A second person has to sign this", "Sent: it is in the ledger", "Contract signed", "its reports count", "You",
 		"to signed", "hub-en", "No errors", "1 rule is new: hub-en", "Rule set 2, in force", "Rule set 2 was put in force."},
 	{"zh-CN", "已申请", "机构准入", "联调测试", "通过：", "生产验证", "该操作需要第二人签署", "已提交并写入账本", "协议签约", "其报送开始生效", "您",
@@ -67,9 +67,9 @@ var bothLanguages = []expectedTexts{
 }
 
 func TestAdmitInstitutionByKeyboard(t *testing.T) {
-	for _, tc := range bothLanguages {
+	for _, tc := range textsByLanguage {
 		t.Run(tc.language, func(t *testing.T) {
-			office := newOffice(t)
+			office := newHubOffice(t)
 			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "institutions")
 			bea := startBrowser(t, tc.language).openPage(office.startConsole(office.bea), "drafts")
 			ann.checkPage("institutions", ".stages", tc.approved, tc.trial)
@@ -79,7 +79,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 			ann.run(chromedp.SetUploadFiles(chromedp.CSS("#key"), []string{public}))
 			ann.focusElement("#name")
 			ann.pressKeys("member-1")
-			file := ann.saveFile("#write")
+			file := ann.downloadFile("#write")
 			reporter := office.signAsApplicant(file, key, "member-1")
 			ann.run(chromedp.SetUploadFiles(chromedp.CSS("#application"), []string{file}))
 			ann.focusElement("#same")
@@ -88,7 +88,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 			ann.checkPage("applied", "#next", "member-1", tc.applied)
 			office.setReporter(reporter)
 
-			for _, stage := range []string{tc.approved, tc.testing} {
+			for _, stage := range []string{tc.approved, tc.conformance} {
 				ann.pressElement("#next")
 				ann.checkPage("order", "#go", "member-1")
 				ann.pressElement("#go")
@@ -108,7 +108,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 				ann.pressElement("#go")
 				ann.checkPage(fmt.Sprint("drafted-", i), "dl", stage)
 				bea.pressElement("nav a[href$='/drafts']")
-				bea.checkPage(fmt.Sprint("to-sign-", i), "main table", tc.you, "member-1")
+				bea.checkPage(fmt.Sprint("to-sign-", i), "main table", tc.ownKeyLabel, "member-1")
 				bea.pressElement("main td a")
 				bea.checkPage(fmt.Sprint("draft-", i), "#both", stage, "member-1")
 				bea.pressElement("#both")
@@ -125,9 +125,9 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 }
 
 func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
-	for _, tc := range bothLanguages {
+	for _, tc := range textsByLanguage {
 		t.Run(tc.language, func(t *testing.T) {
-			office := newOffice(t)
+			office := newHubOffice(t)
 			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "rules")
 			bea := startBrowser(t, tc.language).openPage(office.startConsole(office.bea), "drafts")
 			ann.checkPage("rules", "#edit")
@@ -161,7 +161,7 @@ func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
 			bea.pressElement("nav a[href$='/rules']")
 			bea.checkPage("rules-after", "main table", tc.inForce)
 			bea.pressElement("nav a[href$='/today']")
-			bea.checkPage("today", ".timeline", tc.today)
+			bea.checkPage("today", ".timeline", tc.startPageEvent)
 		})
 	}
 }

@@ -21,8 +21,9 @@ type hubNode interface {
 
 type ruleNode interface {
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
-	// AskHits and AskTrial query the institution's own nodes or, when called by the hub, the
-	// members' nodes. Members limit how many such queries the hub may make per day.
+	// AskHits counts the payments that each rule matched. AskTrial replays past payments against a
+	// rule set. Both query the institution's own nodes or, for the hub, the members' nodes. Members
+	// limit how many such queries the hub may make per day.
 	AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 	AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error)
 	PublishRules(ctx context.Context, author *client.Author, source []byte) (version uint32, err error)
@@ -46,8 +47,8 @@ type admissionNode interface {
 	ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*client.Conformance, []byte, error)
 }
 
-func (c *Console) hubPages() pages {
-	return pages{
+func (c *Console) hubPages() routeTable {
+	return routeTable{
 		"GET /today":     c.todayPage,
 		"GET /today.csv": c.todayCSV,
 
@@ -70,7 +71,7 @@ func (c *Console) hubPages() pages {
 		"POST /rules/hits":                        c.startHitCount,
 		"GET /rules/hits/{number}":                c.hitsPage,
 		"GET /rules/hits/{number}/sheet.csv":      c.hitsCSV,
-		"GET /rules/change":                       c.changePage,
+		"GET /rules/change":                       c.changeRulesPage,
 		"POST /rules/change":                      c.changeRules,
 		"GET /permits":                            c.permitsPage,
 		"GET /permits.csv":                        c.permitsCSV,
@@ -82,8 +83,8 @@ func (c *Console) hubPages() pages {
 		"GET /institutions/new":                   c.admissionPage,
 		"POST /institutions/new":                  c.admitInstitution,
 		"GET /institutions/{reporter}":            c.institutionPage,
-		"GET /institutions/{reporter}/move":       c.movePage,
-		"POST /institutions/{reporter}/move":      c.moveInstitution,
+		"GET /institutions/{reporter}/move":       c.stageChangePage,
+		"POST /institutions/{reporter}/move":      c.changeStage,
 		"GET /institutions/{reporter}/purposes":   c.purposesPage,
 		"POST /institutions/{reporter}/purposes":  c.changePurposes,
 		"POST /institutions/{reporter}/report":    c.handleConformance,

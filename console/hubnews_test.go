@@ -39,7 +39,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		t.Helper()
 		text := ""
 		await.Condition(t, first, func() bool { // the page may show cached data at first
-			text = web.getLoaded(page)
+			text = web.getWhenLoaded(page)
 			return strings.Contains(text, first)
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
@@ -71,14 +71,14 @@ func TestHubStartPageHasNoFiguresBeforeLedgerIsRead(t *testing.T) {
 	}
 }
 
-func TestHubStartPageNamesDecisionsOnComplaints(t *testing.T) {
+func TestHubStartPageShowsComplaintDecisions(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets, node.status = &apiv1.RuleSetsResponse{}, &apiv1.StatusResponse{}
 	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{1}, Act: risk.Overturn}}}, risk.Accepted),
 		encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{2}, Act: risk.Concede}}}, risk.Accepted))
 	web := openLink(t, c, "today")
-	page := web.getLoaded("today")
+	page := web.getWhenLoaded("today")
 	wantInOrder(t, page, "What has happened", "Complaint: The hub decides: the listing ends")
 	if strings.Contains(page, "The reporter accepts the objection") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")

@@ -19,7 +19,7 @@ type hubOffice struct {
 	ann, bea *client.Client
 }
 
-func newOffice(t *testing.T) *hubOffice {
+func newHubOffice(t *testing.T) *hubOffice {
 	t.Helper()
 	network := newNetwork(t, 2)
 	office := &hubOffice{t: t, network: network}
@@ -53,7 +53,7 @@ func (office *hubOffice) startConsole(employee *client.Client) *console.Console 
 }
 
 func TestRuleActivationWithTwoSigners(t *testing.T) {
-	office := newOffice(t)
+	office := newHubOffice(t)
 	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
 	ruleSource := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
 	page := ann.postFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
@@ -62,16 +62,16 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 
 	page = bea.get(200, "drafts")
 	wantTexts(t, page, "puts rule set 2", "case 2026-17", "you")
-	id := between(t, page, `/drafts/`, `"`)
+	id := textBetween(t, page, `/drafts/`, `"`)
 	page = bea.get(200, "drafts/"+id)
 	wantTexts(t, page, "in place of 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
-	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
 	wantTexts(t, ann.get(200, "rules/compare"), "1 rule is new: large-today")
 	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "brings rule set 1 back", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
-	shownHash := commandHash(t, bea.post(200, "rules/change", switchOffForm...))
+	shownHash := shownValuesHash(t, bea.post(200, "rules/change", switchOffForm...))
 	changedForm := append(slices.Clone(switchOffForm[:len(switchOffForm)-1]), "3", "read", shownHash)
 	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing is signed yet", "off for 3h")
 	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
@@ -85,8 +85,9 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	wantTexts(t, ann.get(200, "today.csv"), "Rule set 2 was put in force.")
 }
 
-// between returns the text between the first occurrence of before and the next occurrence of after.
-func between(t *testing.T, page, before, after string) string {
+// textBetween returns the text between the first occurrence of before and the next occurrence of
+// after.
+func textBetween(t *testing.T, page, before, after string) string {
 	t.Helper()
 	_, rest, hasStart := strings.Cut(page, before)
 	text, _, hasEnd := strings.Cut(rest, after)

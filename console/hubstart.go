@@ -22,29 +22,29 @@ import (
 )
 
 const (
-	// maxDraftRows is how many unsigned drafts get their own row on the start page. The rest share
-	// one row. A draft is a command that is still collecting signatures.
+	// maxDraftRows is how many drafts get their own row on the start page. The rest share one row.
+	// A draft is a command that is still collecting signatures.
 	maxDraftRows = 2
 	// maxBarRows limits the rows of a bar chart.
 	maxBarRows = 8
 	// maxEventRows limits the ledger events on the start page.
 	maxEventRows = 20
-	// closedDaysMaxAge is how long yesterday's payment totals are cached. They rarely change,
+	// dayTotalsMaxAge is how long yesterday's payment totals are cached. They rarely change,
 	// because each institution reports them once.
-	closedDaysMaxAge = 5 * time.Minute
+	dayTotalsMaxAge = 5 * time.Minute
 )
 
-// dayTotals holds one day's payment count, summed over the institutions that have closed the day.
-// An institution closes a day by reporting its final figures.
+// dayTotals holds one day's payment count, summed over the institutions that have submitted their
+// final figures for that day. The pages call this "closing the day".
 type dayTotals struct {
 	payments     uint64
 	institutions []string // names of those institutions
-	readFailed   bool     // reading the figures failed
+	readFailed   bool
 }
 
 // startReadingYesterday starts reading yesterday's totals in the background.
 func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*dayTotals, int64) {
-	return c.yesterdayCache.refresh(closedDaysMaxAge, c.tasks.running.Go, func() (*dayTotals, error) {
+	return c.yesterdayCache.refresh(dayTotalsMaxAge, c.tasks.running.Go, func() (*dayTotals, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		date := now.AddDate(0, 0, -1).Format(time.DateOnly)
@@ -69,14 +69,14 @@ func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*day
 	})
 }
 
-// hubTasks holds the hub's tasks that do not come from the inbox.
-type hubTasks struct {
+// hubTodos holds the hub's tasks that do not come from the inbox.
+type hubTodos struct {
 	downNodes  []nodeView // nodes that do not answer
 	drafts     []draftRow // the first few drafts awaiting a signature
 	draftCount int        // total number of drafts awaiting a signature
 }
 
-func (t *hubTasks) count() int { return len(t.downNodes) + t.draftCount }
+func (t *hubTodos) count() int { return len(t.downNodes) + t.draftCount }
 
 func downNodes(nodes []nodeView) []nodeView {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n nodeView) bool { return !n.Down })
@@ -94,42 +94,42 @@ func (c *Console) startReadingNodes(maxAge time.Duration) func(time.Duration) (*
 
 // addPendingDrafts adds the drafts awaiting a signature to tasks. A profile without a signing key
 // has none.
-func (c *Console) addPendingDrafts(v *visit, tasks *hubTasks) {
-	if drafts, page, err := c.readDrafts(v, maxDraftRows); err == nil {
-		tasks.drafts, tasks.draftCount = drafts, page.totalRows
+func (c *Console) addPendingDrafts(pc *pageContext, todos *hubTodos) {
+	if drafts, page, err := c.readDrafts(pc, maxDraftRows); err == nil {
+		todos.drafts, todos.draftCount = drafts, page.totalRows
 	}
 }
 
 // restartPeriod is how long an unresponsive node is assumed to be restarting.
 const restartPeriod = 2 * time.Minute
 
-// hubRows returns the start page rows for tasks.
-func (v *visit) hubRows(tasks *hubTasks) (rows []waitingRow) {
-	if down := tasks.downNodes; len(down) > 0 {
-		row := todo{Kind: v.either("Node", "节点"), Due: v.either("now", "立即"), Link: v.link("network"), Do: v.withCount(lookButton, 0), Details: []string{down[0].Name, v.either("Call its operator", "请联系其运维")}}
-		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
-			row.Details[1] = v.either("It may be restarting", "可能正在重启")
+// hubTodoRows returns the start page rows for tasks.
+func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
+	if down := todos.downNodes; len(down) > 0 {
+		row := todo{Kind: pc.localize("Node", "节点"), Due: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), Do: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Call its operator", "请联系其运维")}}
+		if since := down[0].SilentMS; since == 0 || pc.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
+			row.Details[1] = pc.localize("It may be restarting", "可能正在重启")
 		}
-		if since := v.downSinceText(&down[0]); since != "" {
+		if since := pc.downSinceText(&down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
-		if row.Text = fmt.Sprintf(v.either("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
-			row.Text = fmt.Sprintf(v.either("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
+		if row.Text = fmt.Sprintf(pc.localize("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
+			row.Text = fmt.Sprintf(pc.localize("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
 		}
-		rows = append(rows, waitingRow{todo: row})
+		rows = append(rows, todoRow{todo: row})
 	}
-	signature := todo{Kind: v.either("Second signature", "待授权"), Link: v.link("drafts"), Do: v.either("Read it", "审阅")}
-	for _, d := range tasks.drafts {
-		row := signature
-		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Head), v.either("A command that cannot be read", "无法读取的指令")), d.Ends, v.link("drafts/"+d.ID)
+	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), Do: pc.localize("Read it", "审阅")}
+	for _, d := range todos.drafts {
+		row := draftTodo
+		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Head), pc.localize("A command that cannot be read", "无法读取的指令")), d.Ends, pc.absoluteURL("drafts/"+d.ID)
 		if d.Author != "" {
-			row.Details = []string{fmt.Sprintf(v.either("in the name of %s", "以%s名义"), d.Author)}
+			row.Details = []string{fmt.Sprintf(pc.localize("in the name of %s", "以%s名义"), d.Author)}
 		}
-		rows = append(rows, waitingRow{row, d.Ends, 0})
+		rows = append(rows, todoRow{row, d.Ends, 0})
 	}
-	if otherDrafts := tasks.draftCount - len(tasks.drafts); otherDrafts > 0 {
-		signature.Text, signature.DueMS, signature.Do = v.withCount(phrase{"Others: %d commands wait for a signature", "其他：%d 条指令待授权"}, otherDrafts), tasks.drafts[len(tasks.drafts)-1].Ends, v.either("All", "全部")
-		rows = append(rows, waitingRow{signature, signature.DueMS, 1})
+	if otherDrafts := todos.draftCount - len(todos.drafts); otherDrafts > 0 {
+		draftTodo.Text, draftTodo.DueMS, draftTodo.Do = pc.withCount(phrase{"Others: %d commands wait for a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].Ends, pc.localize("All", "全部")
+		rows = append(rows, todoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
 }
@@ -145,21 +145,21 @@ func capitalize(text string) string {
 
 // hubFigures returns the key figures of the hub's start page. The payment count includes only
 // institutions that have closed the day.
-func (v *visit) hubFigures(page *todayView, yesterday *dayTotals) []stat {
-	payments := stat{Label: v.either("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: v.either("no institution has closed the day yet", "尚无机构报送")}
+func (pc *pageContext) hubFigures(page *todayView, yesterday *dayTotals) []stat {
+	payments := stat{Label: pc.localize("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: pc.localize("no institution has closed the day yet", "尚无机构报送")}
 	if yesterday == nil {
-		payments.Note, page.isLoading = v.either("being read", "正在读取"), true
+		payments.Note, page.isLoading = pc.localize("being read", "正在读取"), true
 	} else if len(yesterday.institutions) > 0 {
-		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), v.closingSummary(yesterday.institutions, page.nodes)
-		payments.Link = v.link(yesterdaysMonthURL(v.now()))
+		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), pc.reportingSummary(yesterday.institutions, page.nodes)
+		payments.Link = pc.absoluteURL(yesterdaysMonthURL(pc.now()))
 	}
-	since := fmt.Sprintf(v.either("since %s", "%s以来"), v.formatDay(time.UnixMilli(page.Since), v.now()))
-	stats := []stat{payments, {Label: v.either("New listings", "新增名单"), Number: explain.FormatNumber(page.Created), Note: since},
-		{Label: v.either("Listings that ended", "解除名单"), Number: explain.FormatNumber(page.Lifted), Note: since},
-		{Label: v.either("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.Refusals), Note: since}}
+	since := fmt.Sprintf(pc.localize("since %s", "%s以来"), pc.formatDay(time.UnixMilli(page.Since), pc.now()))
+	stats := []stat{payments, {Label: pc.localize("New listings", "新增名单"), Number: explain.FormatNumber(page.Created), Note: since},
+		{Label: pc.localize("Listings that ended", "解除名单"), Number: explain.FormatNumber(page.Lifted), Note: since},
+		{Label: pc.localize("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.Refusals), Note: since}}
 	if page.isPartial() {
 		for i := range stats[1:] {
-			stats[i+1].Number, stats[i+1].Note = "–", v.either("the ledger is being read", "正在读取账本")
+			stats[i+1].Number, stats[i+1].Note = "–", pc.localize("the ledger is being read", "正在读取账本")
 		}
 	}
 	if yesterday != nil && yesterday.readFailed {
@@ -176,11 +176,11 @@ func yesterdaysMonthURL(now time.Time) string {
 // maxNamedInstitutions limits how many institutions a note lists by name.
 const maxNamedInstitutions = 2
 
-// institutionsNotClosed returns the institutions, other than the user's own, that run a node and
-// have not closed the day yet.
-func (v *visit) institutionsNotClosed(closed []string, nodes []nodeView) (missing []string) {
+// institutionsWithoutFigures returns the institutions, other than the user's own, that run a node
+// and have not closed the day yet.
+func (pc *pageContext) institutionsWithoutFigures(reported []string, nodes []nodeView) (missing []string) {
 	for _, n := range nodes {
-		if n.Institution != v.console.node.Profile().Institution && !slices.Contains(closed, n.Institution) && !slices.Contains(missing, n.Institution) {
+		if n.Institution != pc.console.node.Profile().Institution && !slices.Contains(reported, n.Institution) && !slices.Contains(missing, n.Institution) {
 			missing = append(missing, n.Institution)
 		}
 	}
@@ -188,15 +188,15 @@ func (v *visit) institutionsNotClosed(closed []string, nodes []nodeView) (missin
 	return missing
 }
 
-// closingSummary states how many institutions have closed the day, and names some that have not.
-func (v *visit) closingSummary(closed []string, nodes []nodeView) string {
-	missing := v.institutionsNotClosed(closed, nodes)
-	note := fmt.Sprintf(v.either("%d of %d institutions have closed the day", "已报送机构 %d 家，共 %d 家"), len(closed), len(closed)+len(missing))
+// reportingSummary states how many institutions have closed the day, and names some that have not.
+func (pc *pageContext) reportingSummary(reported []string, nodes []nodeView) string {
+	missing := pc.institutionsWithoutFigures(reported, nodes)
+	note := fmt.Sprintf(pc.localize("%d of %d institutions have closed the day", "已报送机构 %d 家，共 %d 家"), len(reported), len(reported)+len(missing))
 	if len(missing) > 0 {
-		note += v.either("; missing: ", "；未报送：") + strings.Join(missing[:min(len(missing), maxNamedInstitutions)], v.either(", ", "、"))
+		note += pc.localize("; missing: ", "；未报送：") + strings.Join(missing[:min(len(missing), maxNamedInstitutions)], pc.localize(", ", "、"))
 	}
 	if unnamedCount := len(missing) - maxNamedInstitutions; unnamedCount > 0 {
-		note += v.withCount(phrase{" and %d others", "，另有 %d 家"}, unnamedCount)
+		note += pc.withCount(phrase{" and %d others", "，另有 %d 家"}, unnamedCount)
 	}
 	return note
 }
@@ -218,7 +218,7 @@ func (c *Console) addMissedDeadlines(ctx context.Context, entries []*apiv1.Inbox
 }
 
 // reportBars returns bar charts of new listings, by institution and by risk type.
-func (v *visit) reportBars(rows []countRow) (reporters, types []bar) {
+func (pc *pageContext) reportBars(rows []countRow) (reporters, types []bar) {
 	byName, byType, ids := map[string]uint64{}, map[string]uint64{}, map[string]string{}
 	for _, row := range rows {
 		byName[row.Name] += row.Created
@@ -227,7 +227,7 @@ func (v *visit) reportBars(rows []countRow) (reporters, types []bar) {
 	}
 	reporters, types = topBars(byName, "main"), topBars(byType, "all")
 	for i := range reporters {
-		reporters[i].Link = v.link("institutions/" + ids[reporters[i].Text])
+		reporters[i].Link = pc.absoluteURL("institutions/" + ids[reporters[i].Text])
 	}
 	return reporters, types
 }
@@ -260,6 +260,6 @@ func (t *todayView) timeline() (events []timelineEvent) {
 	return events[:min(len(events), maxEventRows)]
 }
 
-// FirstNodes returns the node notices that fit on the page. MoreNodes counts the rest.
+// FirstNodes returns the node problems that fit on the page. MoreNodes counts the rest.
 func (t *todayView) FirstNodes() []string { return t.Nodes[:min(len(t.Nodes), maxBarRows)] }
 func (t *todayView) MoreNodes() int       { return len(t.Nodes) - len(t.FirstNodes()) }

@@ -20,9 +20,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inboxRows is the page size of the inbox. Each page load reads all entries, which is affordable
-// because a node keeps no more than 20,000.
-const inboxRows = 100
+// inboxPageSize is the page size of the inbox. Each page load reads all entries, which is
+// affordable because a node keeps no more than 20,000.
+const inboxPageSize = 100
 
 // knownIdentifiers maps keyed hashes back to the raw identifiers that the user entered in this
 // session. It is held in memory only.
@@ -61,7 +61,7 @@ type inboxView struct {
 	Kinds       []string
 	Done        string
 	Fault       *errorView
-	Again       url.Values // form that the user can resubmit to override a colleague's change
+	Again       url.Values // resubmitting it overrides a colleague's change
 	EntryToTake string     // entry to claim once the user has given a name
 	TakeForm    url.Values // form to resubmit with that name
 	Person      string     // the user's name
@@ -75,11 +75,11 @@ type inboxEntry struct {
 	About                   string // the partner, the order and the amount
 	Due                     string // when the hold must be answered, or when it ends
 	Ended                   string // how the complaint, request, hold or warning ended
-	TellsOthers             bool   // the action that the user records is shared with other institutions
+	TellsOthers             bool   // other institutions learn which action was taken
 	CanTakeOver             bool   // a colleague has claimed the entry
 	Waits                   bool   // the entry closes only after an answer or a decision
 	Words                   []string
-	LinkChoices             []option // buttons for deciding whether a merchant is part of a fraud case
+	LinkChoices             []option // buttons for linking a merchant to a fraud case
 	Undo                    string   // shell command that withdraws the listings
 }
 
@@ -87,74 +87,74 @@ type inboxEntry struct {
 func (l locale) resultOptions() []option {
 	options := []option{{"confirmed", l.translate("it was right")}, {"wrong", l.translate("it was wrong")}}
 	for _, r := range risk.HandlingResults() {
-		options = append(options, option{strconv.Itoa(int(r.Code)), l.either(r.English, r.Chinese)})
+		options = append(options, option{strconv.Itoa(int(r.Code)), l.localize(r.English, r.Chinese)})
 	}
 	return options
 }
 
 // inboxPage shows a member's start page. For the hub, or when the URL has a filter, it shows the
 // list of entries instead.
-func (c *Console) inboxPage(v *visit) error {
-	if query := v.URL.Query(); c.node.Profile().Role() != roleHub && !query.Has("all") && !query.Has("what") {
-		return c.startPage(v)
+func (c *Console) inboxPage(pc *pageContext) error {
+	if query := pc.URL.Query(); c.node.Profile().Role() != roleHub && !query.Has("all") && !query.Has("what") {
+		return c.startPage(pc)
 	}
-	return c.showInbox(v, http.StatusOK, &inboxView{})
+	return c.showInbox(pc, http.StatusOK, &inboxView{})
 }
 
-func (c *Console) showInboxError(v *visit, status int, err error) error {
-	return c.showInbox(v, status, &inboxView{Fault: v.explainError(err)})
+func (c *Console) showInboxError(pc *pageContext, status int, err error) error {
+	return c.showInbox(pc, status, &inboxView{Fault: pc.explainError(err)})
 }
 
 // showInbox fills in the rest of page and renders it.
-func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
-	query := v.URL.Query()
-	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", v.resultOptions(), identifierChoices.Kinds, c.resolveUserName("")
+func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error {
+	query := pc.URL.Query()
+	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", pc.resultOptions(), allSubjectOptions.Kinds, c.resolveUserName("")
 	for a := risk.Allow; a.Valid(); a++ {
 		page.Actions = append(page.Actions, a.String())
 	}
-	entries, err := c.inboxEntries(v.Context(), page.All)
+	entries, err := c.inboxEntries(pc.Context(), page.All)
 	if err != nil {
 		return err
 	}
 	switch {
 	case c.role == roleHub:
-		page.Others, page.otherCount = c.hubTasksOutsideInbox(v)
+		page.Others, page.otherCount = c.hubTodosOutsideInbox(pc)
 		if query.Has("what") || cmp.Or(query.Get("page"), "1") != "1" {
 			page.Others = nil
 		}
 	case c.role != roleHub && !page.All:
 		c.countTasks(entries, 0)
 	}
-	page.Choices, entries = v.filterEntries(page, entries, query)
-	sortByDeadline(entries, v.now())
-	if page.pager, err = v.newPager("inbox", len(entries), inboxRows); err != nil {
+	page.Choices, entries = pc.filterEntries(page, entries, query)
+	sortByDeadline(entries, pc.now())
+	if page.pager, err = pc.newPager("inbox", len(entries), inboxPageSize); err != nil {
 		if number, _ := strconv.Atoi(query.Get("page")); number <= page.Pages {
 			return err
 		}
 		query.Set("page", strconv.Itoa(page.Pages)) // the last page has just become empty
-		return v.redirect(pageURL("inbox", query))
+		return pc.redirect(pageURL("inbox", query))
 	}
 	if len(query) > 0 {
 		page.Query = "?" + query.Encode()
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.IsSharedEntry(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+		row := inboxEntry{InboxEntry: e, Title: pc.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: pc.riskTypeName(e.Code), Link: entryURL(e), TellsOthers: client.IsSharedEntry(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
 		switch {
 		case e.Partner != "":
-			v.fillPartnerTexts(&row)
-		case explain.IsAboutComplaintHolds(e): // row.Words already states the outcome
+			pc.fillPartnerTexts(&row)
+		case explain.IsAboutComplaintHolds(e): // row.Details will state the outcome
 		case e.Product != "":
-			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + v.word(e.Outcome))
+			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.termLabel(e.Outcome))
 		case e.Outcome != "":
-			row.Ended = v.lookupLabel(stateTexts, e.Outcome)
+			row.Ended = pc.lookupLabel(stateLabels, e.Outcome)
 		}
-		row.LinkChoices, row.Waits = v.linkChoices(e.MerchantLink), row.Waits || e.MerchantLink.WaitsForDecision()
+		row.LinkChoices, row.Waits = pc.linkChoices(e.MerchantLink), row.Waits || e.MerchantLink.WaitsForDecision()
 		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.Person)
-		row.Words, row.Undo = v.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
+		row.Words, row.Undo = pc.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
 		page.Entries = append(page.Entries, row)
 	}
-	return v.show(status, "inbox.html", "Inbox", pageURL("inbox", v.URL.Query()), page)
+	return pc.render(status, "inbox.html", "Inbox", pageURL("inbox", pc.URL.Query()), page)
 }
 
 func (l locale) entryTitle(e *apiv1.InboxEntry) string {
@@ -210,95 +210,95 @@ func (c *Console) inboxEntries(ctx context.Context, includeClosed bool) (entries
 
 // handleEntry records that the user claimed or closed an entry. If a colleague changed the entry in
 // the meantime, it asks whether to override that change.
-func (c *Console) handleEntry(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) handleEntry(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	request := &apiv1.HandleEntryRequest{Id: v.PathValue("id"), State: v.PostForm.Get("state"), By: strings.TrimSpace(v.PostForm.Get("by")),
-		Result: v.PostForm.Get("result"), Anyway: v.PostForm.Get("anyway") != ""}
+	request := &apiv1.HandleEntryRequest{Id: pc.PathValue("id"), State: pc.PostForm.Get("state"), By: strings.TrimSpace(pc.PostForm.Get("by")),
+		Result: pc.PostForm.Get("result"), Anyway: pc.PostForm.Get("anyway") != ""}
 	if request.State == "taken" {
 		if request.By = c.resolveUserName(request.By); request.By == "" {
-			return c.showInbox(v, http.StatusOK, &inboxView{EntryToTake: request.Id, TakeForm: v.PostForm})
+			return c.showInbox(pc, http.StatusOK, &inboxView{EntryToTake: request.Id, TakeForm: pc.PostForm})
 		}
-		if v.PostForm.Has("from") && c.isStillTakenBy(v.Context(), request.Id, v.PostForm.Get("from")) {
+		if pc.PostForm.Has("from") && c.isStillTakenBy(pc.Context(), request.Id, pc.PostForm.Get("from")) {
 			request.Anyway = true
 		}
 	}
-	takenAction := risk.Advice(0)
-	if action := v.PostForm.Get("action"); action != "" && request.State == "done" {
+	actionTaken := risk.Advice(0)
+	if action := pc.PostForm.Get("action"); action != "" && request.State == "done" {
 		var err error
-		if takenAction, err = risk.ParseAdvice(action); err != nil {
-			return c.showInboxError(v, http.StatusBadRequest, err)
+		if actionTaken, err = risk.ParseAdvice(action); err != nil {
+			return c.showInboxError(pc, http.StatusBadRequest, err)
 		}
 	}
-	entry, err := client.CloseEntry(v.Context(), c.node, request, takenAction)
+	entry, err := client.CloseEntry(pc.Context(), c.node, request, actionTaken)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
-		repeatForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {v.PostForm.Get("action")}}
-		return c.showInbox(v, http.StatusConflict, &inboxView{Fault: v.explainError(err), Again: repeatForm})
+		resubmitForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {pc.PostForm.Get("action")}}
+		return c.showInbox(pc, http.StatusConflict, &inboxView{Fault: pc.explainError(err), Again: resubmitForm})
 	}
 	if err != nil {
-		return c.showInboxError(v, httpStatus(err), err)
+		return c.showInboxError(pc, httpStatus(err), err)
 	}
-	if v.PostForm.Get("stay") != "" { // the form was on the entry's own page
-		return v.redirect(entryURL(entry))
+	if pc.PostForm.Get("stay") != "" { // the form was on the entry's own page
+		return pc.redirect(entryURL(entry))
 	}
-	query := v.URL.Query() // the query of the list that the form was on
+	query := pc.URL.Query() // the query of the list that the form was on
 	if !query.Has("all") && !query.Has("what") {
 		query.Set("all", "no")
 	}
-	return v.redirect(pageURL("inbox", query))
+	return pc.redirect(pageURL("inbox", query))
 }
 
 var errInvalidCustomerLines = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
 
 // watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
 // reports when a watched customer is listed and when the listing ends.
-func (c *Console) watchCustomers(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) watchCustomers(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	kind, err := risk.ParseKind(v.PostForm.Get("kind"))
+	kind, err := risk.ParseKind(pc.PostForm.Get("kind"))
 	if err != nil {
-		return c.showInboxError(v, http.StatusBadRequest, err)
+		return c.showInboxError(pc, http.StatusBadRequest, err)
 	}
 	var identifiers client.IdentifiersByToken
 	var tokens []*apiv1.AskedToken
-	if v.PostForm.Get("none") == "" {
-		if identifiers, tokens, err = c.readCustomers(v, kind); err != nil {
-			return c.showInbox(v, http.StatusBadRequest, &inboxView{Fault: v.explainError(err), Named: v.PostForm})
+	if pc.PostForm.Get("none") == "" {
+		if identifiers, tokens, err = c.readCustomers(pc, kind); err != nil {
+			return c.showInbox(pc, http.StatusBadRequest, &inboxView{Fault: pc.explainError(err), Named: pc.PostForm})
 		}
 	}
-	n, err := c.node.WatchSubjects(v.Context(), kind, tokens)
+	n, err := c.node.WatchSubjects(pc.Context(), kind, tokens)
 	if err != nil {
-		return c.showInboxError(v, httpStatus(err), err)
+		return c.showInboxError(pc, httpStatus(err), err)
 	}
 	c.identifiers.add(identifiers)
-	page := &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)}
+	page := &inboxView{Done: pc.translate("Customers of this kind that the inbox watches now: %d.", n)}
 	if kind == risk.KindMerchant {
-		return c.watchCreditCodes(v, page)
+		return c.watchCreditCodes(pc, page)
 	}
-	return c.showInbox(v, http.StatusOK, page)
+	return c.showInbox(pc, http.StatusOK, page)
 }
 
 // readCustomers parses the customer list in the form. Invalid lines are an error unless the user
 // chose to skip them, because a silently shortened list would look complete.
-func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
+func (c *Console) readCustomers(pc *pageContext, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	var lineErrors []string
-	identifiers, tokens, err := c.node.NameSubjects(v.Context(), kind, strings.NewReader(v.PostForm.Get("values")), func(line int, err error) {
+	identifiers, tokens, err := c.node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")), func(line int, err error) {
 		lineErrors = append(lineErrors, "line "+strconv.Itoa(line)+": "+err.Error())
 	})
-	if err == nil && len(lineErrors) > 0 && (v.PostForm.Get("partial") == "" || len(tokens) == 0) {
+	if err == nil && len(lineErrors) > 0 && (pc.PostForm.Get("partial") == "" || len(tokens) == 0) {
 		err = errors.Join(errInvalidCustomerLines, errors.New(strings.Join(lineErrors[:min(len(lineErrors), 5)], "\n")))
 	}
 	return identifiers, tokens, err
 }
 
-func (c *Console) inboxCSV(v *visit) error {
-	entries, err := c.inboxEntries(v.Context(), true)
+func (c *Console) inboxCSV(pc *pageContext) error {
+	entries, err := c.inboxEntries(pc.Context(), true)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Time"), v.translate("What"), v.translate("State"), v.translate("Taken by"), v.translate("About"), v.translate("Listing"), v.translate("Advice"), v.translate("Complaint"), v.translate("Due"), v.either("Result", "处理结果"), v.translate("How the complaint ended"), v.translate("Partner"), v.translate("Order"), v.translate("Amount"), v.translate("Currency"), v.translate("Hold request"), v.translate("Warning")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("What"), pc.translate("State"), pc.translate("Taken by"), pc.translate("About"), pc.translate("Listing"), pc.translate("Advice"), pc.translate("Complaint"), pc.translate("Due"), pc.localize("Result", "处理结果"), pc.translate("How the complaint ended"), pc.translate("Partner"), pc.translate("Order"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Hold request"), pc.translate("Warning")}}
 	for _, e := range entries {
 		amount := ""
 		if e.Amount != 0 {
@@ -307,5 +307,5 @@ func (c *Console) inboxCSV(v *visit) error {
 		table = append(table, []string{apiv1.FormatMillis(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.lookupEntry(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.FormatMillis(e.DueMs), e.Result, e.Outcome,
 			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
 	}
-	return v.sendCSV("inbox", table)
+	return pc.sendCSV("inbox", table)
 }

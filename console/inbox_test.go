@@ -32,7 +32,7 @@ func TestCloseInboxEntry(t *testing.T) {
 
 // Changing an entry that a colleague has claimed needs a confirmation. The test also verifies that
 // an entry about a closed complaint shows the outcome and the listing.
-func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
+func TestChangingClaimedEntryNeedsConfirmation(t *testing.T) {
 	node := &fakeNode{}
 	node.claimedBy = "Li"
 	node.inbox = []*apiv1.InboxEntry{

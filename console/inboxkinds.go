@@ -13,7 +13,7 @@ import (
 // filterEntries returns the inbox's filter links and the entries that match the "what" parameter.
 // That parameter is either one kind, such as "hold_asked", or a topic covering several kinds, such
 // as "holds".
-func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, query url.Values) (choices []filterLink, selected []*apiv1.InboxEntry) {
+func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, query url.Values) (choices []filterLink, selected []*apiv1.InboxEntry) {
 	filter, showAll := query.Get("what"), "no"
 	if page.All {
 		showAll = "yes"
@@ -30,7 +30,7 @@ func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 	}
 	counts, noticeCount := map[string]int{}, 0
 	for _, entry := range entries {
-		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.All && v.console.isNotice(entry)
+		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.All && pc.console.isNotice(entry)
 		if isNotice {
 			noticeCount++
 		} else {
@@ -40,21 +40,21 @@ func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 			selected = append(selected, entry)
 		}
 	}
-	choices = []filterLink{{v.either("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.otherCount), filter == ""}}
+	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.otherCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, filterLink{v.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name})
+			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name})
 			delete(counts, k.topic.name)
 		}
 	}
 	if noticeCount > 0 {
-		choices = append(choices, filterLink{v.either("Good to know", "进展通知"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
+		choices = append(choices, filterLink{pc.localize("Good to know", "进展通知"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
 	}
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
-		page.ChosenKind = v.withCount(k.several, len(selected))
+		page.ChosenKind = pc.withCount(k.plural, len(selected))
 	}
 	if filter == "payments_passed" && len(selected) > 0 { // count payees, not entries: one payee can have several
-		page.ChosenKind = v.passedPaymentsText(selected)
+		page.ChosenKind = pc.passedPaymentsText(selected)
 	}
 	return choices, selected
 }
@@ -75,14 +75,14 @@ func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
 	})
 }
 
-// hubTasksOutsideInbox returns rows for the hub's tasks that are not inbox entries, and the number
+// hubTodosOutsideInbox returns rows for the hub's tasks that are not inbox entries, and the number
 // of those tasks. The tasks are drafts to sign and nodes that do not answer.
-func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
+func (c *Console) hubTodosOutsideInbox(pc *pageContext) ([]todo, int) {
 	waitForStatus := c.startReadingNodes(time.Minute)
-	var tasks hubTasks
-	c.addPendingDrafts(v, &tasks)
+	var todos hubTodos
+	c.addPendingDrafts(pc, &todos)
 	status, _ := waitForStatus(todayWait)
-	tasks.downNodes = downNodes(newNodeViews(status.GetRows(), v.now()))
-	c.outages.annotate(tasks.downNodes)
-	return mostUrgentRows(v.hubRows(&tasks)), tasks.count()
+	todos.downNodes = downNodes(newNodeViews(status.GetRows(), pc.now()))
+	c.outages.annotate(todos.downNodes)
+	return mostUrgentRows(pc.hubTodoRows(&todos)), todos.count()
 }

@@ -24,7 +24,7 @@ func TestInboxKeepsFilterAfterEntryIsClosed(t *testing.T) {
 	wantTexts(t, web.post(200, "inbox/passed", "state", "taken"), "/alerts/41.7", "complaints/5a")
 }
 
-func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
+func TestInboxFilterAndPagination(t *testing.T) {
 	web := openConsole(t, largeNetworkNode(t), "inbox")
 	page := web.get(200, "inbox?all=no")
 	wantInOrder(t, page, `aria-current="true">All 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
@@ -34,8 +34,8 @@ func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
 }
 
-// Each menu entry shows the number of tasks under it. Inbox entries that the user only needs to
-// read are counted under the menu entry "Today" and nowhere else.
+// Each menu entry shows the number of tasks under it. Inbox entries that need no decision are
+// counted only under "Today".
 func TestMenuCountsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, "rules")

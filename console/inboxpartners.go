@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// partnerEntryTitles holds the titles of inbox entries about partners. A partner is the institution
-// at the other end of a fraud warning or of a request to hold an order's money.
+// partnerEntryTitles holds the titles of inbox entries about partners. A partner is another
+// institution with which this one exchanges fraud warnings and hold requests.
 var partnerEntryTitles = []field{{Name: "hold_asked", Label: "A partner asks for a hold: decide"}, {Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"}, {Name: "hold_longer", Label: "Police or a court want a hold for longer: decide"},
 	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"}, {Name: "hold_answered", Label: "Your hold request was answered"}, {Name: "hold_lapsed", Label: "Nobody has answered your hold request"}, {Name: "hold_ended", Label: "A hold that you have asked for has ended"},
 	{Name: "holds_not_theirs", Label: "A partner asks for holds on orders that its customers have not paid"},
@@ -57,17 +57,17 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	case entry.Warning == "" && entry.Group == "" && entry.Count != 0:
 		about = append(about, l.translate("requests: %d", entry.Count))
 	}
-	entry.About = strings.Join(about, l.either(", ", "，"))
+	entry.About = strings.Join(about, l.localize(", ", "，"))
 	switch {
 	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
 		if entry.Ended = l.format(fields.HoldStates.Text(entry.Outcome)); canLapse(entry.InboxEntry) && entry.What == "hold_allowed" {
 			entry.Ended = l.format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
-			entry.Ended += l.either(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			entry.Ended += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted {
-			entry.Ended += l.either(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
+			entry.Ended += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":
 		entry.Ended = l.format(fields.WarningStates.Text(entry.Outcome))
@@ -75,8 +75,8 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	switch {
 	case entry.DueMs == 0:
 	case canLapse(entry.InboxEntry):
-		entry.Due = l.translate("answer by %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
+		entry.Due = l.translate("answer by %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	case entry.Hold != "", entry.Group != "":
-		entry.Due = l.translate("held until %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
+		entry.Due = l.translate("held until %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	}
 }

@@ -15,8 +15,8 @@ const (
 	// maxInspectionsBytes limits an uploaded file of merchant inspections, in bytes. The limit is
 	// low because the request blocks until the file is processed.
 	maxInspectionsBytes = 8 << 20
-	// inspections is the path of the page that accepts the file.
-	inspections = "inspections"
+	// inspectionsPath is the path of the page that accepts the file.
+	inspectionsPath = "inspections"
 )
 
 // maxInspectionRejects limits how many rejected lines the page shows.
@@ -32,54 +32,56 @@ type inspectionsView struct {
 	Fault *errorView
 }
 
-func (c *Console) inspectionsPage(v *visit) error { return v.showInspections(&inspectionsView{}, nil) }
+func (c *Console) inspectionsPage(pc *pageContext) error {
+	return pc.showInspections(&inspectionsView{}, nil)
+}
 
-func (v *visit) showInspections(page *inspectionsView, formErr error) error {
+func (pc *pageContext) showInspections(page *inspectionsView, formErr error) error {
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
+		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
 	}
 	page.Table = []field{columnsField, sheetField}
 	for i := range page.Table {
-		page.Table[i].Value = v.PostForm.Get(page.Table[i].Name)
+		page.Table[i].Value = pc.PostForm.Get(page.Table[i].Name)
 	}
 	if sent := page.Sent; sent != nil {
 		shownResult := *sent
 		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes would describe these as withdrawn listings
-		page.Notes = v.importNotes(&shownResult)
+		page.Notes = pc.importNotes(&shownResult)
 		if len(sent.First) > 0 && sent.Undated > 0 {
-			page.Notes = append(page.Notes, v.translate("Results without a date: %d. They count from now on. So send files in the order in which they were written, or add a column with the day of each inspection.", sent.Undated))
+			page.Notes = append(page.Notes, pc.translate("Results without a date: %d. They count from now on. So send files in the order in which they were written, or add a column with the day of each inspection.", sent.Undated))
 		}
 		page.More = max(0, len(sent.Rejects)-maxInspectionRejects)
 		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.More]
 		for i := range sent.Rejects {
-			sent.Rejects[i].Reason = v.rejectReason(&sent.Rejects[i])
+			sent.Rejects[i].Reason = pc.rejectReason(&sent.Rejects[i])
 		}
 	}
-	return v.show(status, "inspections.html", "Inspections of merchants", "inspections", page)
+	return pc.render(status, "inspections.html", "Inspections of merchants", "inspections", page)
 }
 
 // addInspections is the equivalent of `risknet attest add --inspection`.
-func (c *Console) addInspections(v *visit) error {
-	text, _, err := v.readFormFile("file", maxInspectionsBytes)
+func (c *Console) addInspections(pc *pageContext) error {
+	text, _, err := pc.readFormFile("file", maxInspectionsBytes)
 	if err != nil {
 		return err
 	}
-	page := &inspectionsView{Inspection: client.Inspection{Merchant: v.PostForm.Get("merchant"), Result: v.PostForm.Get("result"), Next: v.PostForm.Get("next"), Note: v.PostForm.Get("note")}}
-	return v.showInspections(page, c.sendInspections(v, page, text))
+	page := &inspectionsView{Inspection: client.Inspection{Merchant: pc.PostForm.Get("merchant"), Result: pc.PostForm.Get("result"), Next: pc.PostForm.Get("next"), Note: pc.PostForm.Get("note")}}
+	return pc.showInspections(page, c.sendInspections(pc, page, text))
 }
 
 // inspectionRows returns a reader for file or, if file is empty, for the single inspection typed
 // into the form.
-func (v *visit) inspectionRows(inspection client.Inspection, file []byte) (*client.RowReader, error) {
+func (pc *pageContext) inspectionRows(inspection client.Inspection, file []byte) (*client.RowReader, error) {
 	if len(file) == 0 {
 		return client.InspectionRows([]client.Inspection{inspection})
 	}
-	columns, err := parseColumns(v.PostForm.Get(columnsField.Name))
+	columns, err := parseColumns(pc.PostForm.Get(columnsField.Name))
 	if err != nil {
 		return nil, err
 	}
-	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: v.PostForm.Get(sheetField.Name)})
+	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: pc.PostForm.Get(sheetField.Name)})
 	switch {
 	case err == nil:
 		rows.Peek() // detects whether dates are day-first or month-first
@@ -89,23 +91,23 @@ func (v *visit) inspectionRows(inspection client.Inspection, file []byte) (*clie
 	return rows, err
 }
 
-func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) error {
+func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file []byte) error {
 	if len(file) == 0 && page.Merchant == "" {
 		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file, or type one merchant")
 	}
 	template := client.NewInspectionReport(wallclock.Now(), page.Note)
-	firstPass, err := v.inspectionRows(page.Inspection, file)
+	scanRows, err := pc.inspectionRows(page.Inspection, file)
 	if err == nil {
-		err = template.ScanLatestInspections(firstPass)
+		err = template.ScanLatestInspections(scanRows)
 	}
 	if err != nil {
 		return err
 	}
-	rows, err := v.inspectionRows(page.Inspection, file)
+	rows, err := pc.inspectionRows(page.Inspection, file)
 	if err != nil {
 		return err
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
@@ -114,13 +116,13 @@ func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) 
 		result.Rejects = append(result.Rejects, r)
 		return nil
 	}}
-	if err := c.node.PrepareInspections(v.Context(), importer, author.Reporter); err != nil {
+	if err := c.node.PrepareInspections(pc.Context(), importer, author.Reporter); err != nil {
 		return err
 	}
 	if len(file) > 0 {
-		result.First = client.PreviewRows(rows, previewRows)
+		result.First = client.PreviewRows(rows, previewRowCount)
 	}
-	result.ImportResult, err = importer.Run(v.Context(), rows)
+	result.ImportResult, err = importer.Run(pc.Context(), rows)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}

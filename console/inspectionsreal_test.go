@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestMerchantIsWatchedUntilItPassesItsInspection(t *testing.T) {
+func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	member, _ := startRealNodes(t)
 	web := openConsole(t, member, "inspections")
 	wantTexts(t, web.postFile(400, "inspections", "", nil, "result", "failed"), "“A file with the columns merchant, result, next and note” is missing")

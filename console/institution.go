@@ -26,9 +26,9 @@ type institutionView struct {
 	institutionRow
 	Title           string // name of the current stage
 	Steps           []stageStep
-	Moves           []moveView
+	Moves           []stageChangeView
 	NeedsTest       bool   // the node must pass the conformance test next
-	PrecisionText   string // how the reporting accuracy was computed; empty if no errors
+	PrecisionText   string // explains the accuracy; empty without false reports
 	Report          string // path of the saved conformance report, if any
 	TestFault       string // why the conformance report is not sufficient
 	AllowedPurposes string // permitted uses of the network's data
@@ -38,77 +38,77 @@ type institutionView struct {
 	Fault           *errorView
 }
 
-// moveView is a "move": a change to another stage that is open to the institution.
-type moveView struct {
+// stageChangeView is a stage to which the institution can be moved.
+type stageChangeView struct {
 	To, Title   string
 	IsNextStage bool // the regular next step towards going live
 }
 
-func (c *Console) institutionPage(v *visit) error { return c.showInstitution(v, nil) }
+func (c *Console) institutionPage(pc *pageContext) error { return c.showInstitution(pc, nil) }
 
-func (c *Console) showInstitution(v *visit, formErr error) error {
-	rows, err := c.readAllInstitutions(v)
+func (c *Console) showInstitution(pc *pageContext, formErr error) error {
+	rows, err := c.readAllInstitutions(pc)
 	if err != nil {
 		return err
 	}
-	reporter := v.PathValue("reporter")
+	reporter := pc.PathValue("reporter")
 	index := slices.IndexFunc(rows, func(r institutionRow) bool { return r.Reporter == reporter })
 	if index < 0 {
-		return errors.New(v.translate("reporter: there is no such institution; choose one from the list"))
+		return errors.New(pc.translate("reporter: there is no such institution; choose one from the list"))
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
-	page := &institutionView{institutionRow: rows[index], Title: v.stageTitle(stage), Steps: v.admissionSteps(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Fault: v.explainError(formErr)}
+	page := &institutionView{institutionRow: rows[index], Title: pc.stageTitle(stage), Steps: pc.admissionSteps(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Fault: pc.explainError(formErr)}
 	if page.Errors > 0 {
-		if page.PrecisionText, err = c.precisionText(v, page.Institution); err != nil {
+		if page.PrecisionText, err = c.precisionText(pc, page.Institution); err != nil {
 			return err
 		}
 	}
 	if purposes := rows[index].Purposes; purposes != "" && purposes != "none" {
 		for name := range strings.SplitSeq(purposes, "+") {
-			page.AllowedPurposes += v.word(name) + " "
+			page.AllowedPurposes += pc.termLabel(name) + " "
 		}
 	}
 	page.CanChange = stage.CanChangePurposes() && !page.IsHub()
 	if page.IsHub() {
 		page.Missing, page.Steps = "", nil
 	}
-	next := stage.Next()
-	if stage == risk.StageSuspended { // offer both; the network accepts only the stage before the suspension
-		next = append(next, risk.StageLive, risk.StageQuarantined)
+	nextStages := stage.Next()
+	if stage == risk.StageSuspended { // either may be the stage before the suspension
+		nextStages = append(nextStages, risk.StageLive, risk.StageQuarantined)
 	}
-	for _, to := range next {
+	for _, to := range nextStages {
 		if !hasNode && (to == risk.StageShadow || to == risk.StageSigned) {
 			continue // these stages require a node
 		}
-		page.Moves = append(page.Moves, moveView{to.String(), v.stageTitle(to), to == stage+1 && to <= risk.StageLive})
+		page.Moves = append(page.Moves, stageChangeView{to.String(), pc.stageTitle(to), to == stage+1 && to <= risk.StageLive})
 	}
 	if page.NeedsTest {
 		if _, err := os.Stat(c.conformanceReportPath(reporter)); err == nil {
 			page.Report = c.conformanceReportPath(reporter)
-			if _, err := c.conformanceProof(v, reporter); err != nil {
+			if _, err := c.conformanceProof(pc, reporter); err != nil {
 				page.TestFault = err.Error()
 			}
 		}
 	}
 	if id, err := risk.ParseID(reporter); err == nil {
-		page.Weeks, page.Whole = c.reportsByWeek(v, id)
+		page.Weeks, page.Whole = c.reportsByWeek(pc, id)
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "institution.html", "Institution", "institutions/"+reporter, page)
+	return pc.render(status, "institution.html", "Institution", "institutions/"+reporter, page)
 }
 
 // precisionText explains how an institution's reporting accuracy was computed; see
 // [risk.Policy.Precision].
-func (c *Console) precisionText(v *visit, institution *apiv1.Institution) (string, error) {
-	policy, err := c.node.Policy(v.Context())
+func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution) (string, error) {
+	policy, err := c.node.Policy(pc.Context())
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(v.either("Confirmed reports: %s, and %d that every institution begins with. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
+	return fmt.Sprintf(pc.localize("Confirmed reports: %s, and %d that every institution begins with. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
@@ -121,51 +121,50 @@ func (c *Console) conformanceReportPath(reporter string) string {
 
 // findOpening returns an institution's opening: the line of openings.txt that links its
 // pseudonymous reporter id to its name.
-func (c *Console) findOpening(v *visit, reporter string) (client.NamedOpening, error) {
+func (c *Console) findOpening(pc *pageContext, reporter string) (client.NamedOpening, error) {
 	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
 		return client.NamedOpening{}, err
 	}
 	index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Reporter.String() == reporter })
 	if index < 0 {
-		return client.NamedOpening{}, errors.New(v.translate("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in"))
+		return client.NamedOpening{}, errors.New(pc.translate("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in"))
 	}
 	return openings[index], nil
 }
 
 // findInstitutionNode returns the institution's first node.
-func (c *Console) findInstitutionNode(v *visit, reporter string) (*apiv1.Node, error) {
-	opening, err := c.findOpening(v, reporter)
+func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.Node, error) {
+	opening, err := c.findOpening(pc, reporter)
 	if err != nil {
 		return nil, err
 	}
-	network, err := c.node.Network(v.Context())
+	network, err := c.node.Network(pc.Context())
 	if err != nil {
 		return nil, err
 	}
 	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Institution == opening.Name })
 	if index < 0 {
-		return nil, errors.New(v.translate("node: %s has no node in the network yet; have one invited (risknet node invite)", opening.Name))
+		return nil, errors.New(pc.translate("node: %s has no node in the network yet; have one invited (risknet node invite)", opening.Name))
 	}
-	return c.node.ItsNode(v.Context(), opening.Opening, network.Nodes[index].Name)
+	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name)
 }
 
 // conformanceProof returns the hash of the institution's conformance report, which must show a
-// pass. The command that moves an institution to the shadow stage, a trial in production, must
-// include this hash as proof.
-func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, err error) {
-	node, err := c.findInstitutionNode(v, reporter)
+// pass. Moving an institution to [risk.StageShadow] requires this hash.
+func (c *Console) conformanceProof(pc *pageContext, reporter string) (proof risk.Hash, err error) {
+	node, err := c.findInstitutionNode(pc, reporter)
 	if err == nil {
-		err = c.node.KnowsItsReporter(v.Context(), node.Name)
+		err = c.node.KnowsItsReporter(pc.Context(), node.Name)
 	}
 	if err != nil {
 		return proof, err
 	}
 	text, err := os.ReadFile(c.conformanceReportPath(reporter))
 	if err != nil {
-		return proof, errors.New(v.translate("proof: is missing; run the conformance test first"))
+		return proof, errors.New(pc.translate("proof: is missing; run the conformance test first"))
 	}
-	if proof, err = c.node.ProveNode(v.Context(), node, text); err != nil {
+	if proof, err = c.node.ProveNode(pc.Context(), node, text); err != nil {
 		err = fmt.Errorf("proof: %w", err)
 	}
 	return proof, err
@@ -173,8 +172,8 @@ func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, 
 
 // commonLedgerHead returns the latest ledger size and root hash on which the institution's node and
 // the hub agree.
-func (c *Console) commonLedgerHead(v *visit, reporter string) (risk.Head, error) {
-	node, err := c.findInstitutionNode(v, reporter)
+func (c *Console) commonLedgerHead(pc *pageContext, reporter string) (risk.Head, error) {
+	node, err := c.findInstitutionNode(pc, reporter)
 	if err != nil {
 		return risk.Head{}, err
 	}
@@ -192,44 +191,44 @@ func (c *Console) commonLedgerHead(v *visit, reporter string) (risk.Head, error)
 		return risk.Head{}, err
 	}
 	defer log.Close()
-	return audit.SameRoot(v.Context(), log, audit.Network{TLS: config}, record)
+	return audit.SameRoot(pc.Context(), log, audit.Network{TLS: config}, record)
 }
 
-func (c *Console) movePage(v *visit) error {
-	cmd, err := c.buildMoveCommand(v, v.URL.Query())
+func (c *Console) stageChangePage(pc *pageContext) error {
+	cmd, err := c.buildStageCommand(pc, pc.URL.Query())
 	if err != nil {
-		return c.showInstitution(v, err)
+		return c.showInstitution(pc, err)
 	}
-	return v.showHubCommand(cmd)
+	return pc.showHubCommand(cmd)
 }
 
-func (c *Console) moveInstitution(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) changeStage(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	cmd, err := c.buildMoveCommand(v, v.PostForm)
+	cmd, err := c.buildStageCommand(pc, pc.PostForm)
 	if err != nil {
-		return c.showInstitution(v, err)
+		return c.showInstitution(pc, err)
 	}
-	return c.signHubCommand(v, cmd)
+	return c.signHubCommand(pc, cmd)
 }
 
-// buildMoveCommand builds the command that moves an institution to the requested stage, including
+// buildStageCommand builds the command that moves an institution to the requested stage, including
 // any proofs that the stage requires.
-func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, error) {
-	reporter, err := risk.ParseID(v.PathValue("reporter"))
+func (c *Console) buildStageCommand(pc *pageContext, values url.Values) (*hubCommand, error) {
+	reporter, err := risk.ParseID(pc.PathValue("reporter"))
 	if err != nil {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
 	params := &risk.Advance{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}
 	if params.To, err = risk.ParseStage(values.Get("to")); err != nil {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
-	sharedURL := "institutions/" + reporter.String()
-	cmd := &hubCommand{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.NeedsThreshold() || values.Get("quorate") != "",
-		hidden: []field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
-		fields: []field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
-	institution, err := c.node.FindInstitution(v.Context(), reporter.String())
+	institutionURL := "institutions/" + reporter.String()
+	cmd := &hubCommand{Title: "Move an institution", formURL: institutionURL + "/move", resultURL: institutionURL, params: params, needsQuorum: params.To.NeedsThreshold() || values.Get("quorate") != "",
+		hiddenFields:   []field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
+		editableFields: []field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
+	institution, err := c.node.FindInstitution(pc.Context(), reporter.String())
 	if err != nil {
 		return nil, err
 	}
@@ -240,9 +239,9 @@ func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, er
 	}
 	switch params.To {
 	case risk.StageSuspended:
-		cmd.notes, err = c.openProductWarnings(v, reporter.String())
+		cmd.extraWarnings, err = c.grantedProductWarnings(pc, reporter.String())
 	case risk.StageShadow:
-		params.Proof, err = c.conformanceProof(v, reporter.String())
+		params.Proof, err = c.conformanceProof(pc, reporter.String())
 	case risk.StageSigned:
 		purposes := values["purposes"]
 		if len(purposes) == 0 {
@@ -253,7 +252,7 @@ func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, er
 		}
 		cmd.addPurposeFields(purposes)
 		var head risk.Head
-		head, err = c.commonLedgerHead(v, reporter.String())
+		head, err = c.commonLedgerHead(pc, reporter.String())
 		params.Size, params.Root = head.Size, head.Root
 	}
 	return cmd, err
@@ -261,33 +260,33 @@ func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, er
 
 // handleConformance either saves an uploaded conformance report or runs the test against the
 // institution's node.
-func (c *Console) handleConformance(v *visit) error {
-	text, _, err := v.readFormFile("file", maxFormBytes)
+func (c *Console) handleConformance(pc *pageContext) error {
+	text, _, err := pc.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
-	reporter := v.PathValue("reporter")
-	node, err := c.findInstitutionNode(v, reporter)
+	reporter := pc.PathValue("reporter")
+	node, err := c.findInstitutionNode(pc, reporter)
 	if err != nil {
-		return c.showInstitution(v, err)
+		return c.showInstitution(pc, err)
 	}
-	if v.PostForm.Get("do") != "run" {
-		if _, err = c.node.ProveNode(v.Context(), node, text); err != nil {
-			return c.showInstitution(v, fmt.Errorf("file: %w", err))
+	if pc.PostForm.Get("do") != "run" {
+		if _, err = c.node.ProveNode(pc.Context(), node, text); err != nil {
+			return c.showInstitution(pc, fmt.Errorf("file: %w", err))
 		}
 		if err := os.WriteFile(c.conformanceReportPath(reporter), text, 0o600); err != nil {
 			return err
 		}
-		return v.redirect("institutions/" + reporter)
+		return pc.redirect("institutions/" + reporter)
 	}
-	author, err := c.node.Author(v.Context())
+	author, err := c.node.Author(pc.Context())
 	if err != nil {
 		return err
 	}
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		return c.runConformance(ctx, t, v.locale, author, node, reporter)
+		return c.runConformance(ctx, t, pc.locale, author, node, reporter)
 	})
-	return v.redirect("institutions/" + reporter + "/run/" + strconv.Itoa(number))
+	return pc.redirect("institutions/" + reporter + "/run/" + strconv.Itoa(number))
 }
 
 // conformanceTimeout is how long to wait for the test listings to reach the institution's node.
@@ -340,11 +339,11 @@ type conformanceView struct {
 	File     string
 }
 
-func (c *Console) conformancePage(v *visit) error {
-	report, err := taskResult[*client.Conformance](c, v, "task", "Conformance test")
+func (c *Console) conformancePage(pc *pageContext) error {
+	report, err := taskResult[*client.Conformance](c, pc, "task", "Conformance test")
 	if report == nil || err != nil {
 		return err
 	}
-	reporter := v.PathValue("reporter")
-	return v.show(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{report, reporter, c.conformanceReportPath(reporter)})
+	reporter := pc.PathValue("reporter")
+	return pc.render(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{report, reporter, c.conformanceReportPath(reporter)})
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-func TestInstitutionWithoutNodeIsNotTested(t *testing.T) {
-	node, _ := hostileHub(t)
+func TestConformanceTestNeedsNode(t *testing.T) {
+	node, _ := hostileHubNode(t)
 	node.institutions[0].Errors = 4
 	page := openConsole(t, node, "institutions").get(200, "institutions/"+otherReporter)
 	if wantTexts(t, page, "node is not known", "An error counts"); strings.Contains(page, `id="run"`) || strings.Contains(page, "move?to=shadow") {

@@ -23,7 +23,7 @@ type institutionChoice struct {
 	Other string // aliases: codes and names in other languages
 }
 
-// nameSeparator separates the aliases in institutionChoice.Other.
+// nameSeparator separates the aliases in institutionChoice.Aliases.
 const nameSeparator = " · "
 
 // IsTyped reports whether the field is a text input rather than a drop-down list.
@@ -40,11 +40,11 @@ func (f field) Typed() string {
 
 // addAliases adds aliases from the directory of institution codes. Aliases matter only for typed
 // input, so it does nothing for a short list.
-func (v *visit) addAliases(choices []institutionChoice) {
+func (pc *pageContext) addAliases(choices []institutionChoice) {
 	if len(choices) <= maxDropdownSize {
 		return
 	}
-	directory, err := v.console.node.InstitutionCodes(v.Context())
+	directory, err := pc.console.node.InstitutionCodes(pc.Context())
 	if err != nil { // the main names still work
 		return
 	}
@@ -99,20 +99,20 @@ func resolveInstitution(fieldName string, choices []institutionChoice, input str
 
 // partners returns the institutions with which this one can exchange holds and warnings. The list
 // is expensive for the node to compute, so it is cached for the request.
-func (v *visit) partners() (partners []*apiv1.Partner, err error) {
-	if v.cachedPartners == nil {
-		v.cachedPartners, err = v.console.node.Partners(v.Context())
+func (pc *pageContext) partners() (partners []*apiv1.Partner, err error) {
+	if pc.cachedPartners == nil {
+		pc.cachedPartners, err = pc.console.node.Partners(pc.Context())
 	}
-	return v.cachedPartners, err
+	return pc.cachedPartners, err
 }
 
-// departureText returns a warning if the named partner is suspended or has left the network, and ""
-// otherwise.
-func (v *visit) departureText(name string) (string, error) {
-	partners, err := v.partners()
+// unavailablePartnerText returns a warning if the named partner is suspended or has left the
+// network, and "" otherwise.
+func (pc *pageContext) unavailablePartnerText(name string) (string, error) {
+	partners, err := pc.partners()
 	for _, p := range partners {
 		if p.Institution == name && p.Departure != "" {
-			return v.format(explain.Departure(name, p.Departure)), nil
+			return pc.format(explain.Departure(name, p.Departure)), nil
 		}
 	}
 	return "", err
@@ -120,8 +120,8 @@ func (v *visit) departureText(name string) (string, error) {
 
 // partnerChoices returns the partners to offer in a form. A drop-down list always includes the
 // partner named by chosen, even if that partner has left the network.
-func (v *visit) partnerChoices(chosen string) ([]institutionChoice, error) {
-	partners, err := v.partners()
+func (pc *pageContext) partnerChoices(chosen string) ([]institutionChoice, error) {
+	partners, err := pc.partners()
 	var choices []institutionChoice
 	for _, p := range partners {
 		choices = append(choices, institutionChoice{Value: p.Institution, Name: p.Institution})
@@ -129,16 +129,16 @@ func (v *visit) partnerChoices(chosen string) ([]institutionChoice, error) {
 	if chosen != "" && len(choices) <= maxDropdownSize && !slices.ContainsFunc(choices, func(c institutionChoice) bool { return c.Value == chosen }) {
 		choices = append(choices, institutionChoice{Value: chosen, Name: chosen})
 	}
-	v.addAliases(choices)
+	pc.addAliases(choices)
 	return choices, err
 }
 
 // resolvePartner replaces the typed "partner" value in form with the partner's exact name.
-func (v *visit) resolvePartner(form url.Values) error {
+func (pc *pageContext) resolvePartner(form url.Values) error {
 	if form.Get("partner") == "" {
 		return nil
 	}
-	choices, err := v.partnerChoices("")
+	choices, err := pc.partnerChoices("")
 	if err != nil {
 		return err
 	}
@@ -149,11 +149,10 @@ func (v *visit) resolvePartner(form url.Values) error {
 	return err
 }
 
-// reporterChoices returns a choice for each reporter id. If an institution's name differs in the
-// other language, that name becomes an alias. A reporter id is the pseudonym under which an
-// institution reports.
-func (v *visit) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
-	otherLanguageNames, err := v.console.loadNames(&visit{Request: v.Request, console: v.console, locale: v.otherLanguage()})
+// reporterChoices returns a choice for each reporter id. A reporter id is an institution's
+// pseudonym. The institution's name in the other language becomes an alias.
+func (pc *pageContext) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
+	otherLanguageNames, err := pc.console.loadNames(&pageContext{Request: pc.Request, console: pc.console, locale: pc.otherLanguage()})
 	var choices []institutionChoice
 	for reporter, name := range reporterNames {
 		institution := institutionChoice{Value: reporter, Name: name}
@@ -163,6 +162,6 @@ func (v *visit) reporterChoices(reporterNames nameMap) ([]institutionChoice, err
 		choices = append(choices, institution)
 	}
 	slices.SortFunc(choices, func(a, b institutionChoice) int { return strings.Compare(a.Name+a.Value, b.Name+b.Value) })
-	v.addAliases(choices)
+	pc.addAliases(choices)
 	return choices, err
 }

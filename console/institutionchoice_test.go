@@ -22,24 +22,24 @@ func TestPartnerIsChosenByPartOfName(t *testing.T) {
 			t.Errorf("%s: got a drop-down list, want a text input", page)
 		}
 	}
-	for _, typed := range []string{bankName(7), string([]rune(bankName(7))[:2]), "4807", " rural bank 7 ", "ＲＵＲＡＬ　ＢＡＮＫ　７"} {
-		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", typed)...), bankName(7)+" is asked to hold")
+	for _, input := range []string{bankName(7), string([]rune(bankName(7))[:2]), "4807", " rural bank 7 ", "ＲＵＲＡＬ　ＢＡＮＫ　７"} {
+		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", input)...), bankName(7)+" is asked to hold")
 	}
-	for _, tc := range []struct{ typed, english, chinese string }{
+	for _, tc := range []struct{ input, english, chinese string }{
 		{"nobody", "“Partner”: no institution has &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},
 		{"农村", "“Partner”: 170 institutions have &#34;农村&#34; in their name; say which one, such as &#34;" + bankName(0), "有 170 家机构的名称包含“农村”，请写明是哪一家"},
 	} {
 		for _, form := range []string{"holds/ask", "warnings/send", "holds/partners"} {
-			page := web.post(400, form, append(holdRequestFields, "orders", "A-1", "hours", "3", "partner", tc.typed)...)
-			wantTexts(t, page, tc.english, `value="`+tc.typed+`"`)
+			page := web.post(400, form, append(holdRequestFields, "orders", "A-1", "hours", "3", "partner", tc.input)...)
+			wantTexts(t, page, tc.english, `value="`+tc.input+`"`)
 			if strings.Count(page, `role="alert"`) != 1 {
 				t.Errorf("%s: the page does not have exactly one error: %s", form, page)
 			}
 		}
-		for _, list := range []string{"holds", "warnings"} {
-			wantTexts(t, web.get(400, list+"?partner="+tc.typed), tc.english)
+		for _, listPage := range []string{"holds", "warnings"} {
+			wantTexts(t, web.get(400, listPage+"?partner="+tc.input), tc.english)
 		}
-		wantTexts(t, web.get(400, "holds?lang=zh-CN&partner="+tc.typed), tc.chinese)
+		wantTexts(t, web.get(400, "holds?lang=zh-CN&partner="+tc.input), tc.chinese)
 		web.get(200, "holds?lang=en")
 	}
 	if len(node.requests) > 0 {
@@ -54,13 +54,13 @@ func TestPartnerIsChosenByPartOfName(t *testing.T) {
 // The auditor can find an institution by its name in either language. An unnamed institution is
 // found by its letter, such as "institution A".
 func TestLedgerIsSearchedByNameOfInstitution(t *testing.T) {
-	console.UseAuditLedger(t, &fakeLedger{lines: []*audit.Line{newLine(0, "listings", audit.Phrase{})}})
+	console.UseAuditLedger(t, &fakeLedger{lines: []*audit.Line{newLedgerLine(0, "listings", audit.Phrase{})}})
 	web := openLink(t, startLargeNetworkConsole(t, "auditor", func(node *fakeNode) {
 		node.institutions = append(node.institutions, &apiv1.Institution{Reporter: otherReporter, Role: "member", Stage: "live"}) // admitted first, so its letter is A
 	}), "")
 	wantTexts(t, web.get(200, "ledger?institution="+bankReporterID(7).String()), `value="`+bankName(7)+`"`)
-	for typed, name := range map[string]string{"4807": bankName(7), "机构 A": "institution A", "institution a": "institution A", otherReporter: "institution A"} {
-		wantTexts(t, web.get(200, "ledger?institution="+strings.ReplaceAll(typed, " ", "+")), `name="institution" value="`+name+`"`)
+	for input, name := range map[string]string{"4807": bankName(7), "机构 A": "institution A", "institution a": "institution A", otherReporter: "institution A"} {
+		wantTexts(t, web.get(200, "ledger?institution="+strings.ReplaceAll(input, " ", "+")), `name="institution" value="`+name+`"`)
 	}
 	wantTexts(t, web.get(400, "ledger?institution=nobody&listing=x"), "“Institution”: no institution has", "“Listing”: ", `value="nobody"`)
 }

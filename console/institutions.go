@@ -62,12 +62,13 @@ func (l locale) stageTitle(stage risk.Stage) string {
 	case risk.StageLive:
 		return l.translate("Live")
 	}
-	return l.word(stage.String())
+	return l.termLabel(stage.String())
 }
 
-// missingConditions describes what an institution still needs for its next stage. hasName is false
-// if openings.txt lacks the institution's name, in which case its nodes cannot be identified.
-func (l locale) missingConditions(institution *apiv1.Institution, hasName bool, nodes []nodeView) string {
+// describeMissingRequirements describes what an institution still needs for its next stage. hasName
+// is false if openings.txt lacks the institution's name, in which case its nodes cannot be
+// identified.
+func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasName bool, nodes []nodeView) string {
 	stage, _ := risk.ParseStage(institution.Stage)
 	nodeProblem := ""
 	switch {
@@ -100,8 +101,8 @@ func (l locale) missingConditions(institution *apiv1.Institution, hasName bool, 
 }
 
 // readInstitutions returns all institutions except the hub, sorted by stage and then by name.
-func (c *Console) readInstitutions(v *visit) ([]institutionRow, error) {
-	rows, err := c.readAllInstitutions(v)
+func (c *Console) readInstitutions(pc *pageContext) ([]institutionRow, error) {
+	rows, err := c.readAllInstitutions(pc)
 	return slices.DeleteFunc(rows, institutionRow.IsHub), err
 }
 
@@ -109,12 +110,12 @@ func (c *Console) readInstitutions(v *visit) ([]institutionRow, error) {
 // admission.
 func (r institutionRow) IsHub() bool { return r.Role == risk.RoleHub.String() }
 
-func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
-	institutions, err := c.node.Institutions(v.Context())
+func (c *Console) readAllInstitutions(pc *pageContext) ([]institutionRow, error) {
+	institutions, err := c.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
-	names, err := c.loadNames(v)
+	names, err := c.loadNames(pc)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +123,7 @@ func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	status, err := c.node.Status(v.Context())
+	status, err := c.node.Status(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -138,9 +139,9 @@ func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
 			row.Correct = formatPerMille(institution.Precision)
 		}
 		if name != "" {
-			row.Nodes = newNodeViews(nodesByInstitution[name], v.now())
+			row.Nodes = newNodeViews(nodesByInstitution[name], pc.now())
 		}
-		row.Missing = v.missingConditions(institution, name != "", row.Nodes)
+		row.Missing = pc.describeMissingRequirements(institution, name != "", row.Nodes)
 		rows = append(rows, row)
 	}
 	stageIndex := func(r institutionRow) int {
@@ -156,12 +157,12 @@ func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
 // formatPerMille formats thousandths as a percentage, such as "83.3%".
 func formatPerMille(perMille uint32) string { return fmt.Sprintf("%d.%d%%", perMille/10, perMille%10) }
 
-func (c *Console) institutionsPage(v *visit) error {
-	rows, err := c.readInstitutions(v)
+func (c *Console) institutionsPage(pc *pageContext) error {
+	rows, err := c.readInstitutions(pc)
 	if err != nil {
 		return err
 	}
-	query := v.URL.Query()
+	query := pc.URL.Query()
 	page := &institutionsView{Chosen: query.Get("stage")}
 	counts := map[string]int{}
 	for _, row := range rows {
@@ -170,11 +171,11 @@ func (c *Console) institutionsPage(v *visit) error {
 	if page.Chosen != "" {
 		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.Chosen })
 	}
-	if page.pager, err = v.newPager("institutions", len(rows), institutionsPerPage); err != nil {
+	if page.pager, err = pc.newPager("institutions", len(rows), institutionsPerPage); err != nil {
 		return err
 	}
 	for _, stage := range stagesInOrder {
-		view := stageView{Stage: stage.String(), Title: v.stageTitle(stage), Count: counts[stage.String()]}
+		view := stageView{Stage: stage.String(), Title: pc.stageTitle(stage), Count: counts[stage.String()]}
 		for _, row := range rows[page.from:page.to] {
 			if row.Stage == view.Stage {
 				view.Rows = append(view.Rows, row)
@@ -186,20 +187,20 @@ func (c *Console) institutionsPage(v *visit) error {
 	}
 	query.Del("page")
 	page.Sheet = pageURL("institutions.csv", query)
-	return v.show(http.StatusOK, "institutions.html", "Institutions", pageURL("institutions", v.URL.Query()), page)
+	return pc.render(http.StatusOK, "institutions.html", "Institutions", pageURL("institutions", pc.URL.Query()), page)
 }
 
-func (c *Console) institutionsCSV(v *visit) error {
-	rows, err := c.readInstitutions(v)
+func (c *Console) institutionsCSV(pc *pageContext) error {
+	rows, err := c.readInstitutions(pc)
 	if err != nil {
 		return err
 	}
-	stageFilter := v.URL.Query().Get("stage")
-	table := [][]string{{v.translate("Institution"), v.translate("Reporting id"), v.translate("Institution's role"), v.translate("Stage"), v.translate("Missing for the next stage"), v.translate("Reports"), v.translate("Lifted as an error"), v.translate("Weight of its reports")}}
+	stageFilter := pc.URL.Query().Get("stage")
+	table := [][]string{{pc.translate("Institution"), pc.translate("Reporting id"), pc.translate("Institution's role"), pc.translate("Stage"), pc.translate("Missing for the next stage"), pc.translate("Reports"), pc.translate("Lifted as an error"), pc.translate("Weight of its reports")}}
 	for _, r := range rows {
 		if stageFilter == "" || r.Stage == stageFilter {
 			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Missing, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Correct})
 		}
 	}
-	return v.sendCSV("institutions", table)
+	return pc.sendCSV("institutions", table)
 }

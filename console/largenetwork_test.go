@@ -68,11 +68,11 @@ func largeNetworkNode(t *testing.T) *fakeNode {
 
 // startLargeNetworkConsole returns a console for the role in a large network. The hub and the
 // auditor know all institutions' names.
-func startLargeNetworkConsole(t *testing.T, role string, changes ...func(*fakeNode)) *console.Console {
+func startLargeNetworkConsole(t *testing.T, role string, modifiers ...func(*fakeNode)) *console.Console {
 	t.Helper()
 	node, dir := withRole(t, largeNetworkNode(t), role), t.TempDir()
-	for _, change := range changes {
-		change(node)
+	for _, modify := range modifiers {
+		modify(node)
 	}
 	if role != "member" {
 		var openings strings.Builder
@@ -83,5 +83,5 @@ func startLargeNetworkConsole(t *testing.T, role string, changes ...func(*fakeNo
 			t.Fatal(err)
 		}
 	}
-	return startInDirectory(t, node, dir)
+	return startConsoleInDirectory(t, node, dir)
 }

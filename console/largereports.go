@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// minLargeReport is the minimum number of new listings in a large report. Only large reports
-	// are compared with earlier ones.
-	minLargeReport = 50
+	// minLargeReportSize is the minimum number of new listings in a large report. Only large
+	// reports are compared with earlier ones.
+	minLargeReportSize = 50
 	// maxComparedReports limits how many earlier reports are read for the comparison.
 	maxComparedReports = 100
 )
@@ -26,24 +26,24 @@ func createdListings(line *audit.Line) int {
 	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedParallel.String()]
 }
 
-func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReport }
+func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReportSize }
 
-// readEarlier loads the older reports that largeReports compares against. It does nothing if no
-// recent report is large.
-func (n *newestEntries) readEarlier(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, unreadSpan audit.Span) {
+// readBaseline loads the older reports that describeLargeReports compares against. It does nothing
+// unless a recent report is large.
+func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, unreadSpan audit.Span) {
 	if !slices.ContainsFunc(n.lines, isLargeReport) || unreadSpan.Until == 0 {
 		return
 	}
 	// An error is harmless: there are then fewer reports to compare against.
 	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
-		n.earlier = append(n.earlier, lines...)
+		n.baseline = append(n.baseline, lines...)
 	}
 }
 
-// largeReports describes each recent report that is more than twice as large as any earlier report
-// by the same institution.
-func (v *visit) largeReports(newest *newestEntries, reporterNames nameMap) (parts []newsPart) {
-	lines := slices.Concat(newest.lines, newest.earlier)
+// describeLargeReports describes each recent report that is more than twice as large as any earlier
+// report by the same institution.
+func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames nameMap) (parts []headlinePart) {
+	lines := slices.Concat(newest.lines, newest.baseline)
 	for i, line := range newest.lines {
 		if !isLargeReport(line) {
 			continue
@@ -57,15 +57,15 @@ func (v *visit) largeReports(newest *newestEntries, reporterNames nameMap) (part
 		if count <= 2*maxEarlier {
 			continue
 		}
-		comparison := fmt.Sprintf(v.either("usually at most %s", "平时至多 %s 条"), explain.FormatNumber(maxEarlier))
+		comparison := fmt.Sprintf(pc.localize("usually at most %s", "平时至多 %s 条"), explain.FormatNumber(maxEarlier))
 		if maxEarlier == 0 {
-			comparison = v.either("no earlier report to compare with", "此前无报送可供比较")
+			comparison = pc.localize("no earlier report to compare with", "此前无报送可供比较")
 		}
-		text := fmt.Sprintf(v.either("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), v.spaceBeforeChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
-		parts = append(parts, newsPart{Text: text, Link: v.link(fmt.Sprintf("ledger/%d", line.Leaf))})
+		text := fmt.Sprintf(pc.localize("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), pc.padForChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
+		parts = append(parts, headlinePart{Text: text, Link: pc.absoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - maxNamedInstitutions; unnamedCount > 0 {
-		parts = append(parts[:maxNamedInstitutions], v.countNews(unnamedCount, phrase{"%d more large reports", "另有 %d 次大批量报送"}, "ledger?kind="+risk.KindListings.String())...)
+		parts = append(parts[:maxNamedInstitutions], pc.countPart(unnamedCount, phrase{"%d more large reports", "另有 %d 次大批量报送"}, "ledger?kind="+risk.KindListings.String())...)
 	}
 	return parts
 }

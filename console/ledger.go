@@ -44,7 +44,7 @@ type entryRow struct {
 	What, Author, Result, Why string
 }
 
-// HasFilter reports whether any search field is set. If none is, the page collapses the form.
+// HasFilter reports whether any field of p.Form is set. If none is, the page collapses the form.
 func (p *ledgerView) HasFilter() bool {
 	return slices.ContainsFunc(p.Form, func(f field) bool { return f.Value != "" })
 }
@@ -56,7 +56,7 @@ type ledgerRow struct {
 	Verified int64 // in Unix ms; set only in the newest verified row
 }
 
-func ledgerForm() []field {
+func ledgerSearchForm() []field {
 	return []field{
 		{Name: "from", Label: "From", Type: "datetime-local"},
 		{Name: "to", Label: "Until", Type: "datetime-local"},
@@ -76,7 +76,7 @@ type ledgerSearch struct {
 // parseLedgerSearch parses a search from query. It also returns the form filled with the parsed
 // values.
 func parseLedgerSearch(query url.Values) (search ledgerSearch, form []field, err error) {
-	form = ledgerForm()
+	form = ledgerSearchForm()
 	var errs []error
 	addError := func(name string, err error) {
 		if err != nil {
@@ -143,15 +143,15 @@ func normalizeQuery(query url.Values) url.Values {
 }
 
 // read returns the matching entries and the span of older entries that it did not scan.
-func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Signed, maxLines, maxLeaves int) (lines []*audit.Line, unreadSpan audit.Span, err error) {
+func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.Signed, maxLines, maxLeaves int) (lines []*audit.Line, unreadSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
-		if span.Until, err = ledger.SizeAt(v.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {
+		if span.Until, err = ledger.SizeAt(pc.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {
 			return nil, span, err
 		}
 	}
 	if s.from != 0 {
-		if span.From, err = ledger.SizeAt(v.Context(), checkpoint, time.UnixMilli(s.from-1)); err != nil {
+		if span.From, err = ledger.SizeAt(pc.Context(), checkpoint, time.UnixMilli(s.from-1)); err != nil {
 			return nil, span, err
 		}
 	}
@@ -162,22 +162,22 @@ func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Sign
 		span.Until = min(span.Until, s.before)
 	}
 	if s.group != nil {
-		return s.readGroup(v.Context(), ledger, checkpoint, span, maxLines, maxLeaves)
+		return s.readGroup(pc.Context(), ledger, checkpoint, span, maxLines, maxLeaves)
 	}
-	return ledger.ReadBackwards(v.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
+	return ledger.ReadBackwards(pc.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
 }
 
-func (h *auditHandlers) ledgerPage(v *visit) error {
-	query := v.URL.Query()
+func (h *auditHandlers) ledgerPage(pc *pageContext) error {
+	query := pc.URL.Query()
 	if normalized := normalizeQuery(query); normalized.Encode() != query.Encode() {
-		return v.redirect(pageURL("ledger", normalized))
+		return pc.redirect(pageURL("ledger", normalized))
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	page := &ledgerView{Who: field{Name: "institution", Value: query.Get("institution"), Example: v.either("All institutions", "全部机构")}, What: v.commandChoices(query.Get("kind"))}
-	if page.Who.Institutions, err = v.reporterChoices(reporterNames); err != nil {
+	page := &ledgerView{Who: field{Name: "institution", Value: query.Get("institution"), Example: pc.localize("All institutions", "全部机构")}, What: pc.commandChoices(query.Get("kind"))}
+	if page.Who.Institutions, err = pc.reporterChoices(reporterNames); err != nil {
 		return err
 	}
 	reporter, resolveErr := resolveInstitution("institution", page.Who.Institutions, page.Who.Value)
@@ -185,33 +185,33 @@ func (h *auditHandlers) ledgerPage(v *visit) error {
 		query.Del("institution")
 	} else if reporter != page.Who.Value {
 		query.Set("institution", reporter)
-		return v.redirect(pageURL("ledger", query))
+		return pc.redirect(pageURL("ledger", query))
 	}
 	search, form, err := parseLedgerSearch(query)
 	page.Form = form
 	if err = errors.Join(resolveErr, err); err != nil {
-		page.Fault = v.explainError(err)
-		return v.show(http.StatusBadRequest, "ledger.html", "Ledger", "", page)
+		page.Fault = pc.explainError(err)
+		return pc.render(http.StatusBadRequest, "ledger.html", "Ledger", "", page)
 	}
 	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
 	defer ledger.Close()
-	since := h.startCountingDays() // entriesByDay waits for the result
-	checkpoint, err := ledger.Checkpoint(v.Context())
+	since := h.startCountingDays() // entriesByDayChart waits for the result
+	checkpoint, err := ledger.Checkpoint(pc.Context())
 	if err != nil {
 		return err
 	}
-	lines, unreadSpan, err := search.read(v, ledger, checkpoint, rowsPerPage, maxScannedPerPage)
+	lines, unreadSpan, err := search.read(pc, ledger, checkpoint, rowsPerPage, maxScannedPerPage)
 	if err != nil {
 		return err
 	}
 	for _, line := range lines {
-		page.Rows = append(page.Rows, ledgerRow{entryRow: v.newEntryRow(line, reporterNames), Refused: line.Refusal != ""})
+		page.Rows = append(page.Rows, ledgerRow{entryRow: pc.newEntryRow(line, reporterNames), Refused: line.Refusal != ""})
 	}
 	page.New = h.markVerified(page.Rows, checkpoint.Size)
-	page.Days, page.Whole = h.entriesByDay(v, since, checkpoint.Size)
+	page.Days, page.Whole = h.entriesByDayChart(pc, since, checkpoint.Size)
 	sharedURL := pageURL("ledger", query)
 	query.Del("before")
 	page.Size, page.Sheet = checkpoint.Size, pageURL("ledger.csv", query)
@@ -220,7 +220,7 @@ func (h *auditHandlers) ledgerPage(v *visit) error {
 		query.Set("before", strconv.FormatUint(unreadSpan.Until, 10))
 		page.Next = pageURL("ledger", query)
 	}
-	return v.show(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
+	return pc.render(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
 }
 
 // markVerified marks the newest row that was verified on this machine. It returns the number of
@@ -250,34 +250,34 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 	return since
 }
 
-// entriesByDay returns a chart of ledger entries per day. since is the result of startCountingDays.
-// isComplete is false while counting is still under way. The first count of a long ledger is slow,
-// and entriesByDay does not wait for it, because the page's table matters more than the chart.
-func (h *auditHandlers) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
+// entriesByDayChart returns a chart of ledger entries per day. since is the result of
+// startCountingDays. isComplete is false while counting is still under way. The first count of a
+// long ledger is too slow to wait for.
+func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
 	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
-	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {
+	if counts.reachedOldest || ledgerSize <= 2*leavesPerBundle {
 		counts = h.dailyCounter.waitForCounts(since, pageWait)
 	}
-	result = &chart{Label: v.either("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
+	result = &chart{Label: pc.localize("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
 	for i := range activityDays {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayCount := counts.days[day.UnixMilli()]
 		label := ""
 		if i%7 == 0 {
-			label = day.Format(v.either("2 Jan", "1/2"))
+			label = day.Format(pc.localize("2 Jan", "1/2"))
 		}
-		result.Columns = append(result.Columns, column{Below: label, Title: fmt.Sprintf(v.either("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), v.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
+		result.Columns = append(result.Columns, column{Below: label, Title: fmt.Sprintf(pc.localize("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), pc.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
 			Parts: []columnPart{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
 	}
-	return result, counts.hasOldest && counts.hasNewest || counts.err != nil
+	return result, counts.reachedOldest && counts.reachedNewest || counts.err != nil
 }
 
-// hexID matches a reporter id.
-var hexID = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
+// reporterIDPattern matches a reporter id.
+var reporterIDPattern = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
 
 // replaceIDs replaces the reporter ids in text with institution names.
 func (n nameMap) replaceIDs(text string) string {
-	return hexID.ReplaceAllStringFunc(text, n.displayName)
+	return reporterIDPattern.ReplaceAllStringFunc(text, n.displayName)
 }
 
 // newEntryRow describes a ledger entry in the page's language.
@@ -288,7 +288,7 @@ func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 	}
 	reason := line.Why
 	if line.Sealed {
-		reason = strings.TrimPrefix(reason+"; "+l.word("sealed"), "; ")
+		reason = strings.TrimPrefix(reason+"; "+l.termLabel("sealed"), "; ")
 	}
 	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), What: description, Author: reporterNames.displayName(line.Author.String()),
 		Result: l.resultText(line), Why: reason}
@@ -309,35 +309,35 @@ func (l locale) formatPhrase(p audit.Phrase, reporterNames nameMap) string {
 		case risk.Purpose:
 			args[i] = l.purposesText(a)
 		case fmt.Stringer:
-			args[i] = l.word(a.String())
+			args[i] = l.termLabel(a.String())
 		default:
 			args[i] = arg
 		}
 	}
-	return fmt.Sprintf(l.either(p.Format, chinesePhrases[p.Format]), args...)
+	return fmt.Sprintf(l.localize(p.Format, chinesePhrases[p.Format]), args...)
 }
 
 // resultText describes the result of a command.
 func (l locale) resultText(line *audit.Line) string {
 	if line.Refusal != "" {
-		return l.translate("refused: %s", l.word(line.Refusal))
+		return l.translate("refused: %s", l.termLabel(line.Refusal))
 	}
 	var parts []string
 	for _, c := range line.Counts() {
-		parts = append(parts, fmt.Sprint(l.word(c.Status), " ", c.Items))
+		parts = append(parts, fmt.Sprint(l.termLabel(c.Status), " ", c.Items))
 	}
 	if len(parts) == 0 {
-		return l.word("accepted")
+		return l.termLabel("accepted")
 	}
 	return strings.Join(parts, l.translate(", "))
 }
 
-func (h *auditHandlers) ledgerCSV(v *visit) error {
-	search, _, err := parseLedgerSearch(v.URL.Query())
+func (h *auditHandlers) ledgerCSV(pc *pageContext) error {
+	search, _, err := parseLedgerSearch(pc.URL.Query())
 	if err != nil {
 		return err
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return err
 	}
@@ -346,24 +346,24 @@ func (h *auditHandlers) ledgerCSV(v *visit) error {
 		return err
 	}
 	defer ledger.Close()
-	checkpoint, err := ledger.Checkpoint(v.Context())
+	checkpoint, err := ledger.Checkpoint(pc.Context())
 	if err != nil {
 		return err
 	}
-	lines, unreadSpan, err := search.read(v, ledger, checkpoint, maxCSVRows, maxScannedPerCSV)
+	lines, unreadSpan, err := search.read(pc, ledger, checkpoint, maxCSVRows, maxScannedPerCSV)
 	if err != nil {
 		return err // a partial file would look complete
 	}
-	table := [][]string{{v.translate("Entry"), v.translate("Time"), v.translate("Institution"), v.translate("Command"), v.translate("Result"), v.translate("Why"), v.translate("Command id")}}
+	table := [][]string{{pc.translate("Entry"), pc.translate("Time"), pc.translate("Institution"), pc.translate("Command"), pc.translate("Result"), pc.translate("Why"), pc.translate("Command id")}}
 	for _, line := range lines {
-		r := v.newEntryRow(line, reporterNames)
+		r := pc.newEntryRow(line, reporterNames)
 		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.What, r.Result, r.Why, line.Command.String()})
 	}
 	name := "ledger"
 	if unreadSpan.From < unreadSpan.Until { // flag the truncation in the file name
 		name = fmt.Sprintf("ledger-from-entry-%d", unreadSpan.Until)
 	}
-	return v.sendCSV(name, table)
+	return pc.sendCSV(name, table)
 }
 
 // entryView is one entry with its details.
@@ -384,12 +384,12 @@ type itemRow struct {
 
 // entryPage shows an entry, such as ledger/41. It also serves the entry's items as ledger/41.csv,
 // and its proof as ledger/41.json.
-func (h *auditHandlers) entryPage(v *visit) error {
-	text := v.PathValue("entry")
+func (h *auditHandlers) entryPage(pc *pageContext) error {
+	text := pc.PathValue("entry")
 	digits, extension, _ := strings.Cut(text, ".")
 	index, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || extension != "" && extension != "csv" && extension != "json" {
-		return errNoPage
+		return errPageNotFound
 	}
 	ledger, err := h.openLedger()
 	if err != nil {
@@ -397,46 +397,46 @@ func (h *auditHandlers) entryPage(v *visit) error {
 	}
 	defer ledger.Close()
 	if extension == "json" {
-		data, err := ledger.Prove(v.Context(), index)
+		data, err := ledger.Prove(pc.Context(), index)
 		if err != nil {
 			return err
 		}
-		return v.sendFile("proof-of-entry-"+digits+".json", data)
+		return pc.sendFile("proof-of-entry-"+digits+".json", data)
 	}
-	checkpoint, err := ledger.Checkpoint(v.Context())
+	checkpoint, err := ledger.Checkpoint(pc.Context())
 	if err != nil {
 		return err
 	}
-	line, err := ledger.Entry(v.Context(), checkpoint, index)
+	line, err := ledger.Entry(pc.Context(), checkpoint, index)
 	if err != nil {
 		return err
 	}
-	items := v.newItemRows(line)
+	items := pc.newItemRows(line)
 	if extension == "csv" {
-		table := [][]string{{v.translate("Item"), v.translate("Result"), v.translate("Listing")}}
+		table := [][]string{{pc.translate("Item"), pc.translate("Result"), pc.translate("Listing")}}
 		for _, i := range items {
 			table = append(table, []string{strconv.Itoa(i.Item), i.Result, idCell(i.Listing)})
 		}
-		return v.sendCSV("entry-"+digits, table)
+		return pc.sendCSV("entry-"+digits, table)
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	page := &entryView{entryRow: v.newEntryRow(line, reporterNames), Command: line.Command.String(), Proposer: h.nodeName(v, ledger, line.Proposer), Items: items}
+	page := &entryView{entryRow: pc.newEntryRow(line, reporterNames), Command: line.Command.String(), Proposer: h.nodeName(pc, ledger, line.Proposer), Items: items}
 	for _, s := range line.Signers {
 		page.Signers = append(page.Signers, signerRow{reporterNames.displayName(s.Reporter.String()), s.Key.String()})
 	}
-	return v.show(http.StatusOK, "entry.html", "Entry of the ledger", "ledger/"+digits, page)
+	return pc.render(http.StatusOK, "entry.html", "Entry of the ledger", "ledger/"+digits, page)
 }
 
 // nodeName returns a node's name, or its id if the name is unknown, for example because the node
 // has left.
-func (h *auditHandlers) nodeName(v *visit, ledger auditLedger, id risk.ID) string {
-	nodes, _ := ledger.Nodes(v.Context()) // on error, fall back to the id
+func (h *auditHandlers) nodeName(pc *pageContext, ledger auditLedger, id risk.ID) string {
+	nodes, _ := ledger.Nodes(pc.Context()) // on error, fall back to the id
 	for _, n := range nodes {
 		if n.Id == id.String() {
-			return v.formatNode(namedNode{Name: n.Name, Institution: n.Institution})
+			return pc.formatNode(namedNode{Name: n.Name, Institution: n.Institution})
 		}
 	}
 	return id.String()
@@ -444,9 +444,9 @@ func (h *auditHandlers) nodeName(v *visit, ledger auditLedger, id risk.ID) strin
 
 func (l locale) newItemRows(line *audit.Line) (rows []itemRow) {
 	for i, listing := range line.Listings() {
-		row := itemRow{Item: i, Result: l.word(line.Results[i].Status.String())}
+		row := itemRow{Item: i, Result: l.termLabel(line.Results[i].Status.String())}
 		if line.Results[i].Status == risk.Refused {
-			row.Result = l.translate("refused: %s", l.word(line.Results[i].Refusal.String()))
+			row.Result = l.translate("refused: %s", l.termLabel(line.Results[i].Refusal.String()))
 		}
 		if listing != (risk.ListingID{}) {
 			row.Listing = listing.String()

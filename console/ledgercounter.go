@@ -21,13 +21,13 @@ type leafReader interface {
 }
 
 const (
-	// bundleLeaves is the number of leaves that a node sends in one bundle.
-	bundleLeaves = 256
+	// leavesPerBundle is the number of leaves that a node sends in one bundle.
+	leavesPerBundle = 256
 	// maxBundles limits the bundles read in one step. New counts become visible after each step.
 	maxBundles = 8
-	// maxBusyTime is the target duration of one step. A single bundle can take longer, because the
-	// leaves of a large import can hold the outcomes of a hundred thousand listings.
-	maxBusyTime = 100 * time.Millisecond
+	// targetStepDuration is the target duration of one step. A single bundle can take longer,
+	// because the leaves of a large import can hold the outcomes of a hundred thousand listings.
+	targetStepDuration = 100 * time.Millisecond
 	// maxListedEvents limits each event list in [ledgerCounts]. Further events are only counted.
 	maxListedEvents = 1000
 )
@@ -37,7 +37,7 @@ const (
 // for a different start time resets the counts. It is safe for concurrent use.
 type ledgerCounter struct {
 	mu                       sync.Mutex
-	since                    int64
+	sinceMs                  int64
 	firstCounted, endCounted uint64 // half-open range of the counted leaves
 	size                     uint64 // size of the ledger when last read; 0 until it is known
 	isComplete               bool   // the backward scan has reached the start time
@@ -48,21 +48,21 @@ type ledgerCounter struct {
 
 // ledgerCounts summarizes a range of leaves.
 type ledgerCounts struct {
-	oldest, newest int64 // times of the oldest and the newest leaf
-	leaves         uint64
-	listings       map[listingKey]*listingCount
-	stageChanges   []ledgerEvent        // applications, admissions and changes of stage
-	rules          []ledgerEvent        // publications and changes of rule sets
-	products       []ledgerEvent        // the hub's decisions on products, and lists of products
-	decisions      []ledgerEvent        // the hub's decisions on complaints
-	refused        []ledgerEvent        // commands that the network has refused
-	undone         []ledgerEvent        // imports that were taken back
-	droppedEvents  uint64               // events dropped because a list was full
-	days           map[int64]dayEntries // keyed by the start of the day in Unix ms
-	weeks          map[reporterWeek]weekReports
+	oldestMs, newestMs int64 // times of the oldest and the newest leaf
+	leafCount          uint64
+	listings           map[listingKey]*listingCount
+	stageChanges       []ledgerEvent       // applications, admissions and changes of stage
+	rules              []ledgerEvent       // publications and changes of rule sets
+	products           []ledgerEvent       // changes to product permits and to the product list
+	decisions          []ledgerEvent       // the hub's decisions on complaints
+	refused            []ledgerEvent       // commands that the network has refused
+	undone             []ledgerEvent       // imports that were undone
+	droppedEvents      uint64              // events dropped because a list was full
+	days               map[int64]dayCounts // keyed by the start of the day in Unix ms
+	weeks              map[reporterWeek]weekCounts
 }
 
-type dayEntries struct{ Accepted, Refused uint64 }
+type dayCounts struct{ Accepted, Refused uint64 }
 
 type listingKey struct {
 	reporter risk.ID
@@ -81,19 +81,19 @@ type ledgerEvent struct {
 }
 
 func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command) {
-	c.leaves++
-	if c.oldest == 0 || leaf.At < c.oldest {
-		c.oldest = leaf.At
+	c.leafCount++
+	if c.oldestMs == 0 || leaf.At < c.oldestMs {
+		c.oldestMs = leaf.At
 	}
-	c.newest = max(c.newest, leaf.At)
+	c.newestMs = max(c.newestMs, leaf.At)
 	if c.days == nil {
-		c.days = map[int64]dayEntries{}
+		c.days = map[int64]dayCounts{}
 	}
 	day := startOfDay(time.UnixMilli(leaf.At)).UnixMilli()
 	if n := c.days[day]; leaf.Refusal == risk.Accepted {
-		c.days[day] = dayEntries{n.Accepted + 1, n.Refused}
+		c.days[day] = dayCounts{n.Accepted + 1, n.Refused}
 	} else {
-		c.days[day] = dayEntries{n.Accepted, n.Refused + 1}
+		c.days[day] = dayCounts{n.Accepted, n.Refused + 1}
 	}
 	event := ledgerEvent{index, leaf.At, command.Author, command.Params, leaf.Refusal}
 	if leaf.Refusal != risk.Accepted {
@@ -119,7 +119,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 }
 
 func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
-	code, reports := uint16(0), weekReports{}
+	code, reports := uint16(0), weekCounts{}
 	for i, outcome := range leaf.Outcomes {
 		if i < len(command.Items) && command.Items[i].Op != risk.ItemAddIdentifier { // an ItemAddIdentifier inherits the previous item's code
 			code = command.Items[i].Code
@@ -159,33 +159,33 @@ func (c *ledgerCounts) addEvent(events *[]ledgerEvent, event ledgerEvent) {
 
 // merge adds the counts of another range of leaves.
 func (c *ledgerCounts) merge(other *ledgerCounts) {
-	if c.leaves == 0 || other.oldest != 0 && other.oldest < c.oldest {
-		c.oldest = other.oldest
+	if c.leafCount == 0 || other.oldestMs != 0 && other.oldestMs < c.oldestMs {
+		c.oldestMs = other.oldestMs
 	}
-	c.newest = max(c.newest, other.newest)
-	c.leaves, c.droppedEvents = c.leaves+other.leaves, c.droppedEvents+other.droppedEvents
+	c.newestMs = max(c.newestMs, other.newestMs)
+	c.leafCount, c.droppedEvents = c.leafCount+other.leafCount, c.droppedEvents+other.droppedEvents
 	if c.listings == nil {
 		c.listings = map[listingKey]*listingCount{}
 	}
 	if c.days == nil {
-		c.days = map[int64]dayEntries{}
+		c.days = map[int64]dayCounts{}
 	}
-	for week, added := range other.weeks {
-		c.addReports(week, added)
+	for week, delta := range other.weeks {
+		c.addReports(week, delta)
 	}
-	for day, added := range other.days {
-		c.days[day] = dayEntries{c.days[day].Accepted + added.Accepted, c.days[day].Refused + added.Refused}
+	for day, delta := range other.days {
+		c.days[day] = dayCounts{c.days[day].Accepted + delta.Accepted, c.days[day].Refused + delta.Refused}
 	}
-	for key, added := range other.listings {
+	for key, delta := range other.listings {
 		sum := listingCount{}
 		if current := c.listings[key]; current != nil {
 			sum = *current
 		}
-		c.listings[key] = &listingCount{sum.Created + added.Created, sum.Lifted + added.Lifted, sum.Refused + added.Refused}
+		c.listings[key] = &listingCount{sum.Created + delta.Created, sum.Lifted + delta.Lifted, sum.Refused + delta.Refused}
 	}
-	for _, part := range []struct{ into, from *[]ledgerEvent }{{&c.stageChanges, &other.stageChanges}, {&c.rules, &other.rules}, {&c.products, &other.products}, {&c.refused, &other.refused}, {&c.undone, &other.undone}, {&c.decisions, &other.decisions}} {
-		for _, event := range *part.from {
-			c.addEvent(part.into, event)
+	for _, lists := range []struct{ into, from *[]ledgerEvent }{{&c.stageChanges, &other.stageChanges}, {&c.rules, &other.rules}, {&c.products, &other.products}, {&c.refused, &other.refused}, {&c.undone, &other.undone}, {&c.decisions, &other.decisions}} {
+		for _, event := range *lists.from {
+			c.addEvent(lists.into, event)
 		}
 	}
 }
@@ -205,9 +205,9 @@ func (c *ledgerCounts) clone() ledgerCounts {
 // counterState is a snapshot of the counts and their completeness.
 type counterState struct {
 	ledgerCounts
-	hasOldest bool // counted back to the requested time
-	hasNewest bool // counted up to the newest leaf
-	err       error
+	reachedOldest bool // counted back to the requested time
+	reachedNewest bool // counted up to the newest leaf
+	err           error
 }
 
 // startReading starts counting new leaves in the background, unless a read is already running.
@@ -215,8 +215,8 @@ type counterState struct {
 func (c *ledgerCounter) startReading(ctx context.Context, spawn func(func()), since int64, open func() (leafReader, error)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.since != since && c.reading == nil {
-		c.since, c.firstCounted, c.endCounted, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
+	if c.sinceMs != since && c.reading == nil {
+		c.sinceMs, c.firstCounted, c.endCounted, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
 	}
 	if c.reading == nil {
 		done := make(chan struct{})
@@ -245,13 +245,13 @@ func (c *ledgerCounter) waitForCounts(since int64, timeout time.Duration) counte
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.since != since { // the counts cover a different period
+	if c.sinceMs != since { // the counts cover a different period
 		return counterState{}
 	}
 	return counterState{c.counts.clone(), c.isComplete, c.size > 0 && c.endCounted >= c.size, c.err}
 }
 
-// read counts forwards to the newest leaf, then backwards to c.since.
+// read counts forwards to the newest leaf, then backwards to c.sinceMs.
 func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error)) error {
 	log, err := open()
 	if err != nil {
@@ -268,7 +268,7 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 	}
 	c.mu.Unlock()
 	for c.endCounted < checkpoint.Size {
-		to := min((c.endCounted/bundleLeaves+maxBundles)*bundleLeaves, checkpoint.Size)
+		to := min((c.endCounted/leavesPerBundle+maxBundles)*leavesPerBundle, checkpoint.Size)
 		if _, err := c.countRange(ctx, log, c.endCounted, to); err != nil {
 			return err
 		}
@@ -276,8 +276,8 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 	for bundles := uint64(1); !c.isComplete; {
 		start := time.Now()
 		from := uint64(0)
-		if last := (c.firstCounted + bundleLeaves - 1) / bundleLeaves; last > bundles {
-			from = (last - bundles) * bundleLeaves
+		if endBundle := (c.firstCounted + leavesPerBundle - 1) / leavesPerBundle; endBundle > bundles {
+			from = (endBundle - bundles) * leavesPerBundle
 		}
 		hasOlder, err := c.countRange(ctx, log, from, c.firstCounted)
 		if err != nil {
@@ -288,9 +288,9 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 		c.mu.Unlock()
 		if readTime := time.Since(start); c.isComplete {
 			break
-		} else if readTime > maxBusyTime {
+		} else if readTime > targetStepDuration {
 			bundles = max(bundles/2, 1)
-		} else if bundles = min(2*bundles, maxBundles); readTime < maxBusyTime/4 {
+		} else if bundles = min(2*bundles, maxBundles); readTime < targetStepDuration/4 {
 			continue
 		}
 		select {
@@ -302,9 +302,9 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 	return nil
 }
 
-// countRange counts a range of leaves and reports whether any is older than c.since. It runs on the
-// goroutine that reads the ledger. No other goroutine writes c.firstCounted and c.endCounted, so
-// that goroutine may read them without the lock.
+// countRange counts a range of leaves and reports whether any is older than c.sinceMs. During a
+// read, only countRange and its caller write c.firstCounted and c.endCounted, so the caller may use
+// them without the lock.
 func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to uint64) (hasOlder bool, err error) {
 	var counts ledgerCounts
 	err = log.Leaves(ctx, from, to, func(first uint64, leaves [][]byte) error {
@@ -313,7 +313,7 @@ func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to
 			if err != nil {
 				return fmt.Errorf("leaf %d: %w", first+uint64(i), err)
 			}
-			if leaf.At < c.since {
+			if leaf.At < c.sinceMs {
 				hasOlder = true
 				continue
 			}

@@ -25,8 +25,8 @@ type commandGroup struct {
 	kinds   []risk.CommandKind
 }
 
-// otherCommands names the catch-all group.
-const otherCommands = "others"
+// otherCommandsGroup names the catch-all group.
+const otherCommandsGroup = "others"
 
 var commandGroups = []commandGroup{
 	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindStageRules, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
@@ -36,7 +36,7 @@ var commandGroups = []commandGroup{
 	{name: "products", title: phrase{"Products", "产品"}, kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
 	{name: "policy", title: phrase{"Policy", "共享策略"}, kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
 	{name: "keys", title: phrase{"Keys and certificates", "密钥和证书"}, kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
-	{name: otherCommands, title: phrase{"Nodes and network", "节点和网络"}},
+	{name: otherCommandsGroup, title: phrase{"Nodes and network", "节点和网络"}},
 }
 
 // findCommandGroup returns the group with the given name, or nil.
@@ -51,7 +51,7 @@ func (g *commandGroup) contains(kind string) bool {
 	hasKind := func(g commandGroup) bool {
 		return slices.ContainsFunc(g.kinds, func(k risk.CommandKind) bool { return k.String() == kind })
 	}
-	if g.name == otherCommands {
+	if g.name == otherCommandsGroup {
 		return !slices.ContainsFunc(commandGroups, hasKind)
 	}
 	return hasKind(*g)
@@ -61,7 +61,7 @@ func (g *commandGroup) contains(kind string) bool {
 // scan.
 func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxLines, maxLeaves int) (matches []*audit.Line, _ audit.Span, err error) {
 	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxLeaves); {
-		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerStep, maxLeaves-int(start-span.Until))
+		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead, maxLeaves-int(start-span.Until))
 		if err != nil {
 			return nil, span, err
 		}
@@ -85,20 +85,20 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 	return kinds
 }
 
-// commandsInEnglish holds replacements for some command descriptions of package risk. The originals
-// make sense only when they follow an institution's name.
-var commandsInEnglish = map[string]string{
+// englishCommandTexts holds replacements for some command descriptions of package risk. The
+// originals make sense only when they follow an institution's name.
+var englishCommandTexts = map[string]string{
 	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace lost keys of the hub", risk.KindFindings.String(): "say what was found out about listings",
 }
 
 // commandText describes a kind of command in words.
 func (l locale) commandText(kind string) string {
-	if text := commandsInEnglish[kind]; text != "" && !l.chinese {
+	if text := englishCommandTexts[kind]; text != "" && !l.chinese {
 		return text
 	}
 	for _, k := range allCommandKinds() {
 		if k.String() == kind {
-			return l.either(k.Description(), k.DescriptionInChinese())
+			return l.localize(k.Description(), k.DescriptionInChinese())
 		}
 	}
 	return kind
@@ -110,7 +110,7 @@ func (l locale) commandChoices(chosen string) []commandGroup {
 	for i := range groups {
 		g := &groups[i]
 		g.Title = l.withCount(g.title, 0)
-		g.Choices = []selectChoice{{g.name, l.either("All: ", "全部") + g.Title, g.name == chosen}}
+		g.Choices = []selectChoice{{g.name, l.localize("All: ", "全部") + g.Title, g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {
 				g.Choices = append(g.Choices, selectChoice{kind, l.commandText(kind), kind == chosen})

@@ -29,18 +29,18 @@ var _ linkNode = (*client.Client)(nil)
 
 // linkChoices returns the decision buttons for a link's inbox entry.
 func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
-	yes, no := option{"yes", l.either("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.either("No, it does not", "否，不属于该案件")}
+	yes, no := option{"yes", l.localize("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.localize("No, it does not", "否，不属于该案件")}
 	switch state := link.GetState(); {
 	case link.GetInstitution() != "" && state == "yes":
-		choices = []option{{"enter", l.either("Enter the link", "登记关联")}}
+		choices = []option{{"enter", l.localize("Enter the link", "登记关联")}}
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
-			choices = append(choices, option{reason, l.either("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})
+			choices = append(choices, option{reason, l.localize("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})
 		}
 	case link.GetInstitution() != "":
 	case state == "asked":
 		choices = []option{yes, no}
 	case state == "yes":
-		choices = []option{{"no", l.either("Take the answer back", "撤回答复")}}
+		choices = []option{{"no", l.localize("Take the answer back", "撤回答复")}}
 	case state == "no" || state == "refused":
 		choices = []option{yes}
 	}
@@ -48,51 +48,51 @@ func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 }
 
 // decideLink handles a click on one of the buttons from [locale.linkChoices].
-func (c *Console) decideLink(v *visit) error {
+func (c *Console) decideLink(pc *pageContext) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {
-		return errNoPage
+		return errPageNotFound
 	}
-	err := v.ParseForm()
+	err := pc.ParseForm()
 	if err != nil {
-		return errForm
+		return errUnreadableForm
 	}
-	switch id, choice := v.PathValue("id"), v.PostForm.Get("choice"); choice {
+	switch id, choice := pc.PathValue("id"), pc.PostForm.Get("choice"); choice {
 	case "yes", "no":
-		_, err = node.AnswerLink(v.Context(), id, choice)
+		_, err = node.AnswerLink(pc.Context(), id, choice)
 	case "enter":
-		_, err = node.EnterLink(v.Context(), id)
+		_, err = node.EnterLink(pc.Context(), id)
 	default:
-		_, err = node.RefuseLink(v.Context(), id, choice)
+		_, err = node.RefuseLink(pc.Context(), id, choice)
 	}
 	if err != nil {
-		return c.showInboxError(v, httpStatus(err), err)
+		return c.showInboxError(pc, httpStatus(err), err)
 	}
-	return v.redirect(pageURL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
+	return pc.redirect(pageURL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
 }
 
 // watchCreditCodes sends the credit codes (company registration numbers) of the watched merchants
-// to the node, and shows the inbox. The codes come from the submitted form. The caller has already
-// parsed the same form and dealt with unreadable lines, so they are ignored here.
-func (c *Console) watchCreditCodes(v *visit, page *inboxView) error {
+// to the node, and shows the inbox. It ignores invalid lines in the form, because the caller has
+// already handled them.
+func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {
-		return c.showInbox(v, http.StatusOK, page)
+		return c.showInbox(pc, http.StatusOK, page)
 	}
 	var err error
 	list := &client.CreditCodes{}
-	if v.PostForm.Get("none") == "" {
+	if pc.PostForm.Get("none") == "" {
 		var rows *client.RowReader
-		rows, err = client.SubjectRows(strings.NewReader(v.PostForm.Get("values")), risk.KindMerchant, client.RowOptions{Format: client.FormatValues, Guess: true})
+		rows, err = client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), risk.KindMerchant, client.RowOptions{Format: client.FormatValues, Guess: true})
 		if err == nil {
-			_, list, err = node.ReadWatched(v.Context(), risk.KindMerchant, rows, false, func(int, error) {})
+			_, list, err = node.ReadWatched(pc.Context(), risk.KindMerchant, rows, false, func(int, error) {})
 		}
 	}
 	if err == nil {
-		_, _, err = node.WatchCreditCodes(v.Context(), list)
+		_, _, err = node.WatchCreditCodes(pc.Context(), list)
 	}
-	if page.Fault = v.explainError(err); err == nil && list.Unread > 0 {
-		page.Done += " " + v.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
+	if page.Fault = pc.explainError(err); err == nil && list.Unread > 0 {
+		page.Done += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
 	}
-	return c.showInbox(v, http.StatusOK, page)
+	return c.showInbox(pc, http.StatusOK, page)
 }

@@ -17,21 +17,21 @@ type fakeLinkNode struct {
 	decisions []string
 }
 
-func (n *fakeLinkNode) Inbox(_ context.Context, _ uint64, _ []string, each func(*apiv1.InboxEntry) error) error {
-	return each(n.entry)
+func (node *fakeLinkNode) Inbox(_ context.Context, _ uint64, _ []string, each func(*apiv1.InboxEntry) error) error {
+	return each(node.entry)
 }
 
-func (n *fakeLinkNode) AnswerLink(_ context.Context, id, answer string) (*apiv1.MerchantLink, error) {
-	n.decisions = append(n.decisions, id+" "+answer)
+func (node *fakeLinkNode) AnswerLink(_ context.Context, id, answer string) (*apiv1.MerchantLink, error) {
+	node.decisions = append(node.decisions, id+" "+answer)
 	return nil, nil
 }
 
-func (n *fakeLinkNode) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
-	return n.AnswerLink(ctx, id, "entered")
+func (node *fakeLinkNode) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+	return node.AnswerLink(ctx, id, "entered")
 }
 
-func (n *fakeLinkNode) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
-	return n.AnswerLink(ctx, id, "refused "+reason)
+func (node *fakeLinkNode) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
+	return node.AnswerLink(ctx, id, "refused "+reason)
 }
 
 func (*fakeLinkNode) ReadWatched(context.Context, risk.Kind, *client.RowReader, bool, func(int, error)) ([]risk.TokenLookup, *client.CreditCodes, error) {
@@ -44,18 +44,18 @@ func (*fakeLinkNode) WatchCreditCodes(context.Context, *client.CreditCodes) ([]*
 
 func TestLinksAreDecidedInTheInbox(t *testing.T) {
 	link := &apiv1.MerchantLink{Id: "ab12", State: "asked", CaseListing: "9.1", Code: 9, Acquirer: "0203"}
-	n := &fakeLinkNode{fakeNode: withRole(t, &fakeNode{}, "member"), entry: &apiv1.InboxEntry{Id: "link-ab12", What: "link_asked", State: "new", MerchantLink: link}}
-	p := openConsole(t, n, "")
-	wantTexts(t, p.get(200, "inbox?what=links"), "Does the number belong to this case?", "Yes, it belongs to the case", "No, it does not")
-	p.post(200, "inbox-link/ab12", "choice", "yes")
+	node := &fakeLinkNode{fakeNode: withRole(t, &fakeNode{}, "member"), entry: &apiv1.InboxEntry{Id: "link-ab12", What: "link_asked", State: "new", MerchantLink: link}}
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "inbox?what=links"), "Does the number belong to this case?", "Yes, it belongs to the case", "No, it does not")
+	web.post(200, "inbox-link/ab12", "choice", "yes")
 
-	link.State, link.Institution, link.IsOwnCode, n.entry.What = "yes", "member-2", true, "link_requested"
-	n.fakeNode = withRole(t, &fakeNode{}, "hub")
-	p = openConsole(t, n, "")
-	wantTexts(t, p.get(200, "inbox"), "member-2 says", "which is its own", "Enter the link", "Refuse: it is a different merchant")
-	p.post(200, "inbox-link/ab12", "choice", "other_merchant")
-	p.post(200, "inbox-link/ab12", "choice", "enter")
-	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(n.decisions, want) {
-		t.Errorf("got %q, want %q", n.decisions, want)
+	link.State, link.Institution, link.IsOwnCode, node.entry.What = "yes", "member-2", true, "link_requested"
+	node.fakeNode = withRole(t, &fakeNode{}, "hub")
+	web = openConsole(t, node, "")
+	wantTexts(t, web.get(200, "inbox"), "member-2 says", "which is its own", "Enter the link", "Refuse: it is a different merchant")
+	web.post(200, "inbox-link/ab12", "choice", "other_merchant")
+	web.post(200, "inbox-link/ab12", "choice", "enter")
+	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(node.decisions, want) {
+		t.Errorf("got %q, want %q", node.decisions, want)
 	}
 }

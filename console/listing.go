@@ -25,7 +25,7 @@ type listingView struct {
 	Said          []field // texts of the report, such as the note
 	Current       bool
 	Taken         []string // actions that institutions took because of the listing
-	Exits         []exitView
+	Exits         []appealView
 	Done          string // confirmation after a withdrawal
 	Undo          string // shell command that undoes the withdrawal
 	Extend        string // URL of the form that extends the listing
@@ -35,100 +35,100 @@ type listingView struct {
 }
 
 // listingFromURL returns the listing identified by the request URL.
-func (c *Console) listingFromURL(v *visit) (*apiv1.Listing, error) {
-	s, err := parseSubject(v.URL.Query().Get("subject"))
+func (c *Console) listingFromURL(pc *pageContext) (*apiv1.Listing, error) {
+	s, err := parseSubject(pc.URL.Query().Get("subject"))
 	if err != nil || s == nil {
 		return nil, errInvalidSubject
 	}
-	listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+	listings, err := c.node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == v.PathValue("id") })
+	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == pc.PathValue("id") })
 	if index < 0 {
 		return nil, newPageError("该名单记录已不存在：名单记录终止半年后即被清除", "listing: is no longer here; listings are deleted half a year after their end")
 	}
 	return listings[index], nil
 }
 
-func (c *Console) listingPage(v *visit) error {
-	if !v.URL.Query().Has("subject") {
-		return c.redirectToListing(v)
+func (c *Console) listingPage(pc *pageContext) error {
+	if !pc.URL.Query().Has("subject") {
+		return c.redirectToListing(pc)
 	}
-	listing, err := c.listingFromURL(v)
+	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err
 	}
-	reporterNames, err := c.loadNames(v)
+	reporterNames, err := c.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	subjectQuery := url.Values{"subject": {v.URL.Query().Get("subject")}}
-	page := &listingView{listingRow: c.listingRow(v, listing, reporterNames), Why: listing.Why, Current: slices.Contains(currentStates, listing.State),
+	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
+	page := &listingView{listingRow: c.newListingRow(pc, listing, reporterNames), Why: listing.Why, Current: slices.Contains(currentListingStates, listing.State),
 		Extend: pageURL("listings/"+listing.Id+"/extend", subjectQuery), About: pageURL("about", subjectQuery),
 		ObjectionForm: c.objectionLink([]*apiv1.Listing{listing})}
 	if _, tab := c.findMenuEntry("ledger"); tab != "" {
 		page.Entry, _, _ = strings.Cut(listing.Id, ".")
 	}
-	for _, f := range []field{{Label: "Note", Value: v.listingNote(listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
-		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: v.otherIdentifiers(listing)}} {
+	for _, f := range []field{{Label: "Note", Value: pc.listingNote(listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
+		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: pc.otherIdentifiers(listing)}} {
 		if f.Value != "" {
 			page.Said = append(page.Said, f)
 		}
 	}
-	if leaf, err := strconv.ParseUint(v.URL.Query().Get("lifted"), 10, 64); err == nil {
-		page.Done = c.withdrawalMessage(v, listing)
-		if listing.State == risk.Withdrawn.String() && c.canUndo(v) {
+	if leaf, err := strconv.ParseUint(pc.URL.Query().Get("lifted"), 10, 64); err == nil {
+		page.Done = c.withdrawalMessage(pc, listing)
+		if listing.State == risk.Withdrawn.String() && c.canUndo(pc) {
 			page.Undo = client.UndoCommand(leaf, leaf+1)
 		}
 	}
 	for _, t := range listing.Taken {
-		page.Taken = append(page.Taken, v.translate("%s: %d institutions", v.word(t.Action), t.Institutions))
+		page.Taken = append(page.Taken, pc.translate("%s: %d institutions", pc.termLabel(t.Action), t.Institutions))
 	}
 	if exit := apiv1.ExitOf(listing.Exit); exit != nil {
-		page.Exits = []exitView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
+		page.Exits = []appealView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
 	}
-	return v.show(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
+	return pc.render(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
 }
 
 // redirectToListing handles a URL that has only the listing's id. It looks up the subject in the
 // ledger and redirects to the full URL.
-func (c *Console) redirectToListing(v *visit) error {
-	id := v.PathValue("id")
+func (c *Console) redirectToListing(pc *pageContext) error {
+	id := pc.PathValue("id")
 	if _, err := risk.ParseItemID(id); err != nil {
 		return newPageError("名单记录编号有误，应类似 131.0", "listing: must be a number like 131.0")
 	}
-	listing, err := c.listingByID(v.Context(), id)
+	listing, err := c.listingByID(pc.Context(), id)
 	if err != nil {
 		return err
 	}
 	if listing == nil {
-		reason := cmp.Or(c.missingListingReason(v, id), "it is not there any more")
+		reason := cmp.Or(c.missingListingReason(pc, id), "it is not there any more")
 		return newPageError("没有该编号的名单记录：%s", "listing: there is none with this number: %s", reason)
 	}
-	return v.redirect(listingURL(listing))
+	return pc.redirect(listingURL(listing))
 }
 
 // withdrawalMessage returns the confirmation shown after the user withdraws a listing.
-func (c *Console) withdrawalMessage(v *visit, listing *apiv1.Listing) string {
+func (c *Console) withdrawalMessage(pc *pageContext, listing *apiv1.Listing) string {
 	switch listing.State {
 	case risk.Withdrawn.String():
-		return v.either("Taken back: the listing is not in force any more at any institution.", "已撤销：各机构不再据此处理交易。")
+		return pc.localize("Taken back: the listing is not in force any more at any institution.", "已撤销：各机构不再据此处理交易。")
 	case risk.LiftedError.String():
-		text := v.either("Taken back as an error: the listing is not in force any more at any institution.", "已作误报撤销：各机构不再据此处理交易。")
-		if weight, _ := c.reportWeight(v); weight != "" {
-			text += v.either(" Your reports count "+weight+" now.", "本机构报送的权重现为 "+weight+"。")
+		text := pc.localize("Taken back as an error: the listing is not in force any more at any institution.", "已作误报撤销：各机构不再据此处理交易。")
+		if weight, _ := c.ownReportWeight(pc); weight != "" {
+			text += pc.localize(" Your reports count "+weight+" now.", "本机构报送的权重现为 "+weight+"。")
 		}
 		return text
 	}
 	return ""
 }
 
-// reportWeight returns the weight that the network gives to this institution's reports, such as
-// "83.3%". It also returns what the weight would be after one more erroneous report. Unknown values
+// ownReportWeight returns the weight that the network gives to this institution's reports, such as
+// "83.3%". It also returns the weight that one more false report would result in. Unknown values
 // are empty.
-func (c *Console) reportWeight(v *visit) (current, afterError string) {
-	institutions, err := c.node.Institutions(v.Context())
+func (c *Console) ownReportWeight(pc *pageContext) (current, afterFalseReport string) {
+	institutions, err := c.node.Institutions(pc.Context())
 	ownReporter := c.node.Profile().Reporter
 	index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == ownReporter })
 	if err != nil || index < 0 || institutions[index].Precision == 0 {
@@ -136,18 +136,18 @@ func (c *Console) reportWeight(v *visit) (current, afterError string) {
 	}
 	percent := func(perMille uint32) string { return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%" }
 	current = percent(institutions[index].Precision)
-	policy, err := c.node.Policy(v.Context())
+	policy, err := c.node.Policy(pc.Context())
 	if err != nil || policy.Trust == 0 {
 		return current, ""
 	}
-	precision := func(goodReports, wrongReports uint64) uint32 {
-		return uint32(policy.Precision(risk.Reputation{Reported: goodReports + wrongReports, Errors: wrongReports}))
+	precision := func(confirmedReports, falseReports uint64) uint32 {
+		return uint32(policy.Precision(risk.Reputation{Reported: confirmedReports + falseReports, Errors: falseReports}))
 	}
-	goodReports, wrongReports := institutions[index].Good, institutions[index].Errors
-	if precision(goodReports, wrongReports) != institutions[index].Precision { // older nodes do not send the count of good reports
+	confirmedReports, falseReports := institutions[index].Good, institutions[index].Errors
+	if precision(confirmedReports, falseReports) != institutions[index].Precision { // older nodes do not send the Good field
 		return current, ""
 	}
-	return current, percent(precision(goodReports-min(goodReports, 1), wrongReports+1))
+	return current, percent(precision(confirmedReports-min(confirmedReports, 1), falseReports+1))
 }
 
 // otherIdentifiers lists the kinds of the other identifiers that were reported together with this
@@ -174,49 +174,49 @@ type confirmView struct {
 	Fault  *errorView
 }
 
-func (v *visit) showConfirm(page *confirmView, err error) error {
+func (pc *pageContext) showConfirm(page *confirmView, err error) error {
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)
 		for i := range page.Fields {
-			page.Fields[i].Value = cmp.Or(v.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
+			page.Fields[i].Value = cmp.Or(pc.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
 		}
 	}
-	page.Post = pageURL(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query())
-	page.Fault = v.explainError(err)
-	return v.show(status, "confirm.html", page.Title, "", page)
+	page.Post = pageURL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
+	page.Fault = pc.explainError(err)
+	return pc.render(status, "confirm.html", page.Title, "", page)
 }
 
-func (c *Console) extendPage(v *visit) error { return c.showExtend(v, nil) }
+func (c *Console) extendPage(pc *pageContext) error { return c.showExtend(pc, nil) }
 
-func (c *Console) showExtend(v *visit, formErr error) error {
-	listing, err := c.listingFromURL(v)
+func (c *Console) showExtend(pc *pageContext, formErr error) error {
+	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err
 	}
 	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
-	return v.showConfirm(&confirmView{Title: "Extend a listing", Texts: []string{
-		v.translate("%s, listing %s: %s.", v.subjectLabel("", listing.Kind), listing.Id, v.riskType(listing.Code)),
-		v.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
+	return pc.showConfirm(&confirmView{Title: "Extend a listing", Texts: []string{
+		pc.translate("%s, listing %s: %s.", pc.subjectLabel("", listing.Kind), listing.Id, pc.riskTypeName(listing.Code)),
+		pc.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
 	}, Fields: []field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
-		Action: v.translate("Extend it"), Back: c.listingRow(v, listing, nil).Address}, formErr)
+		Action: pc.translate("Extend it"), Back: c.newListingRow(pc, listing, nil).Address}, formErr)
 }
 
-func (c *Console) extendListing(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) extendListing(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	err := c.withListing(v, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
-		until, err := endOfDay(v.PostForm.Get("until"))
+	err := c.withListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
+		until, err := endOfDay(pc.PostForm.Get("until"))
 		if err == nil {
 			_, err = client.Extend(ctx, sender, listing, until)
 		}
 		return err
 	})
 	if err != nil {
-		return c.showExtend(v, err)
+		return c.showExtend(pc, err)
 	}
-	return v.redirect(pageURL("listings/"+v.PathValue("id"), v.URL.Query()))
+	return pc.redirect(pageURL("listings/"+pc.PathValue("id"), pc.URL.Query()))
 }
 
 // endOfDay parses a date from a form and returns the last millisecond of that day.
@@ -228,65 +228,65 @@ func endOfDay(text string) (time.Time, error) {
 	return day.AddDate(0, 0, 1).Add(-time.Millisecond), nil
 }
 
-func (c *Console) liftPage(v *visit) error { return c.showLift(v, nil) }
+func (c *Console) liftPage(pc *pageContext) error { return c.showLift(pc, nil) }
 
-func (c *Console) showLift(v *visit, formErr error) error {
-	listing, err := c.listingFromURL(v)
+func (c *Console) showLift(pc *pageContext, formErr error) error {
+	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err
 	}
-	row := c.listingRow(v, listing, nil)
-	texts := []string{v.translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Number), listing.Id, row.Type)}
-	if c.canUndo(v) {
-		texts = append(texts, v.translate("The listing is then not in force any more at any institution. If you say that the case is over, you can bring it back for 7 days; the next page says how. If you say that it was a mistake, you cannot bring it back."))
+	row := c.newListingRow(pc, listing, nil)
+	texts := []string{pc.translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Number), listing.Id, row.Type)}
+	if c.canUndo(pc) {
+		texts = append(texts, pc.translate("The listing is then not in force any more at any institution. If you say that the case is over, you can bring it back for 7 days; the next page says how. If you say that it was a mistake, you cannot bring it back."))
 	} else {
-		texts = append(texts, v.translate("The listing is then not in force any more at any institution. That cannot be undone, but the subject can be reported again."))
+		texts = append(texts, pc.translate("The listing is then not in force any more at any institution. That cannot be undone, but the subject can be reported again."))
 	}
-	weightText := v.either("the weight of your reports falls", "本机构报送的权重随之降低")
-	if currentWeight, weightAfterError := c.reportWeight(v); weightAfterError != "" {
-		weightText += fmt.Sprintf(v.either(" from %s to about %s", "，由 %s 降至约 %s"), currentWeight, weightAfterError)
+	weightText := pc.localize("the weight of your reports falls", "本机构报送的权重随之降低")
+	if currentWeight, reducedWeight := c.ownReportWeight(pc); reducedWeight != "" {
+		weightText += fmt.Sprintf(pc.localize(" from %s to about %s", "，由 %s 降至约 %s"), currentWeight, reducedWeight)
 	} else if currentWeight != "" {
-		weightText += fmt.Sprintf(v.either("; it is %s now", "，当前为 %s"), currentWeight)
+		weightText += fmt.Sprintf(pc.localize("; it is %s now", "，当前为 %s"), currentWeight)
 	}
-	texts = append(texts, v.either("If it was a mistake, imports do not list the subject again without new evidence, and "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
-		v.translate("If the case is over, a later import of a list that still names the subject lists it again."))
-	if otherIdentifiers := v.otherIdentifiers(listing); otherIdentifiers != "" {
-		texts = append(texts, v.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
+	texts = append(texts, pc.localize("If it was a mistake, imports do not list the subject again without new evidence, and "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
+		pc.translate("If the case is over, a later import of a list that still names the subject lists it again."))
+	if otherIdentifiers := pc.otherIdentifiers(listing); otherIdentifiers != "" {
+		texts = append(texts, pc.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
-	return v.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; numbers of persons are masked"}},
-		Choice: []option{{"error", v.translate("Take it back: it was a mistake")}, {"withdrawn", v.translate("Take it back: the case is over")}}, Back: row.Address}, formErr)
+	return pc.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; numbers of persons are masked"}},
+		Choice: []option{{"error", pc.translate("Take it back: it was a mistake")}, {"withdrawn", pc.translate("Take it back: the case is over")}}, Back: row.Address}, formErr)
 }
 
 // canUndo reports whether the network's protocol supports undoing a withdrawal.
-func (c *Console) canUndo(v *visit) bool {
-	network, err := c.node.Network(v.Context())
+func (c *Console) canUndo(pc *pageContext) bool {
+	network, err := c.node.Network(pc.Context())
 	return err == nil && network.Protocol >= client.UndoProtocol
 }
 
-func (c *Console) liftListing(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) liftListing(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	pageQuery := v.URL.Query()
-	err := c.withListing(v, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
-		reason, err := risk.ParseLiftReason(v.PostForm.Get("reason"))
+	pageQuery := pc.URL.Query()
+	err := c.withListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
+		reason, err := risk.ParseLiftReason(pc.PostForm.Get("reason"))
 		if err != nil {
 			return err
 		}
-		receipt, err := client.Lift(ctx, sender, reason, v.PostForm.Get("note"), id)
+		receipt, err := client.Lift(ctx, sender, reason, pc.PostForm.Get("note"), id)
 		pageQuery.Set("lifted", strconv.FormatUint(receipt.GetLeaf(), 10))
 		return err
 	})
 	if err != nil {
-		return c.showLift(v, err)
+		return c.showLift(pc, err)
 	}
-	return v.redirect(pageURL("listings/"+v.PathValue("id"), pageQuery))
+	return pc.redirect(pageURL("listings/"+pc.PathValue("id"), pageQuery))
 }
 
 // withListing calls act with the listing identified by the request URL and a sender that signs with
 // the user's profile.
-func (c *Console) withListing(v *visit, act func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
-	listing, err := c.listingFromURL(v)
+func (c *Console) withListing(pc *pageContext, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
+	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err
 	}
@@ -294,9 +294,9 @@ func (c *Console) withListing(v *visit, act func(context.Context, client.Sender,
 	if err != nil {
 		return err
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
-	return act(v.Context(), author, listing, id)
+	return action(pc.Context(), author, listing, id)
 }

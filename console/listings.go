@@ -33,7 +33,7 @@ type listingsView struct {
 	Filter       []field
 	View         string
 	Subject      subjectRow // the identifier in the search form
-	Choice       subjectChoice
+	Choice       subjectOptions
 	Named        string // identifier kind, when searching by identifier
 	Fault        *errorView
 	Rows         []listingRow
@@ -66,14 +66,14 @@ type listingRow struct {
 	Own                                                           bool
 }
 
-func (c *Console) listingRow(v *visit, listing *apiv1.Listing, reporterNames nameMap) listingRow {
-	row := listingRow{Number: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: v.subjectLabel("", listing.Kind), Type: cmp.Or(v.riskType(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
+func (c *Console) newListingRow(pc *pageContext, listing *apiv1.Listing, reporterNames nameMap) listingRow {
+	row := listingRow{Number: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.subjectLabel("", listing.Kind), Type: cmp.Or(pc.riskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
 		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.displayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
-		Own: listing.Reporter == c.node.Profile().Reporter, Address: listingURL(listing), Case: v.joinWords(listing.Reference, v.listingNote(listing))}
-	if hasEnded(listing) {
+		Own: listing.Reporter == c.node.Profile().Reporter, Address: listingURL(listing), Case: pc.joinWords(listing.Reference, pc.listingNote(listing))}
+	if listingHasEnded(listing) {
 		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)
 	}
-	if row.Own && !hasEnded(listing) {
+	if row.Own && !listingHasEnded(listing) {
 		row.Lift = pageURL("listings/"+listing.Id+"/lift", url.Values{"subject": {listingSubject(listing)}})
 	}
 	return row
@@ -81,7 +81,7 @@ func (c *Console) listingRow(v *visit, listing *apiv1.Listing, reporterNames nam
 
 // listingNote returns a listing's note, in the page's language if available.
 func (l locale) listingNote(listing *apiv1.Listing) string {
-	return cmp.Or(l.either(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+	return cmp.Or(l.localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
 }
 
 // listingURL returns the URL of a listing's page.
@@ -94,13 +94,13 @@ func listingSubject(l *apiv1.Listing) string {
 	return encodeSubject(&apiv1.Subject{Kind: l.Kind, Tokens: []*apiv1.AskedToken{{Epoch: l.Epoch, Token: l.Token}}})
 }
 
-// currentStates are the states of listings that have not expired or been lifted.
-var currentStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
+// currentListingStates are the states of listings that have not expired or been lifted.
+var currentListingStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
 
-func (v *visit) listingViews(current string) (links []viewLink) {
-	for _, view := range []struct{ name, title string }{{"ending", v.translate("Ending within 7 days")}, {"newest", v.either("Newest reports", "最新报送")}, {"review", v.translate("Review due")}, {"suspended", v.translate("Suspended")}, {"all", v.translate("All current listings")}} {
+func (pc *pageContext) listingViews(current string) (links []viewLink) {
+	for _, view := range []struct{ name, title string }{{"ending", pc.translate("Ending within 7 days")}, {"newest", pc.localize("Newest reports", "最新报送")}, {"review", pc.translate("Review due")}, {"suspended", pc.translate("Suspended")}, {"all", pc.translate("All current listings")}} {
 		query := url.Values{"view": {view.name}}
-		if reporter := v.URL.Query().Get("reporter"); reporter != "" {
+		if reporter := pc.URL.Query().Get("reporter"); reporter != "" {
 			query.Set("reporter", reporter)
 		}
 		links = append(links, viewLink{view.title, pageURL("listings", query), view.name == current})
@@ -110,12 +110,12 @@ func (v *visit) listingViews(current string) (links []viewLink) {
 
 // listingFilter parses the filter in the request URL. It returns the node request and the filled
 // form.
-func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, error) {
-	query := v.URL.Query()
+func (c *Console) listingFilter(pc *pageContext) (*apiv1.FindListingsRequest, []field, error) {
+	query := pc.URL.Query()
 	request := &apiv1.FindListingsRequest{Reporter: c.node.Profile().Reporter, Kind: query.Get("kind"), List: query.Get("list"), After: query.Get("after")}
-	form := []field{{Name: "kind", Label: "Kind", Options: append([]option{{}}, v.kindOptions()[1:]...), Value: request.Kind},
-		{Name: "code", Label: "Risk type", Options: append([]option{{}}, v.riskTypeOptions()...), Value: query.Get("code")},
-		{Name: "list", Label: "List", Options: append([]option{{}}, v.listOptions()...), Value: request.List}}
+	form := []field{{Name: "kind", Label: "Kind", Options: append([]option{{}}, pc.kindOptions()[1:]...), Value: request.Kind},
+		{Name: "code", Label: "Risk type", Options: append([]option{{}}, pc.riskTypeOptions()...), Value: query.Get("code")},
+		{Name: "list", Label: "List", Options: append([]option{{}}, pc.listOptions()...), Value: request.List}}
 	switch query.Get("view") {
 	case "ending", "":
 		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
@@ -124,7 +124,7 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 	case "suspended":
 		request.States = []string{risk.Suspended.String()}
 	case "all", "newest":
-		request.States = currentStates
+		request.States = currentListingStates
 	default:
 		return request, form, newPageError("没有这种筛选方式，请在页面上选择", "view: must be ending, newest, review, suspended or all")
 	}
@@ -151,8 +151,8 @@ var errTimeBudgetExceeded = errors.New("looked for long enough")
 
 // findListings searches for about maxTime, but always waits for the node's first response. next is
 // the cursor for continuing the search, and scanned is the number of records examined.
-func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
-	ctx, cancel := context.WithCancelCause(v.Context())
+func (c *Console) findListings(pc *pageContext, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
+	ctx, cancel := context.WithCancelCause(pc.Context())
 	defer cancel(nil)
 	start := time.Now()
 	_, err = c.node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
@@ -161,7 +161,7 @@ func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, max
 		if next != "" && timeLeft <= 0 {
 			return errTimeBudgetExceeded
 		}
-		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // the next search will resume at the cancelled request
+		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // next still points at the cancelled page
 		return nil
 	})
 	if errors.Is(err, errTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), errTimeBudgetExceeded) {
@@ -175,27 +175,27 @@ func sortByExpiry(listings []*apiv1.Listing) {
 	slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int { return cmp.Compare(a.ExpiresAtMs, b.ExpiresAtMs) })
 }
 
-func (c *Console) listingsPage(v *visit) error {
-	query := v.URL.Query()
+func (c *Console) listingsPage(pc *pageContext) error {
+	query := pc.URL.Query()
 	if query.Get("subject") != "" {
-		return c.showSubjectListings(v)
+		return c.showSubjectListings(pc)
 	}
-	request, form, err := c.listingFilter(v)
+	request, form, err := c.listingFilter(pc)
 	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: subjectRow{Kind: risk.KindPhone.String()}}
 	if err == nil {
-		if page.Other = c.otherReporter(v, request); page.Other != "" || page.View == "newest" {
-			return c.showNewestListings(v, request, page)
+		if page.Other = c.otherReporterName(pc, request); page.Other != "" || page.View == "newest" {
+			return c.showNewestListings(pc, request, page)
 		}
 		start := time.Now()
-		if len(query) == 0 && c.hasFewListings(v, request.Reporter) {
-			return v.redirect("listings?view=newest")
+		if len(query) == 0 && c.hasFewListings(pc, request.Reporter) {
+			return pc.redirect("listings?view=newest")
 		}
 		request.Limit = rowsPerPage
 		var listings []*apiv1.Listing
 		var next string
-		listings, next, page.Read, err = c.findListings(v, request, pageWait-time.Since(start))
+		listings, next, page.Read, err = c.findListings(pc, request, pageWait-time.Since(start))
 		for _, l := range listings {
-			page.Rows = append(page.Rows, c.listingRow(v, l, nil))
+			page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 		}
 		if next != "" {
 			query.Set("after", next)
@@ -203,130 +203,130 @@ func (c *Console) listingsPage(v *visit) error {
 		} else if err == nil && len(page.Rows) == 0 && page.View == "ending" {
 			allQuery := maps.Clone(query)
 			allQuery.Set("view", "all")
-			page.CurrentCount, page.All = c.countCurrent(v, request), pageURL("listings", allQuery)
+			page.CurrentCount, page.All = c.currentCountLabel(pc, request), pageURL("listings", allQuery)
 			if page.CurrentCount != "" && !query.Has("view") {
-				return v.redirect(page.All)
+				return pc.redirect(page.All)
 			}
 		}
 	}
 	query.Del("after")
 	page.Sheet, page.Search = pageURL("listings.csv", query), pageURL("found", query)
-	return v.showListings(page, err)
+	return pc.showListings(page, err)
 }
 
-// otherReporter returns the name of the institution that request selects, or "" for the user's own
-// institution.
-func (c *Console) otherReporter(v *visit, request *apiv1.FindListingsRequest) string {
+// otherReporterName returns the name of the institution that request selects, or "" for the user's
+// own institution.
+func (c *Console) otherReporterName(pc *pageContext, request *apiv1.FindListingsRequest) string {
 	if request.Reporter == c.node.Profile().Reporter {
 		return ""
 	}
-	reporterNames, err := c.loadNames(v)
+	reporterNames, err := c.loadNames(pc)
 	if err != nil { // the page is useful without the name
 		return request.Reporter
 	}
 	return reporterNames.displayName(request.Reporter)
 }
 
-// countCurrent returns a label with the number of current listings that match request, ignoring the
-// request's expiry filter. It returns "" if there are none.
-func (c *Console) countCurrent(v *visit, request *apiv1.FindListingsRequest) string {
-	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentStates, Limit: maxCSVRows}
-	listings, next, _, err := c.findListings(v, allRequest, pageWait)
+// currentCountLabel returns a label with the number of current listings that match request,
+// ignoring the request's expiry filter. It returns "" if there are none.
+func (c *Console) currentCountLabel(pc *pageContext, request *apiv1.FindListingsRequest) string {
+	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentListingStates, Limit: maxCSVRows}
+	listings, next, _, err := c.findListings(pc, allRequest, pageWait)
 	if err != nil || len(listings) == 0 {
 		return ""
 	}
 	count := strconv.Itoa(len(listings))
 	if next != "" {
-		count = v.either("more than ", "超过 ") + count
+		count = pc.localize("more than ", "超过 ") + count
 	}
-	return v.translate("All current listings") + v.either(": ", "：") + count
+	return pc.translate("All current listings") + pc.localize(": ", "：") + count
 }
 
-func (v *visit) showListings(page *listingsView, err error) error {
-	c := v.console
+func (pc *pageContext) showListings(page *listingsView, err error) error {
+	c := pc.console
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)
 	}
-	page.Fault, page.Choice, page.Views = v.explainError(err), identifierChoices, v.listingViews(page.View)
+	page.Fault, page.Choice, page.Views = pc.explainError(err), allSubjectOptions, pc.listingViews(page.View)
 	title := "Our listings"
 	if c.role == roleHub {
-		title, page.Hub = hubListings.Title, page.Other == ""
+		title, page.Hub = hubListingsTab.Title, page.Other == ""
 	}
 	if page.Other != "" {
-		title = v.either("Reports of ", "报送机构：") + page.Other
+		title = pc.localize("Reports of ", "报送机构：") + page.Other
 	}
-	return v.show(status, "listings.html", title, pageURL("listings", v.URL.Query()), page)
+	return pc.render(status, "listings.html", title, pageURL("listings", pc.URL.Query()), page)
 }
 
 // showSubjectListings shows all institutions' listings of one identifier.
-func (c *Console) showSubjectListings(v *visit) error {
-	_, form, _ := c.listingFilter(v)
+func (c *Console) showSubjectListings(pc *pageContext) error {
+	_, form, _ := c.listingFilter(pc)
 	page := &listingsView{Filter: form, Subject: subjectRow{Kind: risk.KindPhone.String()}}
-	s, err := parseSubject(v.URL.Query().Get("subject"))
+	s, err := parseSubject(pc.URL.Query().Get("subject"))
 	if err != nil {
-		return v.showListings(page, err)
+		return pc.showListings(page, err)
 	}
-	page.Named, page.Subject.Kind = v.subjectLabel("", s.Kind), s.Kind
-	page.Sheet = pageURL("listings.csv", v.URL.Query())
-	page.Rows, err = c.subjectListingRows(v, s)
-	return v.showListings(page, err)
+	page.Named, page.Subject.Kind = pc.subjectLabel("", s.Kind), s.Kind
+	page.Sheet = pageURL("listings.csv", pc.URL.Query())
+	page.Rows, err = c.subjectListingRows(pc, s)
+	return pc.showListings(page, err)
 }
 
-func (c *Console) subjectListingRows(v *visit, s *apiv1.Subject) (rows []listingRow, err error) {
-	listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+func (c *Console) subjectListingRows(pc *pageContext, s *apiv1.Subject) (rows []listingRow, err error) {
+	listings, err := c.node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
 	if err != nil {
 		return nil, err
 	}
-	reporterNames, err := c.loadNames(v)
+	reporterNames, err := c.loadNames(pc)
 	for _, l := range listings {
-		rows = append(rows, c.listingRow(v, l, reporterNames))
+		rows = append(rows, c.newListingRow(pc, l, reporterNames))
 	}
 	return rows, err
 }
 
 // searchListings redirects to the listings of an identifier. The URL contains only keyed hashes of
 // the identifier.
-func (c *Console) searchListings(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) searchListings(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	row := subjectRow{Kind: v.PostForm.Get("kind"), Value: strings.TrimSpace(v.PostForm.Get("value"))}
+	row := subjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
 	kind, err := risk.ParseKind(row.Kind)
 	if err == nil && row.Value == "" {
 		err = newPageError("请填写要查找的主体标识", "value: is missing; type the identifier whose listings you look for")
 	}
 	var s *apiv1.Subject
 	if err == nil {
-		s, err = c.node.ListedSubject(v.Context(), kind, row.Value)
+		s, err = c.node.ListedSubject(pc.Context(), kind, row.Value)
 	}
 	if err != nil {
-		_, form, _ := c.listingFilter(v)
-		return v.showListings(&listingsView{Filter: form, Subject: row}, err)
+		_, form, _ := c.listingFilter(pc)
+		return pc.showListings(&listingsView{Filter: form, Subject: row}, err)
 	}
-	return v.redirect(pageURL("listings", url.Values{"subject": {encodeSubject(s)}}))
+	return pc.redirect(pageURL("listings", url.Values{"subject": {encodeSubject(s)}}))
 }
 
 // listingsCSV exports the listings of one identifier, or those matching the filter. A search by
 // filter stops after pageWait, so the file may be incomplete.
-func (c *Console) listingsCSV(v *visit) error {
-	if text := v.URL.Query().Get("subject"); text != "" {
+func (c *Console) listingsCSV(pc *pageContext) error {
+	if text := pc.URL.Query().Get("subject"); text != "" {
 		s, err := parseSubject(text)
 		if err != nil {
 			return err
 		}
-		listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+		listings, err := c.node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
 		if err != nil {
 			return err
 		}
-		return c.sendListingsCSV(v, "listings", listings)
+		return c.sendListingsCSV(pc, "listings", listings)
 	}
-	request, _, err := c.listingFilter(v)
+	request, _, err := c.listingFilter(pc)
 	if err != nil {
 		return err
 	}
 	request.Limit = maxCSVRows
-	listings, next, readCount, err := c.findListings(v, request, pageWait)
+	listings, next, readCount, err := c.findListings(pc, request, pageWait)
 	if err != nil {
 		return err
 	}
@@ -334,18 +334,18 @@ func (c *Console) listingsCSV(v *visit) error {
 	if next != "" {
 		name = "listings-of-the-first-" + strconv.Itoa(readCount) + "-records"
 	}
-	return c.sendListingsCSV(v, name, listings)
+	return c.sendListingsCSV(pc, name, listings)
 }
 
-func (c *Console) sendListingsCSV(v *visit, name string, listings []*apiv1.Listing) error {
-	reporterNames, err := c.loadNames(v)
+func (c *Console) sendListingsCSV(pc *pageContext, name string, listings []*apiv1.Listing) error {
+	reporterNames, err := c.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("Risk level"), v.translate("List"), v.translate("Advice"), v.translate("State"), v.translate("Reported by"), v.translate("Reported"), v.translate("Ends")}}
+	table := [][]string{{pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("Risk level"), pc.translate("List"), pc.translate("Advice"), pc.translate("State"), pc.translate("Reported by"), pc.translate("Reported"), pc.translate("Ends")}}
 	for _, l := range listings {
-		r := c.listingRow(v, l, reporterNames)
+		r := c.newListingRow(pc, l, reporterNames)
 		table = append(table, []string{idCell(r.ID), r.Kind, r.Type, r.Level, r.List, r.Advice, r.State, r.Reporter, formatTime(r.ReportedMS), formatTime(r.ExpiresMS)})
 	}
-	return v.sendCSV(name, table)
+	return pc.sendCSV(name, table)
 }

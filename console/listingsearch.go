@@ -19,13 +19,13 @@ const maxFoundListings = 10_000
 
 // startListingSearch starts a background search through all listings. The node may have to scan ten
 // million keys, which is too slow for a page to wait for.
-func (c *Console) startListingSearch(v *visit) error {
-	request, _, err := c.listingFilter(v)
+func (c *Console) startListingSearch(pc *pageContext) error {
+	request, _, err := c.listingFilter(pc)
 	if err != nil {
 		return err
 	}
 	request.Limit = maxFoundListings
-	lang := v.locale
+	lang := pc.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		result, readCount := &listingSearch{}, uint64(0)
 		next, err := c.node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
@@ -39,10 +39,10 @@ func (c *Console) startListingSearch(v *visit) error {
 		return result, err
 	})
 	c.tasks.get(number).wait(pageWait)
-	return v.redirect("found/" + strconv.Itoa(number))
+	return pc.redirect("found/" + strconv.Itoa(number))
 }
 
-type searchView struct {
+type listingSearchView struct {
 	Rows  []listingRow
 	Count int
 	More  bool
@@ -52,8 +52,8 @@ type searchView struct {
 
 // searchResult returns the result and the task of the search identified by the request URL. The
 // result is nil while the search is running.
-func (c *Console) searchResult(v *visit) (*listingSearch, *task, error) {
-	number, err := strconv.Atoi(v.PathValue("number"))
+func (c *Console) searchResult(pc *pageContext) (*listingSearch, *task, error) {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	t := c.tasks.get(number)
 	if err != nil || t == nil {
 		return nil, nil, errListingSearchExpired
@@ -70,29 +70,29 @@ func (c *Console) searchResult(v *visit) (*listingSearch, *task, error) {
 
 var errListingSearchExpired = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: this console no longer has this search; start it again under Our listings")
 
-func (c *Console) searchResultPage(v *visit) error {
-	result, t, err := c.searchResult(v)
+func (c *Console) searchResultPage(pc *pageContext) error {
+	result, t, err := c.searchResult(pc)
 	if err != nil {
 		return err
 	}
 	if result == nil {
-		return v.showProgress("Our listings", t)
+		return pc.showProgress("Our listings", t)
 	}
-	offset, _ := strconv.Atoi(v.URL.Query().Get("from")) // defaults to the first page
+	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
 	offset = max(0, min(offset, len(result.listings)))
-	searchURL := "found/" + v.PathValue("number")
-	page := &searchView{Count: len(result.listings), More: result.hasMore, Sheet: searchURL + "/listings.csv"}
+	searchURL := "found/" + pc.PathValue("number")
+	page := &listingSearchView{Count: len(result.listings), More: result.hasMore, Sheet: searchURL + "/listings.csv"}
 	for _, l := range result.listings[offset:min(offset+rowsPerPage, len(result.listings))] {
-		page.Rows = append(page.Rows, c.listingRow(v, l, nil))
+		page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 	}
 	if offset+rowsPerPage < len(result.listings) {
 		page.Next = searchURL + "?from=" + strconv.Itoa(offset+rowsPerPage)
 	}
-	return v.show(http.StatusOK, "found.html", "Our listings", "", page)
+	return pc.render(http.StatusOK, "found.html", "Our listings", "", page)
 }
 
-func (c *Console) searchResultCSV(v *visit) error {
-	result, _, err := c.searchResult(v)
+func (c *Console) searchResultCSV(pc *pageContext) error {
+	result, _, err := c.searchResult(pc)
 	if err == nil && result == nil {
 		err = newPageError("仍在查找，请在完成后重试", "path: the search is still running; load the file again when it has ended")
 	}
@@ -103,5 +103,5 @@ func (c *Console) searchResultCSV(v *visit) error {
 	if result.hasMore {
 		name = "listings-10000-of-more"
 	}
-	return c.sendListingsCSV(v, name, result.listings)
+	return c.sendListingsCSV(pc, name, result.listings)
 }

@@ -49,25 +49,25 @@ func (l locale) translate(english string, args ...any) string {
 // wordsInEnglish maps protocol terms to plainer English.
 var wordsInEnglish = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
 
-// word returns the everyday word for a protocol term, such as "refuse" for "deny".
-func (l locale) word(name string) string {
+// termLabel returns the everyday word for a protocol term, such as "refuse" for "deny".
+func (l locale) termLabel(name string) string {
 	if !l.chinese && wordsInEnglish[name] != "" {
 		return wordsInEnglish[name]
 	}
-	return l.term(name)
+	return l.literalTerm(name)
 }
 
-// term is like word, except that English pages show the protocol term itself, with spaces for
-// underscores. Use term when quoting rules or commands.
-func (l locale) term(name string) string {
+// literalTerm is like termLabel, except that English pages show the protocol term itself, with
+// spaces for underscores. Use it when quoting rules or commands.
+func (l locale) literalTerm(name string) string {
 	if l.chinese && chineseWords[name] != "" {
 		return chineseWords[name]
 	}
 	return strings.ReplaceAll(name, "_", " ")
 }
 
-// either returns chinese on Chinese pages, unless it is empty, and english otherwise.
-func (l locale) either(english, chinese string) string {
+// localize returns chinese on Chinese pages, unless it is empty, and english otherwise.
+func (l locale) localize(english, chinese string) string {
 	if l.chinese && chinese != "" {
 		return chinese
 	}
@@ -79,7 +79,7 @@ func (l locale) subjectLabel(role, kind string) string {
 	r, _ := risk.ParseRole(role)
 	k, err := risk.ParseKind(kind)
 	if !l.chinese || err != nil && kind != "" {
-		return strings.TrimSpace(l.word(role) + " " + l.word(kind))
+		return strings.TrimSpace(l.termLabel(role) + " " + l.termLabel(kind))
 	}
 	return rules.RoleInChinese(r) + rules.KindInChinese(k)
 }
@@ -122,7 +122,7 @@ func (l locale) template(name string) *template.Template {
 }
 
 func (l locale) parseTemplate(name string) *template.Template {
-	functions := template.FuncMap{"t": l.translate, "word": l.word, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.either, "ago": l.ago, "agoOf": l.agoFromRFC3339, "due": l.due, "until": l.until, "short": l.shortTime, "numbers": l.entryNumbers, "silent": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.money, "hasIt": l.takenByText,
+	functions := template.FuncMap{"t": l.translate, "word": l.termLabel, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.localize, "ago": l.relativeTimeHTML, "agoOf": l.relativeTimeHTMLFromRFC3339, "due": l.timeLeftHTML, "until": l.formatDeadlineMillis, "short": l.formatShortTime, "numbers": l.formatEntryRange, "silent": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.formatMoney, "hasIt": l.takenByText,
 		"shape": func(icon string) string { return icons[icon] }}
-	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
+	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(embeddedFiles, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
 }

@@ -21,14 +21,14 @@ const (
 // on its pages. Informational notices are never counted; see [Console.isNotice].
 type menuCounts struct {
 	mu        sync.Mutex
-	numbers   map[string]int
+	byPath    map[string]int
 	countedAt time.Time
 }
 
 func (m *menuCounts) set(counts map[string]int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.numbers, m.countedAt = counts, time.Now()
+	m.byPath, m.countedAt = counts, time.Now()
 }
 
 // expire forces a recount on the next page load.
@@ -46,7 +46,7 @@ func (m *menuCounts) read() (numbers map[string]int, isStale bool) {
 	if isStale = time.Since(m.countedAt) >= countsMaxAge; isStale {
 		m.countedAt = time.Now()
 	}
-	return m.numbers, isStale
+	return m.byPath, isStale
 }
 
 // countTasks computes and caches the menu's counts. extraTasks is the number of tasks that are not
@@ -59,7 +59,7 @@ func (c *Console) countTasks(entries []*apiv1.InboxEntry, extraTasks int) map[st
 	for _, entry := range entries {
 		path, ok := paths[entry.What]
 		if !ok {
-			if menuItem, tab := c.findMenuEntry(entryURL(entry)); tab != "" && lookupEntryKind(entry.What).button != lookButton {
+			if menuItem, tab := c.findMenuEntry(entryURL(entry)); tab != "" && lookupEntryKind(entry.What).button != viewButton {
 				path = menuItem.Path()
 			}
 			paths[entry.What] = path
@@ -68,7 +68,7 @@ func (c *Console) countTasks(entries []*apiv1.InboxEntry, extraTasks int) map[st
 			counts[path]++
 		}
 	}
-	c.counts.set(counts)
+	c.menuCounts.set(counts)
 	return counts
 }
 
@@ -77,7 +77,7 @@ func (c *Console) menuBadges(ctx context.Context) map[string]string {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" { // auditors, for example, have no inbox
 		return nil
 	}
-	counts, isStale := c.counts.read()
+	counts, isStale := c.menuCounts.read()
 	if isStale {
 		ctx, cancel := context.WithTimeout(ctx, countsMaxWait)
 		defer cancel()
@@ -99,6 +99,6 @@ func (c *Console) countNonInboxTasks(ctx context.Context) int {
 	if c.role != roleHub {
 		return 0
 	}
-	drafts, _ := c.node.Drafts(ctx) // without a signing key, there are no drafts to sign
+	drafts, _ := c.node.Drafts(ctx) // on error, no drafts are counted
 	return len(drafts) + len(downNodes(newNodeViews(c.nodeStatus.value().GetRows(), wallclock.Now())))
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// maxOfferedMonths is how many months the user can choose from. Institutions cannot submit figures
-// for much older days.
-const maxOfferedMonths = 24
+// maxSelectableMonths is how many months the user can choose from. Institutions cannot submit
+// figures for much older days.
+const maxSelectableMonths = 24
 
 var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
 
@@ -39,14 +39,14 @@ type monthView struct {
 
 // readSelectedMonth returns the figures of the month in the URL. The default is the latest month
 // for which any institution has submitted figures or, failing that, last month.
-func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
-	if month := v.URL.Query().Get("month"); month != "" {
-		return c.readMonth(v, month)
+func (c *Console) readSelectedMonth(pc *pageContext) (*figures.Month, error) {
+	if month := pc.URL.Query().Get("month"); month != "" {
+		return c.readMonth(pc, month)
 	}
 	months := recentMonths(wallclock.Now())
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
-		m, err := c.readMonth(v, month)
+		m, err := c.readMonth(pc, month)
 		if err != nil || m.Closed > 0 || m.IsUnreadable() {
 			return m, err
 		}
@@ -58,33 +58,33 @@ func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	olderDays, err := c.node.KeptDays(v.Context(), months[len(months)-1]+"-01", until, false)
+	olderDays, err := c.node.KeptDays(pc.Context(), months[len(months)-1]+"-01", until, false)
 	if err != nil || len(olderDays) == 0 {
 		return emptyMonth, err
 	}
 	newest := slices.MaxFunc(olderDays, func(a, b *apiv1.ClosedDay) int { return strings.Compare(a.Date, b.Date) })
-	return c.readMonth(v, newest.Date[:len(months[0])])
+	return c.readMonth(pc, newest.Date[:len(months[0])])
 }
 
 // recentMonths returns the selectable months, starting with the current one.
 func recentMonths(now time.Time) (months []string) {
 	firstOfMonth := now.AddDate(0, 0, 1-now.Day())
-	for i := range maxOfferedMonths {
+	for i := range maxSelectableMonths {
 		months = append(months, firstOfMonth.AddDate(0, -i, 0).Format("2006-01"))
 	}
 	return months
 }
 
-func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
+func (c *Console) readMonth(pc *pageContext, month string) (*figures.Month, error) {
 	c.keysMu.RLock()
 	defer c.keysMu.RUnlock()
-	m, err := client.BuildMonthReport(v.Context(), c.node, month, wallclock.Now())
+	m, err := client.BuildMonthReport(pc.Context(), c.node, month, wallclock.Now())
 	if err == nil && c.role == roleAuditor {
 		openings, openingsErr := client.LoadOpenings(c.openingsPath)
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
-		err = client.AddMembersWithoutDays(v.Context(), c.node, m, openings, wallclock.Now())
+		err = client.AddMembersWithoutDays(pc.Context(), c.node, m, openings, wallclock.Now())
 	}
 	if err != nil && len(c.node.Profile().SealingKeys) == 0 {
 		if _, isCallError := errors.AsType[*client.CallError](err); !isCallError {
@@ -99,14 +99,14 @@ const networkCountsMaxAge = 5 * time.Minute
 
 // startNetworkCounts starts counting a month's checks, listings and other network records in the
 // background, because that can take seconds. The returned function waits up to a timeout, then
-// returns the counts and the time at which they were taken. That time is zero while the first count
-// is running. After an error the counts are empty.
+// returns the counts and the time at which they were taken. The time is zero until the first count
+// has finished. After an error the counts are empty.
 func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {
 		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
 	}
-	cached, _ := c.months.LoadOrStore(month, &backgroundValue[[]figures.RiskStatistic]{})
+	cached, _ := c.monthCounts.LoadOrStore(month, &backgroundValue[[]figures.RiskStatistic]{})
 	return cached.(*backgroundValue[[]figures.RiskStatistic]).refresh(networkCountsMaxAge, c.tasks.running.Go, func() ([]figures.RiskStatistic, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
@@ -117,88 +117,88 @@ func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figure
 
 // readMonthWithCounts returns a month's submitted figures together with the network's own counts,
 // for exports and the printable page.
-func (c *Console) readMonthWithCounts(v *visit) (*figures.Month, error) {
-	m, err := c.readSelectedMonth(v)
+func (c *Console) readMonthWithCounts(pc *pageContext) (*figures.Month, error) {
+	m, err := c.readSelectedMonth(pc)
 	if node, ok := c.node.(client.RiskNode); ok && err == nil {
-		m.Known, err = client.RiskStatistics(v.Context(), node, m.Name)
+		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name)
 	}
 	return m, err
 }
 
-func (v *visit) figuresLanguage() figures.Language {
-	if v.chinese {
+func (pc *pageContext) figuresLanguage() figures.Language {
+	if pc.chinese {
 		return figures.Chinese
 	}
 	return figures.English
 }
 
-func (c *Console) monthPage(v *visit) error {
-	page := &monthView{Month: v.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
+func (c *Console) monthPage(pc *pageContext) error {
+	page := &monthView{Month: pc.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
 	status := http.StatusOK
-	if m, err := c.readSelectedMonth(v); err != nil {
-		status, page.Fault = httpStatus(err), v.explainError(err)
+	if m, err := c.readSelectedMonth(pc); err != nil {
+		status, page.Fault = httpStatus(err), pc.explainError(err)
 	} else {
 		if page.Month = m.Name; !slices.Contains(page.Months, page.Month) {
 			page.Months = append(page.Months, page.Month)
 		}
-		lang := v.figuresLanguage()
+		lang := pc.figuresLanguage()
 		if m.Closed > 0 {
-			counts, countedMS := c.startNetworkCounts(m.Name)(startPageWait)
+			counts, countedMS := c.startNetworkCounts(m.Name)(briefWait)
 			m.Known, page.Reading = counts, countedMS == 0
 		}
 		if m.IsUnreadable() {
-			page.Fault = v.explainError(errSealedForOthers)
+			page.Fault = pc.explainError(errSealedForOthers)
 		}
 		page.Empty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Fault == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
 	}
-	return v.show(status, "month.html", "Month", pageURL("month", v.URL.Query()), page)
+	return pc.render(status, "month.html", "Month", pageURL("month", pc.URL.Query()), page)
 }
 
-func (c *Console) monthCSV(v *visit) error {
-	m, err := c.readMonthWithCounts(v)
+func (c *Console) monthCSV(pc *pageContext) error {
+	m, err := c.readMonthWithCounts(pc)
 	if err != nil {
 		return err
 	}
 	var out bytes.Buffer
-	if err := m.WriteCSV(&out, v.figuresLanguage()); err != nil {
+	if err := m.WriteCSV(&out, pc.figuresLanguage()); err != nil {
 		return err
 	}
-	v.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.csv"`)
-	_, _ = v.w.Write(out.Bytes())
+	pc.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.csv"`)
+	_, _ = pc.w.Write(out.Bytes())
 	return nil
 }
 
-func (c *Console) monthWorkbook(v *visit) error {
-	m, err := c.readMonthWithCounts(v)
+func (c *Console) monthWorkbook(pc *pageContext) error {
+	m, err := c.readMonthWithCounts(pc)
 	if err != nil {
 		return err
 	}
 	var out bytes.Buffer
-	if err := workbook.Write(&out, m, v.figuresLanguage()); err != nil {
+	if err := workbook.Write(&out, m, pc.figuresLanguage()); err != nil {
 		return err
 	}
-	v.w.Header().Set("Content-Type", workbook.MediaType)
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.xlsx"`)
-	_, _ = v.w.Write(out.Bytes())
+	pc.w.Header().Set("Content-Type", workbook.MediaType)
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.xlsx"`)
+	_, _ = pc.w.Write(out.Bytes())
 	return nil
 }
 
 // monthPrintPage serves the page that `risknet report month --out` writes. That page has inline
 // CSS, which the console's Content-Security-Policy forbids. This response therefore allows that one
 // style sheet by its hash.
-func (c *Console) monthPrintPage(v *visit) error {
-	m, err := c.readMonthWithCounts(v)
+func (c *Console) monthPrintPage(pc *pageContext) error {
+	m, err := c.readMonthWithCounts(pc)
 	if err != nil {
 		return err
 	}
 	var out bytes.Buffer
-	if err := m.WriteHTML(&out, v.figuresLanguage(), wallclock.Now()); err != nil {
+	if err := m.WriteHTML(&out, pc.figuresLanguage(), wallclock.Now()); err != nil {
 		return err
 	}
 	style := sha256.Sum256([]byte(figures.Style))
-	v.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(style[:])+"'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'")
-	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = v.w.Write(out.Bytes())
+	pc.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(style[:])+"'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'")
+	pc.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	_, _ = pc.w.Write(out.Bytes())
 	return nil
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/risknet/risknet/figures"
 )
 
-// lastMonth returns the last day of the previous month.
-func lastMonth() time.Time { return time.Now().AddDate(0, 0, -time.Now().Day()) }
+// endOfLastMonth returns the last day of the previous month.
+func endOfLastMonth() time.Time { return time.Now().AddDate(0, 0, -time.Now().Day()) }
 
 // dayFiguresJSON returns one day's figures as JSON. The institution, rail and channel are set to
-// [hostile].
+// [hostileText].
 func dayFiguresJSON(t *testing.T, date string) []byte {
 	t.Helper()
-	text, err := json.Marshal(figures.Day{Date: date, Version: 2, Institution: hostile, Figures: []figures.Figure{
-		{Words: figures.Dimensions{Rail: hostile, Channel: hostile, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}})
+	text, err := json.Marshal(figures.Day{Date: date, Version: 2, Institution: hostileText, Figures: []figures.Figure{
+		{Words: figures.Dimensions{Rail: hostileText, Channel: hostileText, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,31 +36,31 @@ func newClosedDay(t *testing.T, publicKey []byte, date string) *apiv1.ClosedDay 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &apiv1.ClosedDay{Institution: hostile, Date: date, Version: 2, ClosedAtMs: time.Now().UnixMilli(), Sealed: ciphertext}
+	return &apiv1.ClosedDay{Institution: hostileText, Date: date, Version: 2, ClosedAtMs: time.Now().UnixMilli(), Sealed: ciphertext}
 }
 
 // hostileDays returns final figures for the first three days of last month. The third day holds
-// [hostile] instead of valid JSON.
+// [hostileText] instead of valid JSON.
 func hostileDays(t *testing.T, publicKey []byte) (days []*apiv1.ClosedDay) {
 	t.Helper()
 	for number := 1; number <= 3; number++ {
-		date := fmt.Sprintf("%s-%02d", lastMonth().Format("2006-01"), number)
+		date := fmt.Sprintf("%s-%02d", endOfLastMonth().Format("2006-01"), number)
 		text := dayFiguresJSON(t, date)
 		if number == 3 {
-			text = []byte(hostile)
+			text = []byte(hostileText)
 		}
 		ciphertext, err := sealed.SealLetter(text, publicKey)
 		if err != nil {
 			t.Fatal(err)
 		}
-		days = append(days, &apiv1.ClosedDay{Institution: hostile, Date: date, Version: 2, ClosedAtMs: time.Now().UnixMilli(), Sealed: ciphertext})
+		days = append(days, &apiv1.ClosedDay{Institution: hostileText, Date: date, Version: 2, ClosedAtMs: time.Now().UnixMilli(), Sealed: ciphertext})
 	}
 	return days
 }
 
-// hostileComplaints is used only because its node has a key for decrypting the figures.
-func TestMonthShowsClosedDays(t *testing.T) {
-	node := hostileComplaints(t)
+// The test uses hostileComplaintNode only for its decryption key.
+func TestMonthPageShowsDailyFigures(t *testing.T) {
+	node := hostileComplaintNode(t)
 	node.days = hostileDays(t, node.sealingKeys["1"])
 	web := openConsole(t, node, "month")
 	const name = "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;"
@@ -97,10 +97,10 @@ func TestMonthShowsClosedDays(t *testing.T) {
 
 // By default, the page shows the latest month that has figures.
 func TestMonthPageDefaultsToLatestFigures(t *testing.T) {
-	node := hostileComplaints(t)
+	node := hostileComplaintNode(t)
 	node.days = hostileDays(t, node.sealingKeys["1"])[:1]
 	web := openConsole(t, node, "month")
-	wantTexts(t, web.get(200, "month"), "<option selected>"+lastMonth().Format("2006-01"))
+	wantTexts(t, web.get(200, "month"), "<option selected>"+endOfLastMonth().Format("2006-01"))
 	node.days = append(node.days, newClosedDay(t, node.sealingKeys["1"], time.Now().Format("2006-01-02")))
 	wantTexts(t, web.get(200, "month"), "<option selected>"+time.Now().Format("2006-01"), "1,234,567,890.12")
 }

@@ -12,10 +12,9 @@ import (
 type nameMap map[string]string
 
 // loadNames returns a display name for every institution. The hub and auditors get real names from
-// openings.txt. Members see each other institution only under a letter that does not change, such
-// as "institution B".
-func (c *Console) loadNames(v *visit) (nameMap, error) {
-	institutions, err := c.node.Institutions(v.Context())
+// openings.txt. Members see only fixed pseudonyms for other institutions, such as "institution B".
+func (c *Console) loadNames(pc *pageContext) (nameMap, error) {
+	institutions, err := c.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +24,7 @@ func (c *Console) loadNames(v *visit) (nameMap, error) {
 			return nil, err
 		}
 	}
-	return v.buildNames(institutions, openings, c.node.Profile()), nil
+	return pc.buildNames(institutions, openings, c.node.Profile()), nil
 }
 
 func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedOpening, profile *client.Profile) nameMap {

@@ -17,8 +17,8 @@ const (
 	// staleAfter is how old a node's data may be before the console flags the node as stale. The
 	// node's own limit, the setting stale.max_age, may differ.
 	staleAfter = 30 * time.Second
-	// renewWithin is how long before expiry a certificate should be replaced.
-	renewWithin = 30 * 24 * time.Hour
+	// renewalPeriod is how long before expiry a certificate should be replaced.
+	renewalPeriod = 30 * 24 * time.Hour
 )
 
 // networkView is the page that shows the health of the nodes.
@@ -56,7 +56,7 @@ func newNodeView(r *apiv1.StatusRow, now time.Time) nodeView {
 	if n.InForce = "≤ " + strconv.FormatUint(r.Listings, 10); r.InForce != nil {
 		n.InForce = strconv.FormatUint(*r.InForce, 10)
 	}
-	n.Ending = r.CertificateExpiresAtMs != 0 && time.UnixMilli(r.CertificateExpiresAtMs).Sub(now) < renewWithin
+	n.Ending = r.CertificateExpiresAtMs != 0 && time.UnixMilli(r.CertificateExpiresAtMs).Sub(now) < renewalPeriod
 	return n
 }
 
@@ -72,37 +72,37 @@ func formatAge(age time.Duration) string {
 	return fmt.Sprint(age.Milliseconds(), " ms")
 }
 
-func (c *Console) networkPage(v *visit) error {
-	status, err := c.node.NetworkStatus(v.Context())
+func (c *Console) networkPage(pc *pageContext) error {
+	status, err := c.node.NetworkStatus(pc.Context())
 	if err != nil {
 		return err
 	}
 	c.outages.record(status.Rows, wallclock.Now())
 	page := &networkView{Nodes: newNodeViews(status.Rows, wallclock.Now())}
 	c.outages.annotate(page.Nodes)
-	page.Silences, page.RulesOff = c.outages.describeEnded(v.locale, page.Nodes), v.describeRulesOff(page.Nodes)
-	if page.Ends, err = c.findExpiries(v, page.Nodes); err != nil {
+	page.Silences, page.RulesOff = c.outages.describePastOutages(pc.locale, page.Nodes), pc.describeRulesOff(page.Nodes)
+	if page.Ends, err = c.findExpiries(pc, page.Nodes); err != nil {
 		return err
 	}
-	reporterNames, _ := c.loadNames(v) // on error, the ids are shown
+	reporterNames, _ := c.loadNames(pc) // on error, the ids are shown
 	for _, warning := range status.Warnings {
-		page.Hub = append(page.Hub, v.alarmText(reporterNames.replaceIDs(warning)))
+		page.Hub = append(page.Hub, pc.alarmText(reporterNames.replaceIDs(warning)))
 	}
 	if reporter := c.node.Profile().Reporter; reporter != "" {
-		institution, err := c.node.FindInstitution(v.Context(), reporter)
+		institution, err := c.node.FindInstitution(pc.Context(), reporter)
 		if err != nil {
 			return err
 		}
 		if institution.Stage != risk.StageLive.String() {
-			page.Notices = append(page.Notices, v.translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", v.word(institution.Stage)))
+			page.Notices = append(page.Notices, pc.translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", pc.termLabel(institution.Stage)))
 		}
 	}
 	for _, n := range page.Nodes {
-		for _, notice := range v.nodeNotices(&n) {
+		for _, notice := range pc.nodeNotices(&n) {
 			page.Notices = append(page.Notices, reporterNames.replaceIDs(notice))
 		}
 	}
-	return v.show(http.StatusOK, "network.html", "Network", "network", page)
+	return pc.render(http.StatusOK, "network.html", "Network", "network", page)
 }
 
 // nodeNotices describes the problems of a node.
@@ -110,7 +110,7 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 	if n.Down {
 		text := l.translate("%s (%s) does not answer.", n.Name, n.Institution)
 		if since := l.downSinceText(n); since != "" {
-			text = strings.TrimRight(text, ".。") + l.either(", "+since+".", "（"+since+"）。")
+			text = strings.TrimRight(text, ".。") + l.localize(", "+since+".", "（"+since+"）。")
 		}
 		return []string{text}
 	}
@@ -121,20 +121,20 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 		notices = append(notices, l.translate("The certificate of %s (%s) ends at %s. Have it renewed before that.", n.Name, n.Institution, formatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
-		if !ruleOffAlarm.MatchString(alarm) {
+		if !ruleOffAlarmPattern.MatchString(alarm) {
 			notices = append(notices, l.translate("%s (%s): %s", n.Name, n.Institution, l.alarmText(alarm)))
 		}
 	}
 	return notices
 }
 
-func (c *Console) networkCSV(v *visit) error {
-	status, err := c.node.NetworkStatus(v.Context())
+func (c *Console) networkCSV(pc *pageContext) error {
+	status, err := c.node.NetworkStatus(pc.Context())
 	if err != nil {
 		return err
 	}
 	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	table := [][]string{{v.translate("Node"), v.translate("Institution"), v.translate("Role"), v.translate("Ledger size"), v.translate("Root"), v.translate("Lag"), v.translate("Age"), v.translate("Listings in force"), v.translate("Rule set"), v.translate("Certificate ends")}}
+	table := [][]string{{pc.translate("Node"), pc.translate("Institution"), pc.translate("Role"), pc.translate("Ledger size"), pc.translate("Root"), pc.translate("Lag"), pc.translate("Age"), pc.translate("Listings in force"), pc.translate("Rule set"), pc.translate("Certificate ends")}}
 	for _, n := range newNodeViews(status.Rows, wallclock.Now()) {
 		row := []string{n.Name, n.Institution, n.Role}
 		if !n.Down {
@@ -142,5 +142,5 @@ func (c *Console) networkCSV(v *visit) error {
 		}
 		table = append(table, append(row, make([]string, len(table[0])-len(row))...))
 	}
-	return v.sendCSV("network", table)
+	return pc.sendCSV("network", table)
 }

@@ -65,7 +65,7 @@ func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
 	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
 	web := openLink(t, c, "today")
-	for _, page := range []string{web.getLoaded("today"), web.get(200, "network")} {
+	for _, page := range []string{web.getWhenLoaded("today"), web.get(200, "network")} {
 		wantTexts(t, page, "All nodes answer", until.Format("15:04")+`. <a href="`)
 		if strings.Count(page, "The hub has turned rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
 			t.Errorf("want the rule mentioned once and no shell command, got: %s", page)

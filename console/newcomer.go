@@ -19,70 +19,70 @@ type admissionView struct {
 	Fault   *errorView
 }
 
-func (c *Console) admissionPage(v *visit) error { return c.showAdmission(v, nil) }
+func (c *Console) admissionPage(pc *pageContext) error { return c.showAdmission(pc, nil) }
 
-func (c *Console) showAdmission(v *visit, formErr error) error {
-	author, err := c.node.Author(v.Context())
+func (c *Console) showAdmission(pc *pageContext, formErr error) error {
+	author, err := c.node.Author(pc.Context())
 	if err != nil {
 		return err
 	}
-	cosignerKeys, _ := c.findCosignerSet(v, author) // submitHubCommand reports this error if it matters
-	page := &admissionView{Name: v.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: v.explainError(formErr),
+	cosignerKeys, _ := c.findCosignerSet(pc, author) // submitHubCommand reports this error if it matters
+	page := &admissionView{Name: pc.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: pc.explainError(formErr),
 		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Words: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "newcomer.html", "Take in an institution", "institutions/new", page)
+	return pc.render(status, "newcomer.html", "Take in an institution", "institutions/new", page)
 }
 
-func (c *Console) admitInstitution(v *visit) error {
-	text, fileName, err := v.readFormFile("file", maxFormBytes)
+func (c *Console) admitInstitution(pc *pageContext) error {
+	text, fileName, err := pc.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
-	name := strings.TrimSpace(v.PostForm.Get("name"))
+	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	switch {
 	case name == "":
-		err = errors.New(v.translate("name: is missing; give the name under which the institution applies. The auditor sees this name too"))
+		err = errors.New(pc.translate("name: is missing; give the name under which the institution applies. The auditor sees this name too"))
 	case len(text) == 0:
-		err = errors.New(v.translate("file: is missing; choose the file that the institution has sent"))
-	case v.PostForm.Get("do") == "send":
-		err = c.sendApplication(v, name, text)
+		err = errors.New(pc.translate("file: is missing; choose the file that the institution has sent"))
+	case pc.PostForm.Get("do") == "send":
+		err = c.sendApplication(pc, name, text)
 	default:
-		err = c.writeApplicationOrAdmit(v, name, fileName, text)
+		err = c.writeApplicationOrAdmit(pc, name, fileName, text)
 	}
 	if err != nil {
-		return c.showAdmission(v, err)
+		return c.showAdmission(pc, err)
 	}
 	return nil
 }
 
 // writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
 // "admit", it instead admits the institution at once, skipping the admission stages.
-func (c *Console) writeApplicationOrAdmit(v *visit, name, fileName string, text []byte) error {
+func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {
 		return fmt.Errorf("file: %w", err)
 	}
-	role, err := risk.ParseInstitutionRole(v.PostForm.Get("role"))
+	role, err := risk.ParseInstitutionRole(pc.PostForm.Get("role"))
 	if err != nil {
 		return fmt.Errorf("role: %w", err)
 	}
 	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
-	if v.PostForm.Get("do") == "admit" {
-		return c.submitHubCommand(v, &hubCommand{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
-			opening, _, err := client.Admit(v.Context(), author, admission)
+	if pc.PostForm.Get("do") == "admit" {
+		return c.submitHubCommand(pc, &hubCommand{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
+			opening, _, err := client.Admit(pc.Context(), author, admission)
 			if _, isDraft := errors.AsType[*client.DraftedError](err); err != nil && !isDraft {
 				return err
 			}
 			if openingErr := client.AddOpening(c.openingsPath, client.NamedOpening{Opening: opening, Name: name}); openingErr != nil {
-				return openingErr // only the opening can prove which name belongs to the reporter id
+				return openingErr // nothing else links the name to the reporter id
 			}
 			return err
 		})
 	}
-	author, err := c.node.Author(v.Context())
+	author, err := c.node.Author(pc.Context())
 	if err != nil {
 		return err
 	}
@@ -94,32 +94,32 @@ func (c *Console) writeApplicationOrAdmit(v *visit, name, fileName string, text 
 	if err != nil {
 		return err
 	}
-	v.w.Header().Set("Content-Type", "application/json")
-	v.w.Header().Set("Content-Disposition", `attachment; filename="application-`+application.Reporter[:8]+`.json"`)
-	_, _ = v.w.Write(out)
+	pc.w.Header().Set("Content-Type", "application/json")
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="application-`+application.Reporter[:8]+`.json"`)
+	_, _ = pc.w.Write(out)
 	return nil
 }
 
 // sendApplication submits an application signed by the applicant. It then records the institution's
 // name in openings.txt, which links names to reporter ids.
-func (c *Console) sendApplication(v *visit, name string, text []byte) error {
+func (c *Console) sendApplication(pc *pageContext, name string, text []byte) error {
 	application, params, err := client.ParseApplication(text)
 	if err != nil {
 		return err
 	}
 	if !application.CommitsToName(name) {
-		return errors.New(v.translate("name: the application is not one of %q; give the name under which it was written", name))
+		return errors.New(pc.translate("name: the application is not one of %q; give the name under which it was written", name))
 	}
-	author, err := v.author()
+	author, err := pc.author()
 	if err != nil {
 		return err
 	}
-	if _, err := application.Send(v.Context(), author); err != nil {
+	if _, err := application.Send(pc.Context(), author); err != nil {
 		return err
 	}
 	opening := client.NamedOpening{Opening: client.Opening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
 	if err := client.AddOpening(c.openingsPath, opening); err != nil {
 		return err
 	}
-	return v.redirect("institutions/" + params.Reporter.String())
+	return pc.redirect("institutions/" + params.Reporter.String())
 }

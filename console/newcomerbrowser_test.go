@@ -34,9 +34,9 @@ func (office *hubOffice) signAsApplicant(file, key, name string) (reporter strin
 	if err != nil {
 		office.t.Fatal(err)
 	}
-	secret, err := client.LoadSigningKey(key)
+	privateKey, err := client.LoadSigningKey(key)
 	if err == nil {
-		err = application.Cosign(secret, client.Admission{Name: name, Role: risk.RoleMember})
+		err = application.Cosign(privateKey, client.Admission{Name: name, Role: risk.RoleMember})
 	}
 	if err == nil {
 		text, err = application.Text()

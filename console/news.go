@@ -6,32 +6,32 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newsLine is the headline of a start page. It states whether a period was normal.
-type newsLine struct {
+// headline is the headline of a start page. It states whether a period was normal.
+type headline struct {
 	Head  string
 	Odd   bool // something was unusual
-	Parts []newsPart
+	Parts []headlinePart
 }
 
-// newsPart is a fragment of a newsLine about one kind of event. Before is the punctuation that
-// precedes it.
-type newsPart struct{ Before, Text, Link string }
+// headlinePart is a fragment of a headline about one kind of event. Separator is the punctuation
+// that precedes it.
+type headlinePart struct{ Before, Text, Link string }
 
-// newNewsLine joins the parts into a headline. It starts with unusualHead if there are unusual
+// newHeadline joins the parts into a headline. It starts with unusualHead if there are unusual
 // parts, and with usualHead otherwise.
-func (l locale) newNewsLine(usualHead, unusualHead string, unusualParts, usualParts []newsPart) *newsLine {
-	line := &newsLine{Head: usualHead}
+func (l locale) newHeadline(usualHead, unusualHead string, unusualParts, usualParts []headlinePart) *headline {
+	line := &headline{Head: usualHead}
 	if len(unusualParts) > 0 {
 		line.Head, line.Odd = unusualHead, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
-		switch p.Before = l.either(", ", "，"); {
+		switch p.Before = l.localize(", ", "，"); {
 		case i == len(unusualParts) && line.Odd:
-			p.Before = l.either(". Other news: ", "。其他情况：")
+			p.Before = l.localize(". Other news: ", "。其他情况：")
 		case i == len(unusualParts):
-			p.Before = l.either("; ", "；")
+			p.Before = l.localize("; ", "；")
 		case i == 0:
-			p.Before = l.either(": ", "：")
+			p.Before = l.localize(": ", "：")
 		}
 		line.Parts = append(line.Parts, p)
 	}
@@ -68,25 +68,25 @@ func (n *entryCounts) add(kind string, refused bool) {
 	}
 }
 
-// countNews returns a part for n events, or nothing if n is zero.
-func (v *visit) countNews(n int, text phrase, page string) []newsPart {
+// countPart returns a part for n events, or nothing if n is zero.
+func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart {
 	if n == 0 {
 		return nil
 	}
-	return []newsPart{{Text: v.withCount(text, n), Link: v.link(page)}}
+	return []headlinePart{{Text: pc.withCount(text, n), Link: pc.absoluteURL(page)}}
 }
 
-// unusualNews describes the entries that an auditor or the hub should review.
-func (v *visit) unusualNews(n *entryCounts) []newsPart {
+// unusualEntryParts describes the entries that an auditor or the hub should review.
+func (pc *pageContext) unusualEntryParts(n *entryCounts) []headlinePart {
 	return slices.Concat(
-		v.countNews(n.undone, phrase{"%d imports taken back", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
-		v.countNews(n.rollbacks, phrase{"%d rollbacks of the rules", "规则集回退 %d 次"}, "rules"),
-		v.countNews(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
+		pc.countPart(n.undone, phrase{"%d imports taken back", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
+		pc.countPart(n.rollbacks, phrase{"%d rollbacks of the rules", "规则集回退 %d 次"}, "rules"),
+		pc.countPart(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
 }
 
 // refusedEntriesURL is the URL of the list of refused commands.
 const refusedEntriesURL = "ledger?result=refused"
 
-func (v *visit) ruleNews(n *entryCounts) []newsPart {
-	return v.countNews(n.rules, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
+func (pc *pageContext) ruleChangeParts(n *entryCounts) []headlinePart {
+	return pc.countPart(n.rules, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
 }

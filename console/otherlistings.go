@@ -11,22 +11,22 @@ import (
 // hasFewListings reports whether a reporter has at least one current listing, but so few that a
 // very short search finds them all. The listings page can then afford to sort them newest first by
 // default, so that users see the report they just made.
-func (c *Console) hasFewListings(v *visit, reporter string) bool {
-	listings, next, _, err := c.findListings(v, &apiv1.FindListingsRequest{Reporter: reporter, States: currentStates, Limit: maxFoundListings}, pageWait/5)
+func (c *Console) hasFewListings(pc *pageContext, reporter string) bool {
+	listings, next, _, err := c.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: currentListingStates, Limit: maxFoundListings}, pageWait/5)
 	return err == nil && next == "" && len(listings) > 0
 }
 
 // showNewestListings shows an institution's listings, newest first. Sorting requires fetching all
 // of them. If that takes longer than pageWait, the page falls back to storage order and says so.
-func (c *Console) showNewestListings(v *visit, request *apiv1.FindListingsRequest, page *listingsView) error {
-	query := v.URL.Query()
+func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListingsRequest, page *listingsView) error {
+	query := pc.URL.Query()
 	page.OtherID = request.Reporter
 	var listings []*apiv1.Listing
 	var err error
 	next := query.Get("after")
 	if next == "" {
 		request.Limit = maxFoundListings
-		listings, next, page.Read, err = c.findListings(v, request, pageWait)
+		listings, next, page.Read, err = c.findListings(pc, request, pageWait)
 	}
 	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
@@ -41,17 +41,17 @@ func (c *Console) showNewestListings(v *visit, request *apiv1.FindListingsReques
 		listings = listings[offset:min(offset+rowsPerPage, len(listings))]
 	} else if err == nil {
 		request.Limit = rowsPerPage
-		listings, next, page.Read, err = c.findListings(v, request, pageWait)
+		listings, next, page.Read, err = c.findListings(pc, request, pageWait)
 		if next != "" {
 			query.Set("after", next)
 			page.Next = pageURL("listings", query)
 		}
 	}
 	for _, l := range listings {
-		page.Rows = append(page.Rows, c.listingRow(v, l, nil))
+		page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 	}
 	query.Del("after")
 	query.Del("from")
 	page.Sheet, page.Search = pageURL("listings.csv", query), pageURL("found", query)
-	return v.showListings(page, err)
+	return pc.showListings(page, err)
 }

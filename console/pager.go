@@ -18,9 +18,9 @@ type pager struct {
 }
 
 // newPager returns a pager for the page number in the request URL.
-func (v *visit) newPager(path string, totalRows, pageSize int) (pager, error) {
+func (pc *pageContext) newPager(path string, totalRows, pageSize int) (pager, error) {
 	query := url.Values{}
-	for name, values := range v.URL.Query() {
+	for name, values := range pc.URL.Query() {
 		query[name] = values
 	}
 	query.Del("open") // the expanded row exists only on this page
@@ -28,7 +28,7 @@ func (v *visit) newPager(path string, totalRows, pageSize int) (pager, error) {
 	if text := query.Get("page"); text != "" {
 		number, err := strconv.Atoi(text)
 		if err != nil || number < 1 || number > p.Pages {
-			return p, errors.New(v.translate("page: there are pages 1 to %d", p.Pages))
+			return p, errors.New(pc.translate("page: there are pages 1 to %d", p.Pages))
 		}
 		p.Page = number
 	}
@@ -54,5 +54,5 @@ func (l locale) refusalText(name string) string {
 	if l.chinese {
 		return client.RefusalInChinese(name)
 	}
-	return l.word(name)
+	return l.termLabel(name)
 }

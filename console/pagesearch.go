@@ -9,7 +9,7 @@ import (
 
 // pageTopics maps search terms to sections within pages.
 var pageTopics = []struct {
-	haystack string // search terms in both languages
+	keywords string // search terms in both languages
 	text     phrase
 	page     string
 }{
@@ -21,44 +21,44 @@ var pageTopics = []struct {
 const minWordLength = 3
 
 // findPages searches the titles of the pages in the user's menu, and pageTopics.
-func (h *searchHandlers) findPages(v *visit, s *client.SearchText) (hits []searchHit, err error) {
-	needle := strings.ToLower(s.Text)
-	if n := utf8.RuneCountInString(needle); n < minWordLength && n == len(needle) || n < 2 {
+func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
+	query := strings.ToLower(s.Text)
+	if n := utf8.RuneCountInString(query); n < minWordLength && n == len(query) || n < 2 {
 		return nil, nil
 	}
-	add := func(haystack, text, page string) {
-		if len(hits) < maxHits && strings.Contains(strings.ToLower(haystack), needle) {
-			hits = append(hits, searchHit{Badge: v.either("page", "页面"), Colour: "badge", Text: text, Address: page})
+	add := func(keywords, text, page string) {
+		if len(hits) < maxHits && strings.Contains(strings.ToLower(keywords), query) {
+			hits = append(hits, searchHit{Badge: pc.localize("page", "页面"), Colour: "badge", Text: text, Address: page})
 		}
 	}
 	for _, entry := range h.menu {
 		for _, tab := range entry.Tabs {
-			title := v.translate(tab.Title)
+			title := pc.translate(tab.Title)
 			add(tab.Title+" "+title, title, tab.Path)
 		}
 	}
 	for _, t := range pageTopics {
 		if _, tab := h.findMenuEntry(strings.Split(t.page, "#")[0]); tab != "" {
-			add(t.haystack, v.either(t.text[0], t.text[1]), t.page)
+			add(t.keywords, pc.localize(t.text[0], t.text[1]), t.page)
 		}
 	}
 	return hits, nil
 }
 
 // findRules searches the ids and explanations of the active rules.
-func (h *searchHandlers) findRules(v *visit, s *client.SearchText) (hits []searchHit, err error) {
-	sets, err := h.node.RuleSets(v.Context())
+func (h *searchHandlers) findRules(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
+	sets, err := h.node.RuleSets(pc.Context())
 	if err != nil || sets.GetActive() == 0 || utf8.RuneCountInString(s.Text) < 2 {
 		return nil, err
 	}
-	_, set, err := h.readRuleSet(v, sets.Active)
+	_, set, err := h.readRuleSet(pc, sets.Active)
 	if err != nil {
 		return nil, err
 	}
-	needle := strings.ToLower(s.Text)
+	query := strings.ToLower(s.Text)
 	for _, rule := range set.Rules {
-		if len(hits) < maxHits && strings.Contains(strings.ToLower(rule.ID+" "+rule.ReasonEN+" "+rule.ReasonZH), needle) {
-			hits = append(hits, searchHit{Badge: v.either("rule", "规则"), Colour: "badge", Text: rule.ID, More: v.either(rule.ReasonEN, rule.ReasonZH), Address: "rules#rule-" + rule.ID})
+		if len(hits) < maxHits && strings.Contains(strings.ToLower(rule.ID+" "+rule.ReasonEN+" "+rule.ReasonZH), query) {
+			hits = append(hits, searchHit{Badge: pc.localize("rule", "规则"), Colour: "badge", Text: rule.ID, More: pc.localize(rule.ReasonEN, rule.ReasonZH), Address: "rules#rule-" + rule.ID})
 		}
 	}
 	return hits, nil

@@ -29,7 +29,7 @@ func findID(t *testing.T, page, prefix string) string {
 	return rest[:32]
 }
 
-func TestHoldIsAskedForAllowedAndReleased(t *testing.T) {
+func TestHoldLifecycle(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
 	request := []string{"partner", "member-2", "order", "A-1", "amount", "1,250.50", "currency", "CNY", "code", "12", "words", "the payer was deceived", "hours", "24"}
@@ -58,7 +58,7 @@ func TestHoldIsAskedForAllowedAndReleased(t *testing.T) {
 	wantTexts(t, wallet.get(200, "holds/partners.csv"), "member-2,Requests to partners,1,0,0,1,0")
 }
 
-func TestWarningIsSentSeenAndSettled(t *testing.T) {
+func TestWarningLifecycle(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
 	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "named twice")

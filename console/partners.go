@@ -33,8 +33,8 @@ type partnerNode interface {
 	PartnerMessages(ctx context.Context, about string, each func(*apiv1.KeptMessage) error) error
 }
 
-func (c *Console) partnerPages() pages {
-	return pages{
+func (c *Console) partnerPages() routeTable {
+	return routeTable{
 		"GET /holds":             c.holdsPage,
 		"GET /holds.csv":         c.holdsCSV,
 		"GET /holds/ask":         c.askHoldPage,
@@ -56,7 +56,7 @@ func (c *Console) partnerPages() pages {
 
 		"GET /holds/partners":     c.partnersPage,
 		"GET /holds/partners.csv": c.partnersCSV,
-		"POST /holds/partners":    c.setAcceptance,
+		"POST /holds/partners":    c.setAutoApproval,
 	}
 }
 
@@ -88,31 +88,31 @@ type acceptanceRow struct {
 	*apiv1.Acceptance
 }
 
-func (c *Console) partnersPage(v *visit) error { return c.showPartners(v, v.URL.Query(), nil) }
+func (c *Console) partnersPage(pc *pageContext) error { return c.showPartners(pc, pc.URL.Query(), nil) }
 
-func (c *Console) showPartners(v *visit, values url.Values, formErr error) error {
-	list, err := v.partners()
+func (c *Console) showPartners(pc *pageContext, values url.Values, formErr error) error {
+	list, err := pc.partners()
 	if err != nil {
 		return err
 	}
-	partners, err := v.partnerChoices(values.Get("partner"))
+	partners, err := pc.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &partnersView{Tables: v.partnerTables(list), Fault: v.explainError(formErr)}
+	page := &partnersView{Tables: pc.partnerTables(list), Fault: pc.explainError(formErr)}
 	for _, p := range list {
 		for _, a := range p.Acceptances {
 			page.Acceptances = append(page.Acceptances, acceptanceRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
 		}
 	}
 	if c.canWrite() {
-		page.Form = partnerFormFields(v.locale, fields.AcceptanceForm, values, partners)
+		page.Form = partnerFormFields(pc.locale, fields.AcceptanceForm, values, partners)
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "partners.html", "Partners", "holds/partners", page)
+	return pc.render(status, "partners.html", "Partners", "holds/partners", page)
 }
 
 func (l locale) partnerTables(list []*apiv1.Partner) []partnerTable {
@@ -145,34 +145,34 @@ func partnerFormFields[M any](l locale, form fields.Form[M], values url.Values, 
 	return list
 }
 
-// setAcceptance sets the limit up to which a partner's hold requests are approved automatically. An
-// amount of 0 turns this off.
-func (c *Console) setAcceptance(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+// setAutoApproval sets the limit up to which a partner's hold requests are approved automatically.
+// An amount of 0 turns this off.
+func (c *Console) setAutoApproval(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
 	request := &apiv1.SetAcceptanceRequest{}
-	err := v.resolvePartner(v.PostForm)
+	err := pc.resolvePartner(pc.PostForm)
 	if err == nil {
-		err = fields.AcceptanceForm.Read(request, v.PostForm)
+		err = fields.AcceptanceForm.Read(request, pc.PostForm)
 	}
 	if err == nil {
-		_, err = c.node.SetAcceptance(v.Context(), request)
+		_, err = c.node.SetAcceptance(pc.Context(), request)
 	}
 	if err != nil {
-		return c.showPartners(v, v.PostForm, err)
+		return c.showPartners(pc, pc.PostForm, err)
 	}
-	return v.redirect("holds/partners")
+	return pc.redirect("holds/partners")
 }
 
-func (c *Console) partnersCSV(v *visit) error {
-	list, err := c.node.Partners(v.Context())
+func (c *Console) partnersCSV(pc *pageContext) error {
+	list, err := c.node.Partners(pc.Context())
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Partner"), v.translate("Direction"), v.translate("Hold requests"), v.translate("Still open"), v.translate("Proved right"), v.translate("Proved wrong"), v.translate("Not their customer, or no such order"),
-		v.translate("Too late"), v.translate("Not answered"), v.translate("Taken back"), v.translate("Expired"), v.translate("Warnings"), v.translate("Confirmed"), v.translate("Not confirmed")}}
-	for _, table := range v.partnerTables(list) {
+	sheet := [][]string{{pc.translate("Partner"), pc.translate("Direction"), pc.translate("Hold requests"), pc.translate("Still open"), pc.translate("Proved right"), pc.translate("Proved wrong"), pc.translate("Not their customer, or no such order"),
+		pc.translate("Too late"), pc.translate("Not answered"), pc.translate("Taken back"), pc.translate("Expired"), pc.translate("Warnings"), pc.translate("Confirmed"), pc.translate("Not confirmed")}}
+	for _, table := range pc.partnerTables(list) {
 		for _, r := range table.Rows {
 			row := []string{r.Institution, table.Title}
 			for _, n := range []uint32{r.Holds, r.Open, r.Right, r.Wrong, r.NotTheirs, r.TooLate, r.Unanswered, r.Withdrawn, r.Expired, r.Warnings, r.Confirmed, r.NotConfirmed} {
@@ -181,5 +181,5 @@ func (c *Console) partnersCSV(v *visit) error {
 			sheet = append(sheet, row)
 		}
 	}
-	return v.sendCSV("partners", sheet)
+	return pc.sendCSV("partners", sheet)
 }

@@ -2,8 +2,8 @@ package console
 
 import "unicode/utf8"
 
-// This file defines view components shared by several pages. Each type has a template of the same
-// name in templates/parts.html.
+// This file defines view components shared by several pages. Their templates are in
+// templates/parts.html.
 
 // todo is one row in the user's task list.
 type todo struct {
@@ -14,7 +14,7 @@ type todo struct {
 	DueMS   int64
 	Due     string // text in place of a deadline, such as "today"
 	Taken   string // name of the colleague it is assigned to
-	Link    string // see [visit.link]
+	Link    string // see [pageContext.absoluteURL]
 	Do      string // text of the button, a verb
 }
 
@@ -22,13 +22,13 @@ type todo struct {
 type stat struct {
 	Label, Number, Unit string
 	Note                string
-	Link                string // target of the note; see [visit.link]
+	Link                string // target of the note; see [pageContext.absoluteURL]
 	Bad                 bool   // the note describes a problem
 }
 
 // bar is a row of a horizontal bar chart.
 type bar struct {
-	Text, Link string // see [visit.link]
+	Text, Link string // see [pageContext.absoluteURL]
 	Number     string
 	Width      string // in percent
 	Class      string // CSS class for its colour: main, all, limit, …
@@ -52,19 +52,21 @@ type timelineEvent struct {
 	Words string // a note written by a user
 }
 
-// link returns the absolute path of a page, including the console's secret path prefix. The
+// absoluteURL returns the absolute path of a page, including the console's secret path prefix. The
 // templates of the components in this file cannot access that prefix, so their links must already
 // contain it.
-func (v *visit) link(page string) string { return "/" + v.console.guard.secret + "/" + page }
+func (pc *pageContext) absoluteURL(page string) string {
+	return "/" + pc.console.guard.secret + "/" + page
+}
 
 // takenByText returns the label for a task assigned to the named colleague.
 func (l locale) takenByText(name string) string {
-	return l.translate("%s has it", l.spaceBeforeChinese(name))
+	return l.translate("%s has it", l.padForChinese(name))
 }
 
-// spaceBeforeChinese appends a space to name on Chinese pages if it ends in an ASCII character. The
+// padForChinese appends a space to name on Chinese pages if it ends in an ASCII character. The
 // space separates it from the Chinese text that follows.
-func (l locale) spaceBeforeChinese(name string) string {
+func (l locale) padForChinese(name string) string {
 	if l.chinese && name != "" && name[len(name)-1] < utf8.RuneSelf {
 		name += " "
 	}

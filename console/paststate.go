@@ -60,7 +60,7 @@ func parseMoment(form []field) (m moment, err error) {
 // them, in memory only.
 type pastCheck struct {
 	task   int
-	form   *askForm
+	form   *checkForm
 	moment []field
 	size   uint64 // ledger size at that moment
 	answer *apiv1.CheckResponse
@@ -107,23 +107,23 @@ func (p *pastState) close() error {
 	return err
 }
 
-// pastView is the page for a check as of a past moment, with the answer above the form.
-type pastView struct {
-	askView
+// pastCheckView is the page for a check as of a past moment, with the answer above the form.
+type pastCheckView struct {
+	checkView
 	Moment []field
-	pastTexts
+	pastAnswerTexts
 }
 
-// pastTexts holds the texts above the answer. They are empty until a check has run.
-type pastTexts struct {
+// pastAnswerTexts holds the texts above the answer. They are empty until a check has run.
+type pastAnswerTexts struct {
 	AnswerTitle string   // states the time and ledger size
 	NotKnown    []string // why the original answer cannot be reconstructed
 }
 
-func (v *visit) showPastCheck(status int, form *askForm, moment []field, texts pastTexts, answer *answerView, err error) error {
-	page := pastView{askView: askView{Form: form, Fault: v.explainAuditError(err), Answer: answer}, Moment: moment, pastTexts: texts}
+func (pc *pageContext) showPastCheck(status int, form *checkForm, moment []field, texts pastAnswerTexts, answer *answerView, err error) error {
+	page := pastCheckView{checkView: checkView{Form: form, Fault: pc.explainAuditError(err), Answer: answer}, Moment: moment, pastAnswerTexts: texts}
 	for _, s := range form.Subjects {
-		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
+		page.Subjects = append(page.Subjects, subjectView{s, allSubjectOptions})
 	}
 	query := url.Values{}
 	for _, f := range moment {
@@ -131,41 +131,41 @@ func (v *visit) showPastCheck(status int, form *askForm, moment []field, texts p
 			query.Set(f.Name, f.Value)
 		}
 	}
-	return v.show(status, "then.html", "Answer at an earlier time", pageURL("then", normalizeQuery(query)), page)
+	return pc.render(status, "then.html", "Answer at an earlier time", pageURL("then", normalizeQuery(query)), page)
 }
 
-func (h *auditHandlers) pastPage(v *visit) error {
-	moment := momentForm(v.URL.Query())
+func (h *auditHandlers) pastCheckPage(pc *pageContext) error {
+	moment := momentForm(pc.URL.Query())
 	if atMs, _, err := client.ParseLocalTime(moment[1].Value); err == nil && moment[1].Value != "" {
 		moment[1].Value = time.UnixMilli(atMs).Format(inputTimeLayout)
 	}
-	form := newAskForm()
-	if subject := h.subjectFromURL(v.URL.Query()); subject != nil {
+	form := newCheckForm()
+	if subject := h.subjectFromURL(pc.URL.Query()); subject != nil {
 		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
 	}
-	return v.showPastCheck(http.StatusOK, form, moment, pastTexts{}, nil, nil)
+	return pc.showPastCheck(http.StatusOK, form, moment, pastAnswerTexts{}, nil, nil)
 }
 
 // startPastCheck starts rebuilding a past state and redirects to the answer's page.
-func (h *auditHandlers) startPastCheck(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (h *auditHandlers) startPastCheck(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	form, momentFields := parseAskForm(v.PostForm), momentForm(v.PostForm)
-	if v.PostForm.Has("more") {
-		for range min(extraRows, risk.MaxSubjects-len(form.Subjects)) {
+	form, momentFields := parseCheckForm(pc.PostForm), momentForm(pc.PostForm)
+	if pc.PostForm.Has("more") {
+		for range min(extraSubjectRows, risk.MaxSubjects-len(form.Subjects)) {
 			form.Subjects = append(form.Subjects, subjectRow{Kind: risk.KindAccount.String()})
 		}
-		return v.showPastCheck(http.StatusOK, form, momentFields, pastTexts{}, nil, nil)
+		return pc.showPastCheck(http.StatusOK, form, momentFields, pastAnswerTexts{}, nil, nil)
 	}
 	m, err := parseMoment(momentFields)
 	question, questionErr := form.parseQuestion()
 	if err = errors.Join(err, questionErr); err != nil {
-		return v.showPastCheck(http.StatusBadRequest, form, momentFields, pastTexts{}, nil, err)
+		return pc.showPastCheck(http.StatusBadRequest, form, momentFields, pastAnswerTexts{}, nil, err)
 	}
-	lang, taskNumber := v.locale, make(chan int, 1)
+	lang, taskNumberCh := pc.locale, make(chan int, 1)
 	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		check, err := pastCheck{task: <-taskNumber, form: form, moment: momentFields}, error(nil)
+		check, err := pastCheck{task: <-taskNumberCh, form: form, moment: momentFields}, error(nil)
 		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, question)
 		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
 			check.unknownErr, err = unknownErr, nil
@@ -173,13 +173,13 @@ func (h *auditHandlers) startPastCheck(v *visit) error {
 		h.savePastCheck(check) // also on error, so the form can be shown again
 		return nil, err
 	})
-	taskNumber <- number
-	return v.redirect("then/" + strconv.Itoa(number))
+	taskNumberCh <- number
+	return pc.redirect("then/" + strconv.Itoa(number))
 }
 
 // answerPastCheck answers a check as of a past moment, rebuilding that state unless it is cached.
 func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
-	state := &h.lastRestored
+	state := &h.pastState
 	showProgress := func(done, total uint64) {
 		t.setProgress(progress{Text: l.translate("The data of that time is being restored."), Done: done, Total: total})
 	}
@@ -223,8 +223,8 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 	return answer, state.size, err
 }
 
-// retiredKeysPath returns the path of the file of retired token keys, next to the profile. These
-// keys were once used to hash identifiers. It returns "" for members, which have no such file.
+// retiredKeysPath returns the path of the file of retired keys for hashing identifiers. It returns
+// "" for members, which have no such file.
 func (h *auditHandlers) retiredKeysPath() string {
 	if h.resultsDir == "" {
 		return ""
@@ -239,49 +239,49 @@ const tokenKeyErrorPrefix = "token_keys: "
 func (h *auditHandlers) closeOnShutdown() {
 	h.tasks.running.Go(func() {
 		<-h.tasks.context.Done()
-		h.lastRestored.mu.Lock()
-		defer h.lastRestored.mu.Unlock()
-		_ = h.lastRestored.close() // at worst, a temporary directory is left behind
+		h.pastState.mu.Lock()
+		defer h.pastState.mu.Unlock()
+		_ = h.pastState.close() // at worst, a temporary directory is left behind
 	})
 }
 
-func (h *auditHandlers) pastAnswerPage(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("number"))
+func (h *auditHandlers) pastAnswerPage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	if err != nil {
-		return errNoPage
+		return errPageNotFound
 	}
 	t := h.tasks.get(number)
 	switch {
 	case t == nil:
 		return errPastCheckExpired
 	case !t.hasEnded():
-		return v.showProgress("Answer at an earlier time", t)
+		return pc.showProgress("Answer at an earlier time", t)
 	}
 	check := h.findPastCheck(number)
 	switch {
 	case check == nil:
 		return cmp.Or(t.err, errPastCheckExpired)
 	case t.err != nil:
-		return v.showPastCheck(httpStatus(t.err), check.form, check.moment, pastTexts{}, nil, t.err)
+		return pc.showPastCheck(httpStatus(t.err), check.form, check.moment, pastAnswerTexts{}, nil, t.err)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
-		subjects = append(subjects, v.subjectLabel(s.Role, s.Kind)+" "+s.Value)
+		subjects = append(subjects, pc.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
-	title := v.translate("Answer when the ledger had %d entries", check.size)
+	title := pc.translate("Answer when the ledger had %d entries", check.size)
 	if atMs, _, err := client.ParseLocalTime(check.moment[1].Value); err == nil && check.moment[1].Value != "" {
-		title = v.translate("Answer at %s, when the ledger had %d entries", formatTime(atMs), check.size)
+		title = pc.translate("Answer at %s, when the ledger had %d entries", formatTime(atMs), check.size)
 	}
-	return v.showPastCheck(http.StatusOK, check.form, check.moment, pastTexts{title, v.unknownReasons(check.unknownErr)}, h.newAnswerView(v, check.answer, subjects), nil)
+	return pc.showPastCheck(http.StatusOK, check.form, check.moment, pastAnswerTexts{title, pc.describeUnknownAnswer(check.unknownErr)}, h.newAnswerView(pc, check.answer, subjects), nil)
 }
 
-// unknownReasons explains, in the page's language, why an answer cannot be reconstructed.
-func (l locale) unknownReasons(e *audit.UnknownAnswerError) (reasons []string) {
+// describeUnknownAnswer explains, in the page's language, why an answer cannot be reconstructed.
+func (l locale) describeUnknownAnswer(e *audit.UnknownAnswerError) (reasons []string) {
 	if e == nil {
 		return nil
 	}
 	addReason := func(format string, args ...any) {
-		reasons = append(reasons, fmt.Sprintf(l.either(format, chinesePhrases[format]), args...))
+		reasons = append(reasons, fmt.Sprintf(l.localize(format, chinesePhrases[format]), args...))
 	}
 	for _, listing := range e.Listings {
 		if listing.At.IsZero() {

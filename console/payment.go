@@ -26,7 +26,7 @@ type paymentView struct {
 	Channel         string
 	Verdict         verdict
 	OpposingReasons []reasonRow // the reasons to stop the payment
-	Parties         []party
+	Parties         []paymentParty
 	Payment         []field // further details, such as the phase and the country
 	Program, Node   string
 	Answer          *answerView
@@ -41,11 +41,11 @@ type paymentView struct {
 	Refusals        string // outcomes of similar refusals; empty if unknown
 }
 
-// party is a subject of the payment, such as the payer's phone.
-type party struct {
+// paymentParty is a subject of the payment, such as the payer's phone.
+type paymentParty struct {
 	Name, Listed string
 	Number       string // the raw identifier, if still in memory
-	Page, Report string // URLs to view and to report the subject, or empty
+	Page, Report string
 }
 
 // callerInfo is what staff may tell a customer whose payment was stopped.
@@ -71,8 +71,8 @@ type reasonRow struct {
 	Name        string // id of the listing or rules
 }
 
-func (c *Console) showDecision(v *visit, note string, formErr error) error {
-	decision, err := c.decisionFromURL(v)
+func (c *Console) showDecision(pc *pageContext, note string, formErr error) error {
+	decision, err := c.decisionFromURL(pc)
 	if err != nil {
 		return err
 	}
@@ -80,10 +80,10 @@ func (c *Console) showDecision(v *visit, note string, formErr error) error {
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Fault: v.explainError(formErr),
-		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, Identified: v.URL.Query().Has("identified")}
+	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Fault: pc.explainError(formErr),
+		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, Identified: pc.URL.Query().Has("identified")}
 	if p.GetAmount() != 0 {
-		page.Money = v.money(p.Amount, p.Currency)
+		page.Money = pc.formatMoney(p.Amount, p.Currency)
 	}
 	for _, f := range []field{{Label: "Scene", Value: p.GetScene()}, {Label: "Phase", Value: p.GetPhase()}, {Label: "Merchant category code", Value: p.GetMcc()},
 		{Label: "Country of acceptance", Value: p.GetCountry()}, {Label: "Country of the payer's account", Value: p.GetPayerCountry()}, {Label: "Purpose", Value: p.GetPurpose()}} {
@@ -93,41 +93,41 @@ func (c *Console) showDecision(v *visit, note string, formErr error) error {
 	}
 	var names []string
 	for _, s := range decision.Subjects {
-		names = append(names, v.subjectLabel(s.Role, s.Kind))
+		names = append(names, pc.subjectLabel(s.Role, s.Kind))
 	}
 	for _, f := range decision.Facts {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
-	page.Answer = c.newAnswerView(v, answer, names)
+	page.Answer = c.newAnswerView(pc, answer, names)
 	page.Answer.Device = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
 	page.Answer.AtPlace = !page.Answer.Device && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})
-	reporterNames, err := c.loadNames(v)
+	reporterNames, err := c.loadNames(pc)
 	if err != nil {
 		return err
 	}
-	page.Parties, page.OpposingReasons = c.paymentParties(v, decision, names), v.reasonRows(page.Answer, reporterNames)
+	page.Parties, page.OpposingReasons = c.paymentParties(pc, decision, names), pc.reasonRows(page.Answer, reporterNames)
 	if page.Transaction != "" && c.role == roleMember && c.canWrite() {
 		page.Hold = pageURL("holds/ask", holdRequestValues(decision))
 	}
-	page.Verdict, page.CallerInfo = v.verdictSentence(decision, page.Answer), c.newCallerInfo(v, decision, page.Answer)
-	relatedDecisions, err := c.decisionsWithTransactionID(v.Context(), page.Transaction)
+	page.Verdict, page.CallerInfo = pc.verdictSentence(decision, page.Answer), c.newCallerInfo(pc, decision, page.Answer)
+	sameOrderDecisions, err := c.decisionsWithTransactionID(pc.Context(), page.Transaction)
 	if err != nil {
 		return err
 	}
-	page.Events = v.paymentTimeline(decision, relatedDecisions)
-	page.Refusals = v.similarRefusals(decision.Id)
+	page.Events = pc.paymentTimeline(decision, sameOrderDecisions)
+	page.Refusals = pc.similarRefusals(decision.Id)
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
+	return pc.render(status, "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
 }
 
 // paymentParties returns the payment's subjects, each with its number of listings.
-func (c *Console) paymentParties(v *visit, decision *apiv1.Decision, names []string) (parties []party) {
+func (c *Console) paymentParties(pc *pageContext, decision *apiv1.Decision, names []string) (parties []paymentParty) {
 	for i, s := range decision.Subjects {
 		listings := 0
 		for _, r := range decision.Answer.GetReasons() {
@@ -135,7 +135,7 @@ func (c *Console) paymentParties(v *visit, decision *apiv1.Decision, names []str
 				listings++
 			}
 		}
-		row := party{Name: names[i], Number: c.identifiers.lookup(s)}
+		row := paymentParty{Name: names[i], Number: c.identifiers.lookup(s)}
 		if len(s.Tokens) > 0 {
 			row.Page = subjectURL(s)
 			if s.Role == risk.RolePayee.String() && c.canWrite() {
@@ -143,7 +143,7 @@ func (c *Console) paymentParties(v *visit, decision *apiv1.Decision, names []str
 			}
 		}
 		if listings > 0 {
-			row.Listed = fmt.Sprintf(v.either("listings: %d", "名单记录 %d 条"), listings)
+			row.Listed = fmt.Sprintf(pc.localize("listings: %d", "名单记录 %d 条"), listings)
 		}
 		parties = append(parties, row)
 	}
@@ -216,9 +216,9 @@ func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	case l.chinese:
 		return l.subjectLabel(s.Role, s.Kind)
 	case s.Role == "" || s.Role == risk.RolePayee.String() && s.Kind == risk.KindMerchant.String():
-		return "the " + l.word(s.Kind)
+		return "the " + l.termLabel(s.Kind)
 	}
-	return "the " + l.word(s.Role) + "'s " + l.word(s.Kind)
+	return "the " + l.termLabel(s.Role) + "'s " + l.termLabel(s.Kind)
 }
 
 // verdictSentence summarizes the answer by its main reason, and adds any advice on settlement.
@@ -229,8 +229,8 @@ func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict
 }
 
 // mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
-// a rule. If the answer's advice is step_up or limit, it concerns the payer. Reasons with that same
-// advice are then preferred to stricter ones, which concern the payee's money.
+// a rule. If the overall advice is step_up or limit, reasons with exactly that advice are
+// preferred, because stricter reasons then only affect settlement with the payee.
 func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
 	result := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
@@ -298,38 +298,38 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 // weightText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
-	text := fmt.Sprintf(l.either("%d independent reports are enough for: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.word(w.AtMost))
+	text := fmt.Sprintf(l.localize("%d independent reports are enough for: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
 	if w.Origins == 1 {
-		text = fmt.Sprintf(l.either("One report alone is enough for: %s.", "仅一份独立报送，最多支持：%s。"), l.word(w.AtMost))
+		text = fmt.Sprintf(l.localize("One report alone is enough for: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
 	}
 	if w.Authority {
-		text += l.either(" An authority is among the reporters.", "其中包括主管机关。")
+		text += l.localize(" An authority is among the reporters.", "其中包括主管机关。")
 	}
 	if w.ReviewDue {
-		text += l.either(" A case waits for its review.", "有案件待复核。")
+		text += l.localize(" A case waits for its review.", "有案件待复核。")
 	}
 	return text
 }
 
 // newCallerInfo returns what staff may tell the customer, or nil if the payment was not stopped.
-func (c *Console) newCallerInfo(v *visit, decision *apiv1.Decision, a *answerView) *callerInfo {
-	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, v.chinese)
+func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *answerView) *callerInfo {
+	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, pc.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
 		return &callerInfo{Forbidden: true}
 	}
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &callerInfo{Text: v.either("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), Objects: len(a.Exits) > 0}
+	info := &callerInfo{Text: pc.localize("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), Objects: len(a.Exits) > 0}
 	if !info.Objects {
 		return info
 	}
 	exit := a.Exits[0]
 	info.Exit = &exit.EN
-	if v.chinese {
+	if pc.chinese {
 		info.Exit = &exit.ZH
 	}
-	info.Text = fmt.Sprintf(v.either("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
+	info.Text = fmt.Sprintf(pc.localize("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
 		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Exit.Days)
 	return info
 }
@@ -338,19 +338,19 @@ func (c *Console) newCallerInfo(v *visit, decision *apiv1.Decision, a *answerVie
 func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decision) (events []timelineEvent) {
 	tones := map[string]string{"confirmed_fraud": "bad", "charged_back": "bad", "confirmed_good": "good", "approved": "good"}
 	for _, outcome := range decision.Outcomes {
-		events = append(events, timelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.word(outcome.Result), Words: outcome.Note})
+		events = append(events, timelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.termLabel(outcome.Result), Words: outcome.Note})
 	}
 	addAnswer := func(answer *apiv1.Decision, text string) {
-		e := timelineEvent{AtMS: answer.AtMs, Text: text + l.word(answer.Answer.GetAdvice()), By: answer.Node}
+		e := timelineEvent{AtMS: answer.AtMs, Text: text + l.termLabel(answer.Answer.GetAdvice()), By: answer.Node}
 		if answer.Answer.GetAdvice() == risk.Deny.String() {
 			e.Tone = "bad"
 		}
 		events = append(events, e)
 	}
-	addAnswer(decision, l.either("Answer: ", "查询结果："))
+	addAnswer(decision, l.localize("Answer: ", "查询结果："))
 	for _, answer := range related {
 		if answer.Id != decision.Id && len(events) < 20 {
-			addAnswer(answer, l.either("The same order again: ", "同一订单再次查询："))
+			addAnswer(answer, l.localize("The same order again: ", "同一订单再次查询："))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b timelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })

@@ -16,7 +16,7 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: month.AddDate(0, -2, 0).UnixMilli(), Hours: []*apiv1.PaymentHour{
 		{AtMs: month.AddDate(0, -1, 0).UnixMilli(), Allow: 7000, Deny: 1234}, {AtMs: midnight.AddDate(0, 0, -1).UnixMilli(), Allow: 50, Deny: 7}, {AtMs: midnight.UnixMilli(), Deny: 3}}}
 	web := openConsole(t, node, "inbox")
-	wantTexts(t, web.getLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
+	wantTexts(t, web.getWhenLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
 	page := web.get(200, "decisions")
 	wantInOrder(t, page, "Stopped or verified yesterday</dt><dd>7</dd>", "of 57 checked payments", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
 	if midnight.Day() > 1 {
@@ -29,7 +29,7 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 }
 
 // A month before counting began must show as "not counted" rather than as zero.
-func TestMonthBeforeFirstCountHasNoTotal(t *testing.T) {
+func TestUncountedMonthHasNoTotal(t *testing.T) {
 	now := time.Now()
 	node := busyNode(now)
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: now.Add(-time.Minute).UnixMilli(), Hours: []*apiv1.PaymentHour{{AtMs: now.Truncate(time.Hour).UnixMilli(), Deny: 3}}}

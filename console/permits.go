@@ -32,7 +32,7 @@ type permitsView struct {
 	All          bool   // the user asked to see all acquirers
 	Waiting      []waitingPermit
 	WaitingFault *errorView // set if Waiting could not be read
-	Products     []permittedProduct
+	Products     []productPermits
 	Choice       []field // fields for a product and an acquirer
 	Asked        string  // name of the node that accepted the user's request
 	Fault        *errorView
@@ -44,7 +44,7 @@ type waitingPermit struct {
 	Fault *errorView
 }
 
-type permittedProduct struct {
+type productPermits struct {
 	ID, Title string
 	Rows      []permitRow
 }
@@ -57,29 +57,29 @@ type permitRow struct {
 	Open      bool
 }
 
-func (c *Console) permitsPage(v *visit) error { return c.showPermits(v, v.URL.Query(), nil) }
+func (c *Console) permitsPage(pc *pageContext) error { return c.showPermits(pc, pc.URL.Query(), nil) }
 
-func (c *Console) showPermits(v *visit, values url.Values, formErr error) error {
+func (c *Console) showPermits(pc *pageContext, values url.Values, formErr error) error {
 	role := c.node.Profile().Role()
-	page := &permitsView{Hub: role == roleHub, CanAsk: role != roleHub && role != roleAuditor, Asked: values.Get("asked"), Fault: v.explainError(formErr)}
-	if ownCode := c.ownInstitutionCode(v); ownCode != "" {
+	page := &permitsView{Hub: role == roleHub, CanAsk: role != roleHub && role != roleAuditor, Asked: values.Get("asked"), Fault: pc.explainError(formErr)}
+	if ownCode := c.ownInstitutionCode(pc); ownCode != "" {
 		if page.All = values.Get("all") != ""; !page.All {
 			page.Own = ownCode
 		}
 	}
-	response, err := c.node.Permits(v.Context(), "", page.Own)
+	response, err := c.node.Permits(pc.Context(), "", page.Own)
 	if err != nil {
 		return err
 	}
 	titles, products := map[string]string{}, field{Name: "product", Label: "Product"}
 	for _, p := range response.Products {
 		title := p.Name
-		if v.chinese {
+		if pc.chinese {
 			title = p.NameZh
 		}
 		titles[p.Id] = title
 		products.Options = append(products.Options, option{p.Id, title})
-		page.Products = append(page.Products, permittedProduct{ID: p.Id, Title: title, Rows: v.permitRows(response.Permits, p.Id)})
+		page.Products = append(page.Products, productPermits{ID: p.Id, Title: title, Rows: pc.permitRows(response.Permits, p.Id)})
 	}
 	page.Choice = []field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.Own, Example: "0102"}}
 	if page.Hub || page.CanAsk {
@@ -87,27 +87,27 @@ func (c *Console) showPermits(v *visit, values url.Values, formErr error) error 
 		if page.Hub {
 			readRequests = func(ctx context.Context) ([]client.WaitingPermit, error) { return c.node.WaitingPermits(ctx) }
 		}
-		requests, err := readRequests(v.Context())
-		page.WaitingFault = v.explainError(err)
+		requests, err := readRequests(pc.Context())
+		page.WaitingFault = pc.explainError(err)
 		for _, request := range requests {
-			page.Waiting = append(page.Waiting, waitingPermit{request, titles[request.Product], v.explainError(request.Err)})
+			page.Waiting = append(page.Waiting, waitingPermit{request, titles[request.Product], pc.explainError(request.Err)})
 		}
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "permits.html", "Products", "permits", page)
+	return pc.render(status, "permits.html", "Products", "permits", page)
 }
 
 // ownInstitutionCode returns a member's institution code, or "" if the directory of codes does not
 // list the member.
-func (c *Console) ownInstitutionCode(v *visit) string {
+func (c *Console) ownInstitutionCode(pc *pageContext) string {
 	profile := c.node.Profile()
 	if role := profile.Role(); role == roleHub || role == roleAuditor || profile.Institution == "" {
 		return ""
 	}
-	directory, err := c.node.InstitutionCodes(v.Context())
+	directory, err := c.node.InstitutionCodes(pc.Context())
 	if err != nil {
 		return ""
 	}
@@ -115,134 +115,134 @@ func (c *Console) ownInstitutionCode(v *visit) string {
 	return code
 }
 
-func (v *visit) permitRows(permits []*apiv1.Permit, product string) (rows []permitRow) {
+func (pc *pageContext) permitRows(permits []*apiv1.Permit, product string) (rows []permitRow) {
 	for _, permit := range permits {
 		if permit.Product != product {
 			continue
 		}
 		row := permitRow{Permit: permit, Named: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "), Open: permit.State == risk.PermitGranted.String(), NextStep: permit.WayOut}
-		if v.chinese {
+		if pc.chinese {
 			row.NextStep = permit.WayOutZh
 		}
-		switch day := lastDay(permit.UntilMs); permit.State {
+		switch day := formatLastDay(permit.UntilMs); permit.State {
 		case risk.PermitGranted.String():
-			row.StateText = v.translate("open until %s", day)
+			row.StateText = pc.translate("open until %s", day)
 			if permit.Reason != "" {
-				row.StateText = v.translate("open until %s, and not extended", day)
+				row.StateText = pc.translate("open until %s, and not extended", day)
 			}
 		case risk.PermitExpired.String():
-			row.StateText = v.translate("was open until %s", day)
+			row.StateText = pc.translate("was open until %s", day)
 		case risk.PermitRevoked.String():
-			row.StateText = v.translate("taken away")
+			row.StateText = pc.translate("taken away")
 		default:
-			row.StateText = v.translate("refused")
+			row.StateText = pc.translate("refused")
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// lastDay is like [client.LastDay], but returns "" for zero.
-func lastDay(until int64) string {
+// formatLastDay is like [client.LastDay], but returns "" for zero.
+func formatLastDay(until int64) string {
 	if until == 0 {
 		return ""
 	}
 	return client.LastDay(until)
 }
 
-func (c *Console) permitsCSV(v *visit) error {
-	response, err := c.node.Permits(v.Context(), "", "")
+func (c *Console) permitsCSV(pc *pageContext) error {
+	response, err := c.node.Permits(pc.Context(), "", "")
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Product"), v.translate("Acquirer"), v.translate("State"), v.translate("Last day"), v.translate("What the acquirer has to do")}}
+	table := [][]string{{pc.translate("Product"), pc.translate("Acquirer"), pc.translate("State"), pc.translate("Last day"), pc.translate("What the acquirer has to do")}}
 	for _, p := range response.Products {
-		for _, row := range v.permitRows(response.Permits, p.Id) {
-			table = append(table, []string{p.Id, row.Named, row.StateText, lastDay(row.UntilMs), row.NextStep})
+		for _, row := range pc.permitRows(response.Permits, p.Id) {
+			table = append(table, []string{p.Id, row.Named, row.StateText, formatLastDay(row.UntilMs), row.NextStep})
 		}
 	}
-	return v.sendCSV("permits", table)
+	return pc.sendCSV("permits", table)
 }
 
 // requestPermit forwards a member's request for a product to the hub.
-func (c *Console) requestPermit(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) requestPermit(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
 	nodeName := ""
-	code, err := c.parseAcquirer(v, v.PostForm)
+	code, err := c.parseAcquirer(pc, pc.PostForm)
 	if err == nil {
-		nodeName, err = c.node.AskPermit(v.Context(), v.PostForm.Get("product"), code)
+		nodeName, err = c.node.AskPermit(pc.Context(), pc.PostForm.Get("product"), code)
 	}
 	if err != nil {
-		return c.showPermits(v, v.PostForm, err)
+		return c.showPermits(pc, pc.PostForm, err)
 	}
-	return v.redirect(pageURL("permits", url.Values{"asked": {nodeName}}))
+	return pc.redirect(pageURL("permits", url.Values{"asked": {nodeName}}))
 }
 
-// openProductWarnings warns about products that an institution could still use after being
+// grantedProductWarnings warns about products that an institution could still use after being
 // suspended.
-func (c *Console) openProductWarnings(v *visit, reporter string) ([]string, error) {
-	opening, _ := c.findOpening(v, reporter) // on error, the code is treated as unknown
-	code, products, err := client.PermittedProducts(v.Context(), c.node, opening.Name)
+func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]string, error) {
+	opening, _ := c.findOpening(pc, reporter) // on error, the code is treated as unknown
+	code, products, err := client.PermittedProducts(pc.Context(), c.node, opening.Name)
 	switch {
 	case err != nil || len(products) == 0:
 		return nil, err
 	case code == "":
-		return []string{v.translate("If products are open to it, take them away on the page Products. The directory of institution codes has no code for it.")}, nil
+		return []string{pc.translate("If products are open to it, take them away on the page Products. The directory of institution codes has no code for it.")}, nil
 	}
-	return []string{v.translate("These products stay open to its code %s until you take them away on the page Products: %s", code, strings.Join(products, ", "))}, nil
+	return []string{pc.translate("These products stay open to its code %s until you take them away on the page Products: %s", code, strings.Join(products, ", "))}, nil
 }
 
-func (c *Console) changePermitPage(v *visit) error {
-	cmd, err := c.buildPermitCommand(v, v.URL.Query())
+func (c *Console) changePermitPage(pc *pageContext) error {
+	cmd, err := c.buildPermitCommand(pc, pc.URL.Query())
 	if err != nil {
-		return c.showPermits(v, url.Values{}, err)
+		return c.showPermits(pc, url.Values{}, err)
 	}
-	return v.showHubCommand(cmd)
+	return pc.showHubCommand(cmd)
 }
 
-func (c *Console) changePermit(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) changePermit(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	cmd, err := c.buildPermitCommand(v, v.PostForm)
+	cmd, err := c.buildPermitCommand(pc, pc.PostForm)
 	if err != nil {
-		return c.showPermits(v, url.Values{}, err)
+		return c.showPermits(pc, url.Values{}, err)
 	}
-	return c.signHubCommand(v, cmd)
+	return c.signHubCommand(pc, cmd)
 }
 
 // buildPermitCommand builds the hub's decision on one acquirer and product. The command's params
 // stay nil until the form supplies the required last day or reason.
-func (c *Console) buildPermitCommand(v *visit, values url.Values) (*hubCommand, error) {
+func (c *Console) buildPermitCommand(pc *pageContext, values url.Values) (*hubCommand, error) {
 	change := risk.PermitChange{Product: values.Get("product")}
 	var err error
 	if change.Act, err = risk.ParsePermitAct(values.Get("act")); err != nil || change.Act == risk.AskPermit {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
-	if change.Acquirer, err = c.parseAcquirer(v, values); err != nil {
+	if change.Acquirer, err = c.parseAcquirer(pc, values); err != nil {
 		return nil, err
 	}
-	response, err := c.node.Permits(v.Context(), change.Product, change.Acquirer)
+	response, err := c.node.Permits(pc.Context(), change.Product, change.Acquirer)
 	if err != nil {
 		return nil, err
 	}
-	currentEnd := int64(0) // expiry of the current permission, or 0
+	currentExpiry := int64(0) // expiry of the current permission, or 0
 	for _, permit := range response.Permits {
 		if permit.Product == change.Product && permit.Acquirer == change.Acquirer && permit.State == risk.PermitGranted.String() {
-			currentEnd = permit.UntilMs
+			currentExpiry = permit.UntilMs
 		}
 	}
-	cmd := &hubCommand{Title: v.permitTitle(change.Act, currentEnd != 0), action: "permits/change", resultURL: "permits",
-		hidden: []field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
+	cmd := &hubCommand{Title: pc.permitTitle(change.Act, currentExpiry != 0), formURL: "permits/change", resultURL: "permits",
+		hiddenFields: []field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
 	var input field
 	if change.Act == risk.GrantPermit {
-		input = v.lastDayField(cmd, &change, values.Get("until"), currentEnd)
+		input = pc.lastDayField(cmd, &change, values.Get("until"), currentExpiry)
 	} else {
-		input = v.permitReasonField(cmd, &change, values.Get("reason"))
+		input = pc.permitReasonField(cmd, &change, values.Get("reason"))
 	}
-	cmd.fields, cmd.hidden = []field{input}, append(cmd.hidden, field{Name: input.Name, Value: input.Value})
+	cmd.editableFields, cmd.hiddenFields = []field{input}, append(cmd.hiddenFields, field{Name: input.Name, Value: input.Value})
 	if change.Until == 0 && change.Reason == 0 {
 		return cmd, nil
 	}
@@ -265,8 +265,8 @@ func (l locale) permitTitle(act risk.PermitAct, isGranted bool) string {
 }
 
 // parseAcquirer returns the code of the acquirer entered in a form.
-func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
-	directory, err := c.node.InstitutionCodes(v.Context())
+func (c *Console) parseAcquirer(pc *pageContext, values url.Values) (string, error) {
+	directory, err := c.node.InstitutionCodes(pc.Context())
 	if err != nil {
 		return "", err
 	}
@@ -274,9 +274,9 @@ func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 	code, err := client.FindAcquirer(directory, name)
 	switch {
 	case name == "":
-		return "", errors.New(v.translate("acquirer: is missing; give its code, such as 0102"))
+		return "", errors.New(pc.translate("acquirer: is missing; give its code, such as 0102"))
 	case err != nil:
-		return "", errors.New(v.translate("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name))
+		return "", errors.New(pc.translate("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name))
 	}
 	return code, nil
 }
@@ -284,26 +284,26 @@ func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 // lastDayField returns the form field for a permission's last day and, if the value is valid, sets
 // change.Until. For an existing permission the field defaults to the current last day, so that the
 // permission is not shortened by accident.
-func (v *visit) lastDayField(cmd *hubCommand, change *risk.PermitChange, text string, currentEnd int64) field {
+func (pc *pageContext) lastDayField(cmd *hubCommand, change *risk.PermitChange, text string, currentExpiry int64) field {
 	input := field{Name: "until", Label: "Last day", Type: "date", Value: text}
 	switch {
-	case text == "" && currentEnd != 0:
-		input.Value = time.UnixMilli(currentEnd - 1).Format(time.DateOnly)
+	case text == "" && currentExpiry != 0:
+		input.Value = time.UnixMilli(currentExpiry - 1).Format(time.DateOnly)
 		return input
 	case text == "":
-		input.Value = v.now().AddDate(1, 0, 0).Format(time.DateOnly)
+		input.Value = pc.now().AddDate(1, 0, 0).Format(time.DateOnly)
 	}
 	until, err := client.ParseUntil(input.Value)
-	now := v.now().UnixMilli()
+	now := pc.now().UnixMilli()
 	switch {
 	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
-		cmd.err = errors.New(v.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
+		cmd.err = errors.New(pc.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
 		return input
-	case until == currentEnd:
-		cmd.err = errors.New(v.translate("until: %s is the last day already; choose another one", input.Value))
+	case until == currentExpiry:
+		cmd.err = errors.New(pc.translate("until: %s is the last day already; choose another one", input.Value))
 		return input
-	case until < currentEnd:
-		cmd.notes = append(cmd.notes, v.translate("This shortens the permission: its last day is %s now.", lastDay(currentEnd)))
+	case until < currentExpiry:
+		cmd.extraWarnings = append(cmd.extraWarnings, pc.translate("This shortens the permission: its last day is %s now.", formatLastDay(currentExpiry)))
 	}
 	change.Until = until
 	return input
@@ -312,17 +312,17 @@ func (v *visit) lastDayField(cmd *hubCommand, change *risk.PermitChange, text st
 // permitReasonField returns the form field for the reason of a refusal or revocation, and sets
 // change.Reason. There is deliberately no default, because the acquirer reads the reason and the
 // ledger records it.
-func (v *visit) permitReasonField(cmd *hubCommand, change *risk.PermitChange, text string) field {
-	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", v.translate("Choose one")}}}
+func (pc *pageContext) permitReasonField(cmd *hubCommand, change *risk.PermitChange, text string) field {
+	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", pc.translate("Choose one")}}}
 	for _, reason := range risk.PermitReasons() {
 		english, chinese := reason.NextStep()
-		input.Options = append(input.Options, option{reason.String(), v.either(english, chinese)})
+		input.Options = append(input.Options, option{reason.String(), pc.localize(english, chinese)})
 	}
 	reason, err := risk.ParsePermitReason(text)
 	if err == nil {
 		change.Reason = reason
-	} else if text != "" || v.Method == http.MethodPost {
-		cmd.err = errors.New(v.translate("reason: choose what the acquirer has to do"))
+	} else if text != "" || pc.Method == http.MethodPost {
+		cmd.err = errors.New(pc.translate("reason: choose what the acquirer has to do"))
 	}
 	return input
 }

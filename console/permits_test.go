@@ -24,7 +24,7 @@ func nodeWithProducts(t *testing.T, role string) *fakeNode {
 	return node
 }
 
-func TestHubOpensRequestedProduct(t *testing.T) {
+func TestHubGrantsRequestedProduct(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: "0103"}, Institution: "member-2"}}
 	web := openConsole(t, node, "")
@@ -46,14 +46,14 @@ func TestHubOpensRequestedProduct(t *testing.T) {
 	}
 }
 
-func TestSuspensionNamesProductsThatStayOpen(t *testing.T) {
+func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	opening := client.NamedOpening{Name: "member-1"}
 	opening.Reporter = risk.ID{7}
 	node.network, node.institution = &apiv1.NetworkResponse{Protocol: client.PermitsProtocol}, &apiv1.Institution{Reporter: opening.Reporter.String(), Role: "member", Stage: "live"}
 	node.institutions = []*apiv1.Institution{node.institution}
 	dir, page := t.TempDir(), "institutions/"+opening.Reporter.String()+"/move?to=suspended"
-	web := openLink(t, startInDirectory(t, node, dir), "")
+	web := openLink(t, startConsoleInDirectory(t, node, dir), "")
 	wantTexts(t, web.get(200, page), "The directory of institution codes has no code for it")
 	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), opening); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestPermitEndingMiddayShowsTime(t *testing.T) {
 	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0102"), `value="2027-12-31"`)
 }
 
-func TestMemberSeesItsOwnProductsAndAsks(t *testing.T) {
+func TestMemberListsAndRequestsProducts(t *testing.T) {
 	node := nodeWithProducts(t, "member")
 	web := openConsole(t, node, "")
 	page := web.get(200, "permits")
@@ -92,16 +92,16 @@ func TestMemberSeesItsOwnProductsAndAsks(t *testing.T) {
 	}
 }
 
-// commandHash extracts the hash of the shown values, which the sign button posts back.
-func commandHash(t *testing.T, page string) string {
+// shownValuesHash extracts the hash of the shown values, which the sign button posts back.
+func shownValuesHash(t *testing.T, page string) string {
 	t.Helper()
-	return between(t, page, `id="go" name="read" value="`, `"`)
+	return textBetween(t, page, `id="go" name="read" value="`, `"`)
 }
 
 // signHubCommand previews a hub command and then signs it.
 func signHubCommand(t *testing.T, web *webClient, page string, fields ...string) string {
 	t.Helper()
-	return web.post(200, page, append(fields, "read", commandHash(t, web.post(200, page, fields...)))...)
+	return web.post(200, page, append(fields, "read", shownValuesHash(t, web.post(200, page, fields...)))...)
 }
 
 func TestChangedHubCommandIsNotSigned(t *testing.T) {
@@ -114,13 +114,13 @@ func TestChangedHubCommandIsNotSigned(t *testing.T) {
 		}
 		wantTexts(t, page, "Choose one", "Refuse a product")
 	}
-	shownHash := commandHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
+	shownHash := shownValuesHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
 	page := web.post(400, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownHash)...)
 	wantTexts(t, page, "nothing is signed yet", "hand the papers that are missing")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was signed although a value had changed")
 	}
-	web.post(200, "permits/change", append(refuseForm, "reason", "papers_missing", "read", commandHash(t, page))...)
+	web.post(200, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownValuesHash(t, page))...)
 	command, err := risk.DecodeCommand(node.sentCommands[0].Header)
 	if err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestChangedHubCommandIsNotSigned(t *testing.T) {
 	}
 }
 
-func TestLastDayOfPermissionIsFilledIn(t *testing.T) {
+func TestPermitEndDateField(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	until := time.Now().AddDate(2, 0, 0)
 	node.permits.Permits[0].UntilMs = time.Date(until.Year(), until.Month(), until.Day()+1, 0, 0, 0, 0, time.Local).UnixMilli()

@@ -39,16 +39,16 @@ func (c *Console) isStillTakenBy(ctx context.Context, id, colleague string) bool
 }
 
 // changeUserName handles the form that changes the user's name.
-func (c *Console) changeUserName(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) changeUserName(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	name := strings.TrimSpace(v.PostForm.Get("name"))
+	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	if name == "" {
-		return c.showInboxError(v, http.StatusBadRequest, newPageError("请填写姓名", "name: is missing; enter your name"))
+		return c.showInboxError(pc, http.StatusBadRequest, newPageError("请填写姓名", "name: is missing; enter your name"))
 	}
 	c.SetUserName(name)
-	return v.redirect("inbox?all=no")
+	return pc.redirect("inbox?all=no")
 }
 
 // maxNamedColleagues limits how many colleagues a row on the start page lists by name.
@@ -74,9 +74,9 @@ func (l locale) claimSummary(entries []*apiv1.InboxEntry) string {
 		return names[0] + l.withCount(phrase{" has taken %d of them", " 已认领其中 %d 项"}, takenCount)
 	}
 	slices.Sort(names)
-	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.either(" and ", "、"))
+	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.localize(" and ", "、"))
 	if len(names) > maxNamedColleagues {
-		colleagues = strings.Join(names[:maxNamedColleagues], l.either(", ", "、")) + l.either(" and others", "等")
+		colleagues = strings.Join(names[:maxNamedColleagues], l.localize(", ", "、")) + l.localize(" and others", "等")
 	}
 	return colleagues + l.withCount(phrase{" have taken %d of them", " 已认领其中 %d 项"}, takenCount)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // A claimed inbox entry shows who is working on it, so the console asks for the user's name once.
-func TestTakingEntryNeedsName(t *testing.T) {
+func TestClaimingEntryNeedsUserName(t *testing.T) {
 	node := &fakeNode{}
 	node.inbox = []*apiv1.InboxEntry{{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7"}}
 	web := openConsole(t, node, "inbox")
@@ -30,7 +30,7 @@ func TestTakingEntryNeedsName(t *testing.T) {
 	wantTexts(t, web.post(400, "inbox-name", "name", " "), "“Name” is missing")
 }
 
-func TestStartPageNamesColleaguesWithEntries(t *testing.T) {
+func TestStartPageShowsWhoClaimedEntries(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = nil
 	for i, name := range []string{"Li Wei", "Li Wei", ""} {
@@ -38,14 +38,14 @@ func TestStartPageNamesColleaguesWithEntries(t *testing.T) {
 	}
 	node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: "rules", What: "rules_changed", State: "taken", RulesVersion: 14})
 	web := openConsole(t, node, "inbox")
-	wantTexts(t, web.getLoaded("inbox"), "Li Wei has taken 3 of them", "A colleague has it")
+	wantTexts(t, web.getWhenLoaded("inbox"), "Li Wei has taken 3 of them", "A colleague has it")
 	node.inbox[1].By = "Chen Jie"
-	wantTexts(t, web.getLoaded("inbox"), "Chen Jie and Li Wei have taken 3 of them")
-	wantTexts(t, web.getLoaded("inbox?lang=zh-CN"), "Chen Jie、Li Wei 已认领其中 3 项")
+	wantTexts(t, web.getWhenLoaded("inbox"), "Chen Jie and Li Wei have taken 3 of them")
+	wantTexts(t, web.getWhenLoaded("inbox?lang=zh-CN"), "Chen Jie、Li Wei 已认领其中 3 项")
 }
 
 // An error uses the field's label, even when it appears on a page without the form.
-func TestErrorsNameFieldsByTheirLabels(t *testing.T) {
+func TestErrorsUseFieldLabels(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "ask")
 	web.get(200, "today?since="+time.Now().Format(time.DateOnly))
 	wantTexts(t, web.get(400, "today?since=soon"), "“Since another day” must be today or an earlier day")

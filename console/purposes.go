@@ -16,44 +16,44 @@ func (cmd *hubCommand) addPurposeFields(chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
 		f := field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
 		if slices.Contains(chosen, name) {
-			cmd.hidden, f.Example = append(cmd.hidden, field{Name: "purposes", Value: name}), "checked"
+			cmd.hiddenFields, f.Example = append(cmd.hiddenFields, field{Name: "purposes", Value: name}), "checked"
 		}
-		cmd.fields = append(cmd.fields, f)
+		cmd.editableFields = append(cmd.editableFields, f)
 	}
 }
 
-func (c *Console) purposesPage(v *visit) error {
-	cmd, err := c.buildPurposesCommand(v, v.URL.Query())
+func (c *Console) purposesPage(pc *pageContext) error {
+	cmd, err := c.buildPurposesCommand(pc, pc.URL.Query())
 	if err != nil {
-		return c.showInstitution(v, err)
+		return c.showInstitution(pc, err)
 	}
-	return v.showHubCommand(cmd)
+	return pc.showHubCommand(cmd)
 }
 
-func (c *Console) changePurposes(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) changePurposes(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	cmd, err := c.buildPurposesCommand(v, v.PostForm)
+	cmd, err := c.buildPurposesCommand(pc, pc.PostForm)
 	if err != nil {
-		return c.showInstitution(v, err)
+		return c.showInstitution(pc, err)
 	}
-	return c.signHubCommand(v, cmd)
+	return c.signHubCommand(pc, cmd)
 }
 
 // buildPurposesCommand builds the command that changes the purposes for which an institution may
 // use the shared data. The command's params stay nil until the selection differs from the current
 // purposes.
-func (c *Console) buildPurposesCommand(v *visit, values url.Values) (*hubCommand, error) {
-	reporter, err := risk.ParseID(v.PathValue("reporter"))
+func (c *Console) buildPurposesCommand(pc *pageContext, values url.Values) (*hubCommand, error) {
+	reporter, err := risk.ParseID(pc.PathValue("reporter"))
 	if err != nil {
-		return nil, errNoPage
+		return nil, errPageNotFound
 	}
-	institution, err := c.node.FindInstitution(v.Context(), reporter.String())
+	institution, err := c.node.FindInstitution(pc.Context(), reporter.String())
 	if err != nil {
 		return nil, err
 	}
-	network, err := c.node.Network(v.Context())
+	network, err := c.node.Network(pc.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -69,11 +69,11 @@ func (c *Console) buildPurposesCommand(v *visit, values url.Values) (*hubCommand
 	if params.From, err = client.PurposesOf(institution); err != nil {
 		return nil, err
 	}
-	sharedURL := "institutions/" + reporter.String()
-	cmd := &hubCommand{Title: "Change the purposes", action: sharedURL + "/purposes", resultURL: sharedURL, needsQuorum: true,
-		hidden: []field{{Name: "from", Value: institution.Purposes}, {Name: "comment", Value: params.Comment}}}
+	institutionURL := "institutions/" + reporter.String()
+	cmd := &hubCommand{Title: "Change the purposes", formURL: institutionURL + "/purposes", resultURL: institutionURL, needsQuorum: true,
+		hiddenFields: []field{{Name: "from", Value: institution.Purposes}, {Name: "comment", Value: params.Comment}}}
 	cmd.addPurposeFields(chosen)
-	cmd.fields = append(cmd.fields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
+	cmd.editableFields = append(cmd.editableFields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
 	switch {
 	case len(chosen) == 0:
 		cmd.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to end all use of the data, suspend the institution")
@@ -87,7 +87,7 @@ func (c *Console) buildPurposesCommand(v *visit, values url.Values) (*hubCommand
 func (l locale) purposesText(purposes risk.Purpose) string {
 	var words []string
 	for name := range strings.SplitSeq(purposes.String(), "+") {
-		words = append(words, l.word(name))
+		words = append(words, l.termLabel(name))
 	}
-	return strings.Join(words, l.either(", ", "、"))
+	return strings.Join(words, l.localize(", ", "、"))
 }

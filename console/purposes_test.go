@@ -18,7 +18,7 @@ import (
 // open stream. The client must get an error. It must neither fail over to the hub's node nor fall
 // back to its default advice.
 func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
-	office := newOffice(t)
+	office := newHubOffice(t)
 	member, err := office.network.Client("member-1", "")
 	if err != nil {
 		t.Fatal(err)
@@ -52,10 +52,10 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	wantTexts(t, ann.post(400, institutionPath+"/purposes", "comment", ""), "at least one must remain")
 	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "its payment systems get no more answers")
 	wantTexts(t, signHubCommand(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
-	draft := "drafts/" + between(t, bea.get(200, "drafts"), `/drafts/`, `"`)
+	draft := "drafts/" + textBetween(t, bea.get(200, "drafts"), `/drafts/`, `"`)
 	page := bea.get(200, draft)
 	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")
-	wantTexts(t, bea.post(200, draft, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, bea.post(200, draft, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 
 	await.Condition(t, "the refusal of the purpose", func() bool { return status.Code(check("aml")) == codes.PermissionDenied })
 	if err := check("onboarding"); err != nil {

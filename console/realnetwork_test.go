@@ -45,7 +45,7 @@ func (n *testNetwork) serve(node console.Node, directory string) *console.Consol
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return startOnListener(n.t, node, directory, hookListener{listener, n.awaitSync})
+	return startConsoleOnListener(n.t, node, directory, hookListener{listener, n.awaitSync})
 }
 
 // awaitSync waits until all nodes have caught up with the longest ledger.
@@ -53,14 +53,14 @@ func (n *testNetwork) awaitSync() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var maxSize uint64
-	for _, planned := range n.Plan.Nodes {
-		maxSize = max(maxSize, n.Node(planned.Name).Head().Size)
+	for _, nodePlan := range n.Plan.Nodes {
+		maxSize = max(maxSize, n.Node(nodePlan.Name).Head().Size)
 	}
 	deadline := time.Now().Add(await.Patience)
-	for _, planned := range n.Plan.Nodes {
-		for n.Node(planned.Name).Head().Size < maxSize {
+	for _, nodePlan := range n.Plan.Nodes {
+		for n.Node(nodePlan.Name).Head().Size < maxSize {
 			if time.Now().After(deadline) {
-				n.t.Errorf("%s has not reached size %d", planned.Name, maxSize)
+				n.t.Errorf("%s has not reached size %d", nodePlan.Name, maxSize)
 				return
 			}
 			time.Sleep(time.Millisecond)

@@ -12,7 +12,7 @@ const maxRecentValues = 20
 
 // recentCheck is a payment check submitted through the form, with its answer or error.
 type recentCheck struct {
-	form   *askForm
+	form   *checkForm
 	answer *apiv1.CheckResponse
 	err    error
 }

@@ -21,22 +21,22 @@ var entryPages = []string{"holds", "warnings", "complaints", "alerts", "rules", 
 
 // findRelatedEntry returns the open inbox entry that links to page, or nil. Errors are ignored,
 // because the page works without the entry.
-func (c *Console) findRelatedEntry(v *visit, page string) *relatedEntry {
-	if openHold := v.URL.Query().Get("open"); page == "holds" && openHold != "" { // a hold is shown beside the list
+func (c *Console) findRelatedEntry(pc *pageContext, page string) *relatedEntry {
+	if openHold := pc.URL.Query().Get("open"); page == "holds" && openHold != "" { // a hold is shown beside the list
 		page += "/" + openHold
 	}
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstSegment(page)) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(v.Context(), startPageWait)
+	ctx, cancel := context.WithTimeout(pc.Context(), briefWait)
 	defer cancel()
 	entries, _ := c.inboxEntries(ctx, false)
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return entryURL(e) != page || c.isNotice(e) })
 	if len(entries) == 0 {
 		return nil
 	}
-	sortByDeadline(entries, v.now())
-	entry := &relatedEntry{InboxEntry: entries[0], Text: v.describeEntry(entries[0]), Person: c.resolveUserName("")}
+	sortByDeadline(entries, pc.now())
+	entry := &relatedEntry{InboxEntry: entries[0], Text: pc.describeEntry(entries[0]), Person: c.resolveUserName("")}
 	entry.Mine = isTakenBy(entry.InboxEntry, entry.Person)
 	return entry
 }

@@ -37,7 +37,7 @@ func TestInboxIsSortedByDeadline(t *testing.T) {
 }
 
 // One click takes over an entry, but only from the colleague that the page showed.
-func TestEntryOfColleagueCanBeTakenOver(t *testing.T) {
+func TestTakeOverClaimedEntry(t *testing.T) {
 	node := acquirerNode()
 	node.claimedBy = "Li Wei"
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}

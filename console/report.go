@@ -17,11 +17,11 @@ import (
 const maxReports = 10
 
 // report is a submitted form that asks to put one identifier, or a file of identifiers, on the
-// shared blacklist. It first goes through a trial, which is a dry run that sends nothing. The user
-// can then start the real import.
+// shared blacklist. It first goes through a dry run, which sends nothing. The user can then start
+// the real import.
 type report struct {
 	submittedReport
-	trialTaskID  int // task number of the trial
+	dryRunTaskID int
 	mu           sync.Mutex
 	importTaskID *int // task number of the import; nil until it starts
 }
@@ -68,22 +68,22 @@ func (s *reportStore) closeFiles() {
 type reportView struct {
 	Usual, Others []field
 	Value         string // the identifier that the user typed
-	File, Again   string // name of the file uploaded earlier, and the number of its report
+	File, Again   string // file and number of the previous report
 	Unknown       bool   // only the subject's hash is known, not its identifier
 	Fault         *errorView
 	MostMiB       int
 }
 
-func (v *visit) showReportForm(values url.Values, file *upload, earlierNumber string, err error) error {
-	page := reportView{Value: values.Get("value"), Fault: v.explainError(err), MostMiB: maxUploadBytes >> 20}
+func (pc *pageContext) showReportForm(values url.Values, file *upload, previousNumber string, err error) error {
+	page := reportView{Value: values.Get("value"), Fault: pc.explainError(err), MostMiB: maxUploadBytes >> 20}
 	if file != nil {
-		page.File, page.Again = file.Name, earlierNumber
+		page.File, page.Again = file.Name, previousNumber
 	}
-	page.Usual, page.Others = v.reportForm(wallclock.Now())
-	if v.URL.Query().Has("subject") {
+	page.Usual, page.Others = pc.reportForm(wallclock.Now())
+	if pc.URL.Query().Has("subject") {
 		page.Unknown = page.Value == ""
 		if values.Get("kind") == risk.KindMerchant.String() {
-			page.Usual = v.withoutPersonTypes(page.Usual)
+			page.Usual = pc.withoutPersonTypes(page.Usual)
 		}
 	}
 	for _, form := range [][]field{page.Usual, page.Others} {
@@ -101,36 +101,36 @@ func (v *visit) showReportForm(values url.Values, file *upload, earlierNumber st
 	if err != nil {
 		status = httpStatus(err)
 	}
-	return v.show(status, "report.html", "Report", "report", page)
+	return pc.render(status, "report.html", "Report", "report", page)
 }
 
 // reportPage shows the report form. The query can prefill it from an earlier report or from a
 // subject. A subject is the merchant, phone or other entity to be listed.
-func (c *Console) reportPage(v *visit) error {
-	earlierNumber := v.URL.Query().Get("again")
-	if r := c.reports.get(earlierNumber); r != nil {
-		return v.showReportForm(r.values, r.file, earlierNumber, nil)
+func (c *Console) reportPage(pc *pageContext) error {
+	previousNumber := pc.URL.Query().Get("again")
+	if r := c.reports.get(previousNumber); r != nil {
+		return pc.showReportForm(r.values, r.file, previousNumber, nil)
 	}
 	if c.node.Profile().SigningKey == "" { // fail before the user fills in the form
-		return v.showReportForm(nil, nil, "", client.ErrNoSigningKey)
+		return pc.showReportForm(nil, nil, "", client.ErrNoSigningKey)
 	}
-	return v.showReportForm(c.subjectFromURL(v.URL.Query()), nil, "", nil)
+	return pc.showReportForm(c.subjectFromURL(pc.URL.Query()), nil, "", nil)
 }
 
 var errNoRecords = newPageError("文件中没有任何记录，请核对是否选对文件、是否已保存", "file: has no records; check that it is the right file, and that it was saved")
 
 var errNoFile = newPageError("请选择文件，或填写单个标识", "file: is missing; choose a file, or type one identifier")
 
-// startReportTrial starts a trial of the submitted report.
-func (c *Console) startReportTrial(v *visit) error {
-	values, file, err := readUpload(v.Request)
+// startReportDryRun starts a dry run of the submitted report.
+func (c *Console) startReportDryRun(pc *pageContext) error {
+	values, file, err := readUpload(pc.Request)
 	if err != nil {
-		return v.showReportForm(values, nil, "", err)
+		return pc.showReportForm(values, nil, "", err)
 	}
-	earlierNumber := values.Get("again")
-	if earlier := c.reports.get(earlierNumber); earlier != nil && file == nil && earlier.file != nil && values.Get("value") == "" {
-		if file, err = newUpload(earlier.file.Name, earlier.file.open()); err != nil {
-			return v.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: is no longer here; choose it again"))
+	previousNumber := values.Get("again")
+	if previous := c.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil && values.Get("value") == "" {
+		if file, err = newUpload(previous.file.Name, previous.file.open()); err != nil {
+			return pc.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: is no longer here; choose it again"))
 		}
 	}
 	r := &report{submittedReport: submittedReport{values, file}}
@@ -143,42 +143,42 @@ func (c *Console) startReportTrial(v *visit) error {
 	}
 	if err != nil {
 		file.close()
-		return v.showReportForm(values, nil, "", err)
+		return pc.showReportForm(values, nil, "", err)
 	}
-	r.trialTaskID = c.tasks.start(c.importTask(r, v.locale, true))
-	c.tasks.get(r.trialTaskID).wait(pageWait)
-	return v.redirect("report/" + strconv.Itoa(c.reports.add(r)))
+	r.dryRunTaskID = c.tasks.start(c.importTask(r, pc.locale, true))
+	c.tasks.get(r.dryRunTaskID).wait(pageWait)
+	return pc.redirect("report/" + strconv.Itoa(c.reports.add(r)))
 }
 
 // sendReport starts the import, unless it has already started.
-func (c *Console) sendReport(v *visit) error {
-	r := c.reports.get(v.PathValue("number"))
+func (c *Console) sendReport(pc *pageContext) error {
+	r := c.reports.get(pc.PathValue("number"))
 	if r == nil {
 		return errReportExpired
 	}
-	trial := c.tasks.get(r.trialTaskID)
+	trial := c.tasks.get(r.dryRunTaskID)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.importTaskID == nil && trial.hasEnded() && trial.err == nil {
-		r.importTaskID = new(c.tasks.start(c.importTask(r, v.locale, false)))
+		r.importTaskID = new(c.tasks.start(c.importTask(r, pc.locale, false)))
 		c.tasks.get(*r.importTaskID).wait(pageWait)
 	}
-	return v.redirect("report/" + v.PathValue("number"))
+	return pc.redirect("report/" + pc.PathValue("number"))
 }
 
 var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
 
-// newestTask returns the import's task or, if the import has not started, the trial's task.
-func (c *Console) newestTask(r *report) (t *task, sent bool) {
+// newestTask returns the import's task or, if the import has not started, the dry run's task.
+func (c *Console) newestTask(r *report) (t *task, isSent bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.importTaskID != nil {
 		return c.tasks.get(*r.importTaskID), true
 	}
-	return c.tasks.get(r.trialTaskID), false
+	return c.tasks.get(r.dryRunTaskID), false
 }
 
-// reportResultView is the result of a trial or an import.
+// reportResultView is the result of a dry run or an import.
 type reportResultView struct {
 	*importResult
 	About        string // the subject, if no file was uploaded
@@ -195,42 +195,42 @@ type reportResultView struct {
 // maxShownRejects limits the rejected lines on the page. The CSV export contains up to maxRejects.
 const maxShownRejects = 50
 
-func (c *Console) reportResultPage(v *visit) error {
-	number := v.PathValue("number")
+func (c *Console) reportResultPage(pc *pageContext) error {
+	number := pc.PathValue("number")
 	r := c.reports.get(number)
 	if r == nil {
 		return errReportExpired
 	}
-	t, sent := c.newestTask(r)
-	title := v.translate("Trial of a report")
-	if sent {
-		title = v.translate("Reporting")
+	t, isSent := c.newestTask(r)
+	title := pc.translate("Trial of a report")
+	if isSent {
+		title = pc.translate("Reporting")
 	}
 	if !t.hasEnded() {
-		return v.showProgress(title, t)
+		return pc.showProgress(title, t)
 	}
 	result, _ := t.result.(*importResult)
 	reportErr := t.err
-	if !sent && reportErr == nil && result.Read == 0 {
+	if !isSent && reportErr == nil && result.Read == 0 {
 		reportErr = errNoRecords
 	}
-	if !sent && reportErr != nil {
-		return v.showReportForm(r.values, r.file, number, reportErr)
+	if !isSent && reportErr != nil {
+		return pc.showReportForm(r.values, r.file, number, reportErr)
 	}
-	page := &reportResultView{importResult: result, Sent: sent, Number: number, Fault: v.explainError(t.err), Notes: v.importNotes(result), CommonValues: v.commonValues(result),
+	page := &reportResultView{importResult: result, Sent: isSent, Number: number, Fault: pc.explainError(t.err), Notes: pc.importNotes(result), CommonValues: pc.describeCommonValues(result),
 		Listed: result.Accepted, Shown: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
 	if r.file == nil {
-		page.About = v.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
+		page.About = pc.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
 	}
 	page.More = result.Rejected - len(page.Shown)
 	for i := range page.Shown {
-		page.Shown[i].Reason = v.rejectReason(&page.Shown[i])
+		page.Shown[i].Reason = pc.rejectReason(&page.Shown[i])
 	}
-	return v.show(http.StatusOK, "reported.html", title, "", page)
+	return pc.render(http.StatusOK, "reported.html", title, "", page)
 }
 
-func (c *Console) rejectsCSV(v *visit) error {
-	r := c.reports.get(v.PathValue("number"))
+func (c *Console) rejectsCSV(pc *pageContext) error {
+	r := c.reports.get(pc.PathValue("number"))
 	if r == nil {
 		return errReportExpired
 	}
@@ -239,9 +239,9 @@ func (c *Console) rejectsCSV(v *visit) error {
 	if !t.hasEnded() || !ok {
 		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; load this table again when that is done")
 	}
-	table := [][]string{{v.translate("Line"), v.translate("What is wrong"), v.translate("Text in the file")}}
+	table := [][]string{{pc.translate("Line"), pc.translate("What is wrong"), pc.translate("Text in the file")}}
 	for _, reject := range result.Rejects {
-		table = append(table, []string{strconv.Itoa(reject.Line), v.rejectReason(&reject), reject.Input})
+		table = append(table, []string{strconv.Itoa(reject.Line), pc.rejectReason(&reject), reject.Input})
 	}
-	return v.sendCSV("rejected-lines", table)
+	return pc.sendCSV("rejected-lines", table)
 }

@@ -28,10 +28,10 @@ func (web *webClient) postReport(wantStatus int, name, text string, fields ...st
 		_, _ = part.Write([]byte(text))
 	}
 	_ = form.Close()
-	response, err := web.client.Post(web.root+"report", form.FormDataContentType(), &body)
+	response, err := web.client.Post(web.baseURL+"report", form.FormDataContentType(), &body)
 	page := web.readBody(wantStatus, response, err)
-	if strings.Contains(page, `id="live"`) { // the trial is still running
-		return web.waitForPage(strings.TrimPrefix(response.Request.URL.String(), web.root))
+	if strings.Contains(page, `id="live"`) { // the dry run is still running
+		return web.waitForPage(strings.TrimPrefix(response.Request.URL.String(), web.baseURL))
 	}
 	return page
 }
@@ -63,12 +63,12 @@ func (node *acceptingNode) Submit(ctx context.Context, in *apiv1.SubmitRequest) 
 	return receipt, nil
 }
 
-const twoBadLines = "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n"
+const csvWithTwoBadLines = "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n"
 
-func TestReportIsTriedBeforeItIsSent(t *testing.T) {
+func TestReportStartsWithDryRun(t *testing.T) {
 	node := &fakeNode{}
 	web := openConsole(t, node, "")
-	page := web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12")
+	page := web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
 	wantTexts(t, page, "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the trial sent a command")
@@ -81,7 +81,7 @@ func TestReportIsTriedBeforeItIsSent(t *testing.T) {
 func TestReportIsSentOnce(t *testing.T) {
 	node := &acceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")
-	web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12")
+	web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
 	wantTexts(t, web.post(200, "report/0"), "The report is done", "Newly listed</dt><dd>2", "<code>risknet list undo ")
 	wantTexts(t, web.post(200, "report/0"), "The report is done")
 	if len(node.sentCommands) != 1 || len(node.sentCommands[0].Bodies) != 2 {
@@ -116,7 +116,7 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 }
 
 // The user can correct the form without selecting the file again.
-func TestFileIsKeptUntilItIsReported(t *testing.T) {
+func TestUploadedFileIsReused(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.postReport(400, "list.txt", "13800138000", "kind", ""), "If you choose no other file, list.txt is used", `name="again" value="0"`)
 	wantTexts(t, web.postReport(200, "", "", "kind", "phone", "again", "0"), "Would be listed</dt><dd>1")
@@ -133,7 +133,7 @@ func TestNoFileIsLeftOnDisk(t *testing.T) {
 	}
 }
 
-func TestOnlyReportsCanBeLarge(t *testing.T) {
+func TestOnlyReportFormAcceptsLargeBody(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	large := strings.Repeat("x", 2<<20)
 	page := web.postReport(200, "large.txt", strings.Repeat("13800138000 # "+strings.Repeat("x", 1000)+"\n", 2000), "kind", "phone")
@@ -145,7 +145,7 @@ func TestOnlyReportsCanBeLarge(t *testing.T) {
 }
 
 // Form errors use the page's language and the form's field labels.
-func TestFormErrorsNameTheirFieldInChinese(t *testing.T) {
+func TestChineseFormErrorsUseFieldLabels(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	web.get(200, "ask?lang=zh-CN")
 	for _, tc := range []struct {
@@ -164,7 +164,7 @@ func TestFormErrorsNameTheirFieldInChinese(t *testing.T) {
 }
 
 // A column in the file overrides the form, so the page must not show the form's value.
-func TestTrialHidesValuesThatFileOverrides(t *testing.T) {
+func TestDryRunHidesOverriddenFormValues(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	page := web.postReport(200, "list.csv", "phone,code\n13800138000,12\n", "kind", "", "code", "99", "code_table", "merchant")
 	wantTexts(t, page, "Would be listed</dt><dd>1", "Risk level 2; established by an inquiry; black")

@@ -79,7 +79,7 @@ func (l locale) listOptions() []option {
 
 func (l locale) riskTypeOptions() (options []option) {
 	for _, c := range append(risk.RiskTypes(), risk.PersonRiskTypes()...) {
-		options = append(options, option{strconv.Itoa(int(c.Code)), fmt.Sprintf("%02d %s", c.Code, l.either(c.English, c.Chinese))})
+		options = append(options, option{strconv.Itoa(int(c.Code)), fmt.Sprintf("%02d %s", c.Code, l.localize(c.English, c.Chinese))})
 	}
 	return options
 }
@@ -143,7 +143,7 @@ func (l locale) suspectRiskTypes() []option {
 func (l locale) channelOptions() []option {
 	options := []option{{}}
 	for _, c := range risk.SourceChannels() {
-		options = append(options, option{c.Code, c.Code + " " + l.either(c.English, c.Chinese)})
+		options = append(options, option{c.Code, c.Code + " " + l.localize(c.English, c.Chinese)})
 	}
 	return options
 }
@@ -151,7 +151,7 @@ func (l locale) channelOptions() []option {
 func (l locale) handlingOptions() []option {
 	options := []option{{}}
 	for _, c := range risk.HandlingResults() {
-		options = append(options, option{strconv.Itoa(int(c.Code)), l.either(c.English, c.Chinese)})
+		options = append(options, option{strconv.Itoa(int(c.Code)), l.localize(c.English, c.Chinese)})
 	}
 	return options
 }
@@ -187,7 +187,7 @@ func (r *submittedReport) template(now time.Time) (client.Report, client.RowOpti
 			continue
 		case "role":
 			if value == f.Value {
-				continue // leave the default role unset, so that a risk type for victims can set it
+				continue // if unset, the role follows from the risk type
 			}
 		case "sheet":
 			if options.Sheet = value; r.file == nil {

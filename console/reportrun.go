@@ -21,7 +21,7 @@ import (
 // maxRejects limits how many rejected lines are kept for a report.
 const maxRejects = 100_000
 
-// importResult is the result of an import or of its dry run, called a trial.
+// importResult is the result of an import or of its dry run.
 type importResult struct {
 	client.ImportResult
 	Rejects []client.Reject // the first maxRejects, sorted by line
@@ -36,15 +36,15 @@ type importResult struct {
 	First   []string        // preview of the first parsed rows
 }
 
-// previewRows is the number of rows that a trial shows.
-const previewRows = 3
+// previewRowCount is the number of rows that a dry run shows.
+const previewRowCount = 3
 
-// importTask returns a task function that imports a report or, if trial is set, only simulates the
-// import.
-func (c *Console) importTask(r *report, l locale, trial bool) func(context.Context, *task) (any, error) {
+// importTask returns a task function that imports a report or, if isDryRun is set, only simulates
+// the import.
+func (c *Console) importTask(r *report, l locale, isDryRun bool) func(context.Context, *task) (any, error) {
 	return func(ctx context.Context, t *task) (any, error) {
 		result := &importResult{}
-		importer, rows, err := c.prepareImport(ctx, r, trial)
+		importer, rows, err := c.prepareImport(ctx, r, isDryRun)
 		if err != nil {
 			return result, err
 		}
@@ -55,8 +55,8 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 			return nil
 		}
 		total := uint64(0)
-		if !trial {
-			total = uint64(c.tasks.get(r.trialTaskID).result.(*importResult).Read)
+		if !isDryRun {
+			total = uint64(c.tasks.get(r.dryRunTaskID).result.(*importResult).Read)
 		}
 		importer.Progress = func(read int) {
 			t.setProgress(progress{Text: l.translate("The lines are being read."), Done: uint64(read), Total: total})
@@ -66,22 +66,22 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 				t.setProgress(progress{Text: l.translate("Earlier listings are being compared."), Done: uint64(done), Total: uint64(total)})
 			}
 		}
-		if trial && r.file != nil && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-			result.First = client.PreviewRows(rows, previewRows)
+		if isDryRun && r.file != nil && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
+			result.First = client.PreviewRows(rows, previewRowCount)
 		}
 		result.ImportResult, err = importer.Run(ctx, rows)
 		result.Item, result.Tier = importer.Template.Item, importer.Template.Body.Tier
 		result.recordFormat(rows)
-		if !trial && err == nil && r.file == nil {
-			c.rememberReported(ctx, importer.Template.Kind, r.values.Get("value"))
+		if !isDryRun && err == nil && r.file == nil {
+			c.rememberReportedIdentifier(ctx, importer.Template.Kind, r.values.Get("value"))
 		}
 		return result, err
 	}
 }
 
-// rememberReported caches a reported identifier in memory, so that the listings page can show it.
-// If caching fails, the page shows only the identifier's kind.
-func (c *Console) rememberReported(ctx context.Context, kind risk.Kind, value string) {
+// rememberReportedIdentifier caches a reported identifier in memory, so that the listings page can
+// show it. If caching fails, the page shows only the identifier's kind.
+func (c *Console) rememberReportedIdentifier(ctx context.Context, kind risk.Kind, value string) {
 	if s, err := c.node.ListedSubject(ctx, kind, value); err == nil {
 		(&searchHandlers{Console: c}).rememberIdentifier(s, value)
 	}
@@ -95,7 +95,7 @@ func (r *importResult) recordFormat(rows *client.RowReader) {
 }
 
 // prepareImport opens the file and sets up the importer, as `risknet list import` does.
-func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*client.Importer, *client.RowReader, error) {
+func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (*client.Importer, *client.RowReader, error) {
 	template, options, err := r.template(wallclock.Now())
 	if err != nil {
 		return nil, nil, err
@@ -139,7 +139,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 		}
 		importer.Own = &client.OwnExceptions{Advice: advice}
 	}
-	if !trial {
+	if !isDryRun {
 		importer.To = author
 	}
 	if err := c.node.PrepareImport(ctx, importer, author.Reporter); err != nil {
@@ -151,13 +151,13 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 	return importer, rows, nil
 }
 
-// commonValues lists the form values that apply to all records, omitting fields that the file has a
-// column for.
-func (l locale) commonValues(r *importResult) string {
+// describeCommonValues lists the form values that apply to all records, omitting fields that the
+// file has a column for.
+func (l locale) describeCommonValues(r *importResult) string {
 	var texts []string
 	for _, value := range []struct{ field, text string }{
-		{"code", l.riskType(uint32(r.Item.Code))}, {"level", l.translate("Risk level") + " " + strconv.Itoa(int(r.Item.Level))},
-		{"tier", l.tierText(uint32(r.Tier))}, {"list", l.word(r.Item.List.String())}, {"expires", l.translate("Ends") + " " + formatTime(r.Item.Expiry)},
+		{"code", l.riskTypeName(uint32(r.Item.Code))}, {"level", l.translate("Risk level") + " " + strconv.Itoa(int(r.Item.Level))},
+		{"tier", l.tierText(uint32(r.Tier))}, {"list", l.termLabel(r.Item.List.String())}, {"expires", l.translate("Ends") + " " + formatTime(r.Item.Expiry)},
 	} {
 		if !slices.ContainsFunc(r.Columns, func(c client.Column) bool { return c.Field == value.field }) {
 			texts = append(texts, value.text)

@@ -17,29 +17,29 @@ type reporterWeek struct {
 	startMs  int64
 }
 
-// weekReports counts the listings that an institution reported, and those that it withdrew as
-// errors.
-type weekReports struct{ Reported, Errors uint64 }
+// weekCounts counts the listings that an institution reported, and those that it withdrew as false
+// reports.
+type weekCounts struct{ Reported, Errors uint64 }
 
 func startOfWeek(t time.Time) time.Time {
 	day := startOfDay(t)
 	return day.AddDate(0, 0, -(int(day.Weekday())+6)%7)
 }
 
-func (c *ledgerCounts) addReports(week reporterWeek, delta weekReports) {
-	if delta == (weekReports{}) {
+func (c *ledgerCounts) addReports(week reporterWeek, delta weekCounts) {
+	if delta == (weekCounts{}) {
 		return
 	}
 	if c.weeks == nil {
-		c.weeks = map[reporterWeek]weekReports{}
+		c.weeks = map[reporterWeek]weekCounts{}
 	}
-	c.weeks[week] = weekReports{c.weeks[week].Reported + delta.Reported, c.weeks[week].Errors + delta.Errors}
+	c.weeks[week] = weekCounts{c.weeks[week].Reported + delta.Reported, c.weeks[week].Errors + delta.Errors}
 }
 
 // reportsByWeek returns a chart of an institution's reports, or nil if the ledger cannot be read.
 // isComplete is false while the ledger is still being read.
-func (c *Console) reportsByWeek(v *visit, reporter risk.ID) (result *chart, isComplete bool) {
-	thisWeek := startOfWeek(v.now())
+func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *chart, isComplete bool) {
+	thisWeek := startOfWeek(pc.now())
 	since := thisWeek.AddDate(0, 0, -7*(displayedWeeks-1)).UnixMilli()
 	c.weeklyCounter.startReading(c.tasks.context, c.tasks.running.Go, since, c.newLeafReader)
 	counts := c.weeklyCounter.waitForCounts(since, pageWait)
@@ -47,18 +47,18 @@ func (c *Console) reportsByWeek(v *visit, reporter risk.ID) (result *chart, isCo
 		return nil, true
 	}
 	result = &chart{Height: 84, Scale: true}
-	reported, errorCount := uint64(0), uint64(0)
+	reported, falseReports := uint64(0), uint64(0)
 	for i := range displayedWeeks {
 		weekStart := thisWeek.AddDate(0, 0, 7*(i-displayedWeeks+1))
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
-		reported, errorCount = reported+week.Reported, errorCount+week.Errors
+		reported, falseReports = reported+week.Reported, falseReports+week.Errors
 		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}},
-			Title: fmt.Sprintf(v.either("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), v.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
+			Title: fmt.Sprintf(pc.localize("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
-			weekColumn.Below = weekStart.Format(v.either("2 Jan", "1/2"))
+			weekColumn.Below = weekStart.Format(pc.localize("2 Jan", "1/2"))
 		}
 		result.Columns = append(result.Columns, weekColumn)
 	}
-	result.Label = fmt.Sprintf(v.either("Reports of the last 12 weeks: %d, and %d were taken back as errors", "近 12 周报送 %d 条，因误报撤销 %d 条"), reported, errorCount)
-	return result, counts.hasOldest && counts.hasNewest
+	result.Label = fmt.Sprintf(pc.localize("Reports of the last 12 weeks: %d, and %d were taken back as errors", "近 12 周报送 %d 条，因误报撤销 %d 条"), reported, falseReports)
+	return result, counts.reachedOldest && counts.reachedNewest
 }

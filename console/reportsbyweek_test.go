@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestReportsAndErrorsAreCountedByWeek(t *testing.T) {
+func TestWeeklyReportCounts(t *testing.T) {
 	sunday := time.Date(2026, 12, 20, 23, 0, 0, 0, time.Local)
 	var counts, older ledgerCounts
 	addEntry := func(target *ledgerCounts, reportedAt time.Time, items []risk.Item, outcomes ...risk.Outcome) {
@@ -18,7 +18,7 @@ func TestReportsAndErrorsAreCountedByWeek(t *testing.T) {
 	addEntry(&older, sunday.AddDate(0, 0, -6), []risk.Item{publish}, risk.Outcome{Status: risk.CreatedParallel})
 	addEntry(&counts, sunday.Add(2*time.Hour), []risk.Item{{Op: risk.ItemLift, Reason: risk.LiftError}, {Op: risk.ItemLift, Reason: risk.LiftWithdrawn}}, risk.Outcome{Status: risk.Lifted}, risk.Outcome{Status: risk.Lifted})
 	counts.merge(&older)
-	for day, want := range map[int]weekReports{14: {3, 0}, 21: {0, 1}} {
+	for day, want := range map[int]weekCounts{14: {3, 0}, 21: {0, 1}} {
 		week := reporterWeek{risk.ID{1}, time.Date(2026, 12, day, 0, 0, 0, 0, time.Local).UnixMilli()}
 		if got := counts.weeks[week]; got != want {
 			t.Errorf("week of %d December: got %+v, want %+v", day, got, want)

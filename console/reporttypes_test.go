@@ -9,7 +9,7 @@ import (
 
 // Individuals and merchants have separate tables of risk types, whose numbers overlap. If the
 // numbers in a file are ambiguous, the form asks which table applies.
-func TestFormAsksWhichRiskTypesAreMeant(t *testing.T) {
+func TestAmbiguousRiskCodesNeedCodeTable(t *testing.T) {
 	const cards = "card,code\n6222021234567890128,04\n"
 	node := &acceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")

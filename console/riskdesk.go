@@ -41,9 +41,9 @@ type riskNode interface {
 	ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOutcome) ([]*apiv1.PaymentOutcomeResult, error)
 }
 
-func (c *Console) riskPages() pages {
-	return pages{
-		"GET /ask":          c.askPage,
+func (c *Console) riskPages() routeTable {
+	return routeTable{
+		"GET /ask":          c.checkFormPage,
 		"POST /ask":         c.checkPayment,
 		"GET /ask/{number}": c.answerPage,
 
@@ -56,7 +56,7 @@ func (c *Console) riskPages() pages {
 		"POST /decisions/{id}/identified": c.recordIdentityCheck,
 
 		"GET /report":                      c.reportPage,
-		"POST /report":                     c.startReportTrial,
+		"POST /report":                     c.startReportDryRun,
 		"GET /report/{number}":             c.reportResultPage,
 		"POST /report/{number}":            c.sendReport,
 		"GET /report/{number}/rejects.csv": c.rejectsCSV,

@@ -37,8 +37,8 @@ func TestAlertsAreGroupedByListing(t *testing.T) {
 	wantTexts(t, web.get(400, "alerts/77.7"), "no alert about it any more")
 }
 
-// A suspended listing can be reinstated, but money that was paid out in the meantime cannot be
-// recovered. So the page must not present the subject as cleared.
+// A suspended listing can be reinstated, so the page must not suggest that the money can be paid
+// out.
 func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-1", "lifted", "suspended")}}}
 	web := openConsole(t, node, "")
@@ -52,7 +52,7 @@ func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 
 // The hub turned a rule off, which releases the payments that the rule refused. Payment T-3 has
 // since matched a listing, so the page must omit that payment.
-func TestPaymentsThatCanGoOnAreOneGroup(t *testing.T) {
+func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	releasedAlert := func(cursor uint64, transaction, adviceNow string) *apiv1.Alert {
 		return &apiv1.Alert{Cursor: cursor, AtMs: 1_790_000_000_000, What: "can_go_on", Cause: "rule_off", TransactionId: transaction, CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY",
 			AdviceThen: "deny", AdviceNow: adviceNow, DecisionId: decisionID, Rules: []string{"refuse-all"}, RulesVersion: 7, RulesChange: "rules-7-ab"}
@@ -111,7 +111,7 @@ func currentListing() *apiv1.Listing {
 		Role: "suspect", Purposes: "transaction_screening", Tier: 2, ReportedAtMs: 1_700_000_000_000, ExpiresAtMs: 4_000_000_000_000}
 }
 
-func TestSearchForOwnListingsCanBeContinued(t *testing.T) {
+func TestListingSearchCanBeResumed(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{currentListing()}, Next: "later", Read: 10_000}}}
 	node.profile.Reporter = "0b"
 	web := openConsole(t, node, "")
@@ -171,7 +171,7 @@ func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
 func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{subject: &apiv1.Subject{Tokens: []*apiv1.AskedToken{testToken}}, listings: []*apiv1.Listing{currentListing()}}}
 	web := openConsole(t, node, "")
-	response, err := web.client.PostForm(web.root+"listings", map[string][]string{"kind": {"phone"}, "value": {"13800138000"}})
+	response, err := web.client.PostForm(web.baseURL+"listings", map[string][]string{"kind": {"phone"}, "value": {"13800138000"}})
 	page := web.readBody(200, response, err)
 	if address := response.Request.URL.String(); strings.Contains(address+page, "13800138000") || !strings.Contains(address, "subject=") {
 		t.Errorf("URL %s or its page leaks the identifier, or the URL has no subject", address)
@@ -180,7 +180,7 @@ func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier” is missing")
 }
 
-func TestListingIsExtendedOrTakenBackAfterOneConfirmation(t *testing.T) {
+func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{currentListing()}}}}
 	node.profile.Reporter = "0b"
 	web := openConsole(t, node, "")
@@ -234,7 +234,7 @@ func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	wantTexts(t, web.get(200, "exceptions.csv"), "ring 7,,yes")
 }
 
-func TestExceptionsWithoutListingComeFirst(t *testing.T) {
+func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	tokens := []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}
 	node := &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{{State: "lifted_error", EndedAtMs: 1_790_000_000_000}}, overrides: []*apiv1.Override{
 		{Kind: "phone", Tokens: tokens, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},
@@ -261,7 +261,7 @@ func TestExceptionsWithoutListingComeFirst(t *testing.T) {
 	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Why” is missing", `value="13800138000"`)
 }
 
-func TestPrintedNoticeNamesNoReporter(t *testing.T) {
+func TestPrintedNoticeHidesReporter(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.profile.Institution = "acme"
 	node.pastDecisions.Decisions[0].Answer.Reasons = []*apiv1.Reason{{Listing: "41.7", Reporter: "0badcafe", Code: 12, Text: "secret of others",

@@ -14,7 +14,7 @@ var listingLink = regexp.MustCompile(`listings/[0-9]+\.[0-9]+\?subject=[a-z0-9~.
 func TestReportExtendAndWithdrawListing(t *testing.T) {
 	member, _ := startRealNodes(t)
 	web := openConsole(t, member, "")
-	wantTexts(t, web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1", "reference", "case 17", "origin", "authority", "source", "city police", "occurred_from", "2026-01-31", "legal_basis", "law 3"), "Would be listed</dt><dd>2")
+	wantTexts(t, web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12", "level", "1", "reference", "case 17", "origin", "authority", "source", "city police", "occurred_from", "2026-01-31", "legal_basis", "law 3"), "Would be listed</dt><dd>2")
 	page := web.post(200, "report/0")
 	for strings.Contains(page, `id="live"`) {
 		page = web.get(200, "report/0")
@@ -54,15 +54,15 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 
 var identityForm = regexp.MustCompile(`decisions/[0-9a-f]{32}/identified`)
 
-func TestVerifiedPayerIsNotVerifiedAgain(t *testing.T) {
+func TestIdentityCheckIsNotRepeated(t *testing.T) {
 	member, _ := startRealNodes(t)
 	web := openConsole(t, member, "")
-	web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1")
+	web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12", "level", "1")
 	for page := web.post(200, "report/0"); strings.Contains(page, `id="live"`); {
 		page = web.get(200, "report/0")
 	}
 	checkPayment := func() string {
-		response, err := web.client.PostForm(web.root+"ask", map[string][]string{"role": {"payer", "other", "payee"}, "kind": {"phone", "device", "phone"},
+		response, err := web.client.PostForm(web.baseURL+"ask", map[string][]string{"role": {"payer", "other", "payee"}, "kind": {"phone", "device", "phone"},
 			"value": {"13900139000", "a8f5f167f44f4964e6c998dee827110c", "13800138001"}})
 		return web.readBody(200, response, err)
 	}

@@ -53,8 +53,8 @@ type historyRow struct {
 // historyPageSize is the page size of the history.
 const historyPageSize = 20
 
-func (v *visit) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []historyRow, p pager, err error) {
-	if p, err = v.newPager("rules", len(sets.RuleSets), historyPageSize); err != nil {
+func (pc *pageContext) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []historyRow, p pager, err error) {
+	if p, err = pc.newPager("rules", len(sets.RuleSets), historyPageSize); err != nil {
 		return nil, p, err
 	}
 	newestFirst := slices.Clone(sets.RuleSets)
@@ -62,7 +62,7 @@ func (v *visit) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []historyRow,
 	for _, set := range newestFirst[p.from:p.to] {
 		row := historyRow{RuleSet: set, WasInForce: set.State != risk.RulesPublished.String()}
 		if sets.Staged != nil && set.Version == sets.Staged.Version {
-			row.Stage = v.format(explain.Stage(sets.Staged))
+			row.Stage = pc.format(explain.Stage(sets.Staged))
 		}
 		if set.Version == sets.Active {
 			row.Since = sets.ActiveSinceMs
@@ -79,26 +79,26 @@ type ruleRow struct {
 	Refusals       string // outcomes of the payments that the rule refused
 }
 
-func (c *Console) rulesPage(v *visit) error {
-	page, err := c.readRules(v)
+func (c *Console) rulesPage(pc *pageContext) error {
+	page, err := c.readRules(pc)
 	if err != nil {
 		return err
 	}
-	sharedURL := pageURL(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query())
-	return v.show(http.StatusOK, "rules.html", "Rules", sharedURL, page)
+	sharedURL := pageURL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
+	return pc.render(http.StatusOK, "rules.html", "Rules", sharedURL, page)
 }
 
-func (c *Console) readRules(v *visit) (*rulesView, error) {
-	sets, err := c.node.RuleSets(v.Context())
+func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, err
 	}
 	role := c.node.Profile().Role()
 	page := &rulesView{Version: sets.Active, Active: sets.Active, CanChangeRules: role == roleHub}
-	if page.History, page.pager, err = v.ruleSetHistory(sets); err != nil {
+	if page.History, page.pager, err = pc.ruleSetHistory(sets); err != nil {
 		return nil, err
 	}
-	if text := v.URL.Query().Get("version"); text != "" {
+	if text := pc.URL.Query().Get("version"); text != "" {
 		number, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
 			return nil, newPageError("没有该编号的规则集，请从历史版本中选择", "version: must be the number of a rule set; choose one from the history")
@@ -113,11 +113,11 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 		return page, nil // no rule set is active yet
 	}
 	if staged := sets.Staged; staged != nil && staged.Version == sets.Running {
-		page.Notices = append(page.Notices, v.translate("Rule set %d is in force at your institution first. All others still run %d.", sets.Running, sets.Active))
+		page.Notices = append(page.Notices, pc.translate("Rule set %d is in force at your institution first. All others still run %d.", sets.Running, sets.Active))
 	} else if sets.Running != sets.Active {
-		page.Notices = append(page.Notices, v.translate("This node still runs rule set %d: its program cannot read the newer one. Have it updated.", sets.Running))
+		page.Notices = append(page.Notices, pc.translate("This node still runs rule set %d: its program cannot read the newer one. Have it updated.", sets.Running))
 	}
-	source, err := c.node.RuleSource(v.Context(), page.Version)
+	source, err := c.node.RuleSource(pc.Context(), page.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -135,18 +135,18 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 	for _, r := range set.Rules {
 		page.Rules = append(page.Rules, ruleRow{Rule: r, Shadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
 	}
-	query := v.URL.Query()
+	query := pc.URL.Query()
 	page.Sheet, page.CanCountHits = pageURL("rules.csv", query), page.InForce && !query.Has("hits") && role != roleAuditor
 	page.CanAskMembers = page.InForce && role == roleHub
 	if page.InForce && query.Has("hits") {
-		return page, c.countHits(v, page)
+		return page, c.countHits(pc, page)
 	}
 	return page, nil
 }
 
 // countHits sets, for each rule, how many of the institution's own payments it matched.
-func (c *Console) countHits(v *visit, page *rulesView) error {
-	result, err := c.node.CountHits(v.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
+func (c *Console) countHits(pc *pageContext, page *rulesView) error {
+	result, err := c.node.CountHits(pc.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
 	if err != nil {
 		return err
 	}
@@ -154,24 +154,24 @@ func (c *Console) countHits(v *visit, page *rulesView) error {
 	for _, r := range result.Rules {
 		hits[r.Rule] = int64(r.Live.GetAll().GetPayments() + r.Shadow.GetAll().GetPayments())
 	}
-	v.addRefusals(page)
+	pc.addRefusalSummaries(page)
 	for i := range page.Rules {
 		page.Rules[i].Hits = hits[page.Rules[i].ID]
 	}
 	page.Counted = true
-	page.Notices = append(page.Notices, v.translate("Hits are of your institution's payments since %s: %d were looked at.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
+	page.Notices = append(page.Notices, pc.translate("Hits are of your institution's payments since %s: %d were looked at.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
-		page.Notices = append(page.Notices, v.translate("%s cannot be reached, so its answers are missing here.", m.Name))
+		page.Notices = append(page.Notices, pc.translate("%s cannot be reached, so its answers are missing here.", m.Name))
 	}
 	return nil
 }
 
-func (c *Console) rulesCSV(v *visit) error {
-	page, err := c.readRules(v)
+func (c *Console) rulesCSV(pc *pageContext) error {
+	page, err := c.readRules(pc)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{v.translate("Rule"), v.translate("Advice"), v.translate("Phase"), v.translate("Explanation"), v.translate("Condition"), v.translate("State"), v.translate("Hits")}}
+	table := [][]string{{pc.translate("Rule"), pc.translate("Advice"), pc.translate("Phase"), pc.translate("Explanation"), pc.translate("Condition"), pc.translate("State"), pc.translate("Hits")}}
 	for _, r := range page.Rules {
 		state, hits := r.Mode.String(), ""
 		if r.OffUntil != 0 {
@@ -180,7 +180,7 @@ func (c *Console) rulesCSV(v *visit) error {
 		if page.Counted {
 			hits = strconv.FormatInt(r.Hits, 10)
 		}
-		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), v.either(r.ReasonEN, r.ReasonZH), r.When, state, hits})
+		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), pc.localize(r.ReasonEN, r.ReasonZH), r.When, state, hits})
 	}
-	return v.sendCSV("rules-"+strconv.FormatUint(uint64(page.Version), 10), table)
+	return pc.sendCSV("rules-"+strconv.FormatUint(uint64(page.Version), 10), table)
 }

@@ -24,57 +24,57 @@ const maxHits = 8
 // searchSource is one kind of record to search, such as payments.
 type searchSource struct {
 	name string
-	find func(v *visit, s *client.SearchText) ([]searchHit, error)
+	find func(pc *pageContext, s *client.SearchText) ([]searchHit, error)
 }
 
-// findLineOrNumbers searches for one line of input as a whole. If that finds nothing, it searches
+// searchLine searches for one line of input as a whole. If that finds nothing, it searches
 // for each number in the line separately.
-func (h *searchHandlers) findLineOrNumbers(v *visit, s *client.SearchText, isOrder bool) []resultsPart {
-	lineResults := h.findLine(v, s, isOrder)
+func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isOrder bool) []resultGroup {
+	lineResults := h.searchText(pc, s, isOrder)
 	if len(lineResults.Hits) > 0 {
-		return []resultsPart{lineResults}
+		return []resultGroup{lineResults}
 	}
 	numbers, err := s.SplitNumbers()
 	if err != nil {
-		lineResults.Gaps = append(lineResults.Gaps, v.explainError(err).Text)
+		lineResults.Gaps = append(lineResults.Gaps, pc.explainError(err).Text)
 	}
 	if len(numbers) == 0 {
-		return []resultsPart{lineResults}
+		return []resultGroup{lineResults}
 	}
-	var parts []resultsPart
+	var parts []resultGroup
 	for i := range numbers {
-		parts = append(parts, h.findLine(v, &numbers[i], isOrder))
+		parts = append(parts, h.searchText(pc, &numbers[i], isOrder))
 	}
 	return parts
 }
 
-// findLine searches all applicable kinds of records concurrently.
-func (h *searchHandlers) findLine(v *visit, s *client.SearchText, isOrder bool) resultsPart {
-	sources := h.searchSources(v, s, isOrder)
+// searchText searches all applicable kinds of records concurrently.
+func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isOrder bool) resultGroup {
+	sources := h.searchSources(pc, s, isOrder)
 	results, errs := make([][]searchHit, len(sources)), make([]error, len(sources))
 	var wg sync.WaitGroup
 	for i, source := range sources {
-		wg.Go(func() { results[i], errs[i] = source.find(v, s) })
+		wg.Go(func() { results[i], errs[i] = source.find(pc, s) })
 	}
 	wg.Wait()
-	part := resultsPart{Text: s.Text, AsksIfOrder: h.hasPayments() && s.NeedsConfirmation && !isOrder}
+	part := resultGroup{Text: s.Text, AsksIfOrder: h.canSeePayments() && s.NeedsConfirmation && !isOrder}
 	var names []string
 	for i, source := range sources {
 		if !slices.Contains(names, source.name) {
 			names = append(names, source.name)
 		}
 		if part.Hits = append(part.Hits, results[i]...); errs[i] != nil && !isNotFound(errs[i]) {
-			f := v.explainError(errs[i])
-			part.Gaps = append(part.Gaps, v.either(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+f.Hint+f.Text)
+			errView := pc.explainError(errs[i])
+			part.Gaps = append(part.Gaps, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
 		}
 	}
-	part.Places = strings.Join(names, v.either(", ", "、"))
+	part.Places = strings.Join(names, pc.localize(", ", "、"))
 	switch {
 	case len(part.Hits) > 0:
 	case s.Listing != "":
-		part.MissingReason = h.missingListingReason(v, s.Listing)
-	case slices.Contains(names, v.either("the ledger", "账本")):
-		part.MissingReason = h.ledgerEndHint(v, s.Entry)
+		part.MissingReason = h.missingListingReason(pc, s.Listing)
+	case slices.Contains(names, pc.localize("the ledger", "账本")):
+		part.MissingReason = h.ledgerEndHint(pc, s.Entry)
 	}
 	return part
 }
@@ -85,7 +85,7 @@ const maxEntryDigits = 9
 
 // ledgerEndHint states the number of the last ledger entry, for users who searched for an entry
 // that does not exist yet.
-func (h *searchHandlers) ledgerEndHint(v *visit, entry string) string {
+func (h *searchHandlers) ledgerEndHint(pc *pageContext, entry string) string {
 	if len(entry) > maxEntryDigits {
 		return ""
 	}
@@ -94,20 +94,20 @@ func (h *searchHandlers) ledgerEndHint(v *visit, entry string) string {
 		return "" // findEntry has already reported this error
 	}
 	defer log.Close()
-	checkpoint, err := log.Checkpoint(v.Context())
+	checkpoint, err := log.Checkpoint(pc.Context())
 	if err != nil || checkpoint.Size == 0 {
 		return ""
 	}
-	return v.lastEntryText(checkpoint.Size)
+	return pc.lastEntryText(checkpoint.Size)
 }
 
 func (l locale) lastEntryText(size uint64) string {
-	return fmt.Sprintf(l.either("The last entry of the ledger is %d.", "账本的最后一条记录为第 %d 条。"), size-1)
+	return fmt.Sprintf(l.localize("The last entry of the ledger is %d.", "账本的最后一条记录为第 %d 条。"), size-1)
 }
 
 // missingListingReason explains why there is no listing with the given id. It returns "" if the
 // ledger cannot be read.
-func (c *Console) missingListingReason(v *visit, text string) string {
+func (c *Console) missingListingReason(pc *pageContext, text string) string {
 	id, err := risk.ParseItemID(text)
 	if err != nil {
 		return ""
@@ -117,30 +117,30 @@ func (c *Console) missingListingReason(v *visit, text string) string {
 		return ""
 	}
 	defer log.Close()
-	checkpoint, err := log.Checkpoint(v.Context())
+	checkpoint, err := log.Checkpoint(pc.Context())
 	if err != nil || checkpoint.Size == 0 {
 		return ""
 	}
 	if id.Leaf >= checkpoint.Size {
-		return v.lastEntryText(checkpoint.Size)
+		return pc.lastEntryText(checkpoint.Size)
 	}
-	bodies, err := log.Bodies(v.Context(), id.Leaf)
+	bodies, err := log.Bodies(pc.Context(), id.Leaf)
 	switch {
 	case err != nil:
 		return ""
 	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
-		return v.either("The text of this listing is deleted: it was taken back, or ended half a year ago. Search for its subject to see what is still kept. If the entry has only renewed an older listing, that one keeps its own number.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
+		return pc.localize("The text of this listing is deleted: it was taken back, or ended half a year ago. Search for its subject to see what is still kept. If the entry has only renewed an older listing, that one keeps its own number.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
 	}
-	return fmt.Sprintf(v.either("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
+	return fmt.Sprintf(pc.localize("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
 }
 
 // searchSources returns the kinds of records to search for s. It skips kinds that s cannot match
 // and kinds that the user's role may not see.
-func (h *searchHandlers) searchSources(v *visit, s *client.SearchText, isOrder bool) (sources []searchSource) {
-	addSource := func(english, chinese string, find func(*visit, *client.SearchText) ([]searchHit, error)) {
-		sources = append(sources, searchSource{v.either(english, chinese), find})
+func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, isOrder bool) (sources []searchSource) {
+	addSource := func(english, chinese string, find func(*pageContext, *client.SearchText) ([]searchHit, error)) {
+		sources = append(sources, searchSource{pc.localize(english, chinese), find})
 	}
-	hasPayments := h.hasPayments()
+	hasPayments := h.canSeePayments()
 	if hasPayments && s.Order != "" && (isOrder || !s.NeedsConfirmation) {
 		addSource("payments", "交易", h.findPayments)
 		addSource("hold requests", "止付请求", h.findHolds)
@@ -164,8 +164,8 @@ func (h *searchHandlers) searchSources(v *visit, s *client.SearchText, isOrder b
 	}
 	for i, kind := range s.Kinds {
 		isLikely := i == 0 && (s.IsIdentifier || s.NeedsConfirmation)
-		addSource("listings", "名单记录", func(v *visit, s *client.SearchText) ([]searchHit, error) {
-			return h.findSubject(v, s.Text, kind, isLikely)
+		addSource("listings", "名单记录", func(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+			return h.findSubject(pc, s.Text, kind, isLikely)
 		})
 	}
 	if s.ID != "" || strings.ContainsFunc(s.Text, unicode.IsLetter) {
@@ -176,35 +176,35 @@ func (h *searchHandlers) searchSources(v *visit, s *client.SearchText, isOrder b
 	return sources
 }
 
-func (h *searchHandlers) findPayments(v *visit, s *client.SearchText) (hits []searchHit, err error) {
-	var answers []*apiv1.Decision
-	_, err = h.node.Decisions(v.Context(), &apiv1.ListDecisionsRequest{TransactionId: s.Order, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
-		answers = append(answers, page.Decisions...)
+func (h *searchHandlers) findPayments(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
+	var decisions []*apiv1.Decision
+	_, err = h.node.Decisions(pc.Context(), &apiv1.ListDecisionsRequest{TransactionId: s.Order, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.Decisions...)
 		return nil
 	})
-	if len(answers) == 0 {
+	if len(decisions) == 0 {
 		return nil, err
 	}
-	if apiv1.AreOnePayment(answers) { // show only the newest answer
-		return []searchHit{v.paymentHit(answers[0])}, nil
+	if apiv1.AreOnePayment(decisions) { // show only the newest answer
+		return []searchHit{pc.paymentHit(decisions[0])}, nil
 	}
-	for _, a := range answers[:min(len(answers), maxHits)] {
-		hits = append(hits, v.paymentHit(a))
+	for _, decision := range decisions[:min(len(decisions), maxHits)] {
+		hits = append(hits, pc.paymentHit(decision))
 	}
 	return hits, nil
 }
 
-func (v *visit) paymentHit(d *apiv1.Decision) searchHit {
-	r, colour := newDecisionRow(d), "badge good"
+func (pc *pageContext) paymentHit(d *apiv1.Decision) searchHit {
+	r, badgeClass := newDecisionRow(d), "badge good"
 	switch r.Advice {
 	case risk.Allow.String(), risk.Observe.String():
 	case risk.Deny.String():
-		colour = "badge bad"
+		badgeClass = "badge bad"
 	default:
-		colour = "badge warn"
+		badgeClass = "badge warn"
 	}
-	return searchHit{Badge: v.word(r.Advice), Colour: colour, Text: strings.TrimSpace(v.either("Payment ", "交易 ") + r.Transaction),
-		AtMS: r.AtMS, More: v.paymentAmount(d), Address: "decisions/" + r.ID}
+	return searchHit{Badge: pc.termLabel(r.Advice), Colour: badgeClass, Text: strings.TrimSpace(pc.localize("Payment ", "交易 ") + r.Transaction),
+		AtMS: r.AtMS, More: pc.paymentAmount(d), Address: "decisions/" + r.ID}
 }
 
 // paymentAmount formats a payment's amount, or returns "" if it is unknown.
@@ -212,32 +212,32 @@ func (l locale) paymentAmount(d *apiv1.Decision) string {
 	if d.Payment.GetAmount() == 0 {
 		return ""
 	}
-	return l.money(d.Payment.Amount, d.Payment.Currency)
+	return l.formatMoney(d.Payment.Amount, d.Payment.Currency)
 }
 
-func (h *searchHandlers) findDecision(v *visit, s *client.SearchText) ([]searchHit, error) {
-	decision, err := h.node.Decision(v.Context(), s.ID)
+func (h *searchHandlers) findDecision(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+	decision, err := h.node.Decision(pc.Context(), s.ID)
 	if err != nil {
 		return nil, err
 	}
-	return []searchHit{v.paymentHit(decision)}, nil
+	return []searchHit{pc.paymentHit(decision)}, nil
 }
 
-func (h *searchHandlers) findHolds(v *visit, s *client.SearchText) ([]searchHit, error) {
-	return h.holdHits(v, &apiv1.ListHoldsRequest{Order: s.Order, NewestFirst: true})
+func (h *searchHandlers) findHolds(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+	return h.holdHits(pc, &apiv1.ListHoldsRequest{Order: s.Order, NewestFirst: true})
 }
 
-func (h *searchHandlers) findHold(v *visit, s *client.SearchText) ([]searchHit, error) {
-	return h.holdHits(v, &apiv1.ListHoldsRequest{Id: s.ID, NewestFirst: true})
+func (h *searchHandlers) findHold(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+	return h.holdHits(pc, &apiv1.ListHoldsRequest{Id: s.ID, NewestFirst: true})
 }
 
-func (h *searchHandlers) holdHits(v *visit, request *apiv1.ListHoldsRequest) (hits []searchHit, err error) {
-	err = h.node.Holds(v.Context(), request, func(hold *apiv1.Hold) error {
+func (h *searchHandlers) holdHits(pc *pageContext, request *apiv1.ListHoldsRequest) (hits []searchHit, err error) {
+	err = h.node.Holds(pc.Context(), request, func(hold *apiv1.Hold) error {
 		if len(hits) == maxHits {
 			return errLimitReached
 		}
-		row := v.holdRow(hold)
-		hits = append(hits, searchHit{Badge: v.either("hold", "止付"), Colour: "badge", Text: row.StateText, More: hold.Partner + v.either(", ", "，") + v.money(hold.Amount, hold.Currency), Address: "holds/" + hold.Id})
+		row := pc.newHoldRow(hold)
+		hits = append(hits, searchHit{Badge: pc.localize("hold", "止付"), Colour: "badge", Text: row.StateText, More: hold.Partner + pc.localize(", ", "，") + pc.formatMoney(hold.Amount, hold.Currency), Address: "holds/" + hold.Id})
 		return nil
 	})
 	if errors.Is(err, errLimitReached) {
@@ -247,15 +247,15 @@ func (h *searchHandlers) holdHits(v *visit, request *apiv1.ListHoldsRequest) (hi
 }
 
 // findWarnings scans the newest warnings, because nodes do not index warnings by order.
-func (h *searchHandlers) findWarnings(v *visit, s *client.SearchText) (hits []searchHit, err error) {
+func (h *searchHandlers) findWarnings(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	readCount := 0
-	err = h.node.Warnings(v.Context(), &apiv1.ListWarningsRequest{NewestFirst: true}, func(warning *apiv1.OrderWarning) error {
-		if readCount++; readCount > maxReadHolds || len(hits) == maxHits {
+	err = h.node.Warnings(pc.Context(), &apiv1.ListWarningsRequest{NewestFirst: true}, func(warning *apiv1.OrderWarning) error {
+		if readCount++; readCount > maxHoldsToRead || len(hits) == maxHits {
 			return errLimitReached
 		}
 		if slices.Contains(warning.Orders, s.Order) {
-			row := v.warningRow(warning)
-			hits = append(hits, searchHit{Badge: v.either("warning", "提醒"), Colour: "badge", Text: row.StateText, More: warning.Partner + v.either(", ", "，") + row.Type, Address: "warnings/" + warning.Id})
+			row := pc.newWarningRow(warning)
+			hits = append(hits, searchHit{Badge: pc.localize("warning", "提醒"), Colour: "badge", Text: row.StateText, More: warning.Partner + pc.localize(", ", "，") + row.Type, Address: "warnings/" + warning.Id})
 		}
 		return nil
 	})
@@ -266,30 +266,30 @@ func (h *searchHandlers) findWarnings(v *visit, s *client.SearchText) (hits []se
 }
 
 // findComplaint finds a complaint by its id or by the complainant's receipt.
-func (h *searchHandlers) findComplaint(v *visit, s *client.SearchText) ([]searchHit, error) {
-	complaint, err := h.node.Complaint(v.Context(), s.ID, 0)
+func (h *searchHandlers) findComplaint(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+	complaint, err := h.node.Complaint(pc.Context(), s.ID, 0)
 	if isNotFound(err) {
-		complaint, err = h.node.Complaint(v.Context(), s.Complaint, 0)
+		complaint, err = h.node.Complaint(pc.Context(), s.Complaint, 0)
 	}
 	if isNotFound(err) {
-		if e := h.objectionAtHub(v.Context(), s.Complaint); e != nil {
-			return []searchHit{{Badge: v.either("complaint", "申诉"), Colour: "badge", Text: v.either("With the hub, not opened yet", "待清算机构受理"), More: v.translate("listing %s", e.Listing), Address: "complaints/" + e.Complaint}}, nil
+		if e := h.findForwardedObjection(pc.Context(), s.Complaint); e != nil {
+			return []searchHit{{Badge: pc.localize("complaint", "申诉"), Colour: "badge", Text: pc.localize("With the hub, not opened yet", "待清算机构受理"), More: pc.translate("listing %s", e.Listing), Address: "complaints/" + e.Complaint}}, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: v.either("complaint", "申诉"), Colour: "badge", Text: v.lookupLabel(stateTexts, complaint.State), More: v.translate("listing %s", complaint.Listing), Address: "complaints/" + complaint.Id}}, nil
+	return []searchHit{{Badge: pc.localize("complaint", "申诉"), Colour: "badge", Text: pc.lookupLabel(stateLabels, complaint.State), More: pc.translate("listing %s", complaint.Listing), Address: "complaints/" + complaint.Id}}, nil
 }
 
 // findListing finds a listing by its id. Nodes index listings only by subject, so the subject is
 // first looked up in the ledger.
-func (h *searchHandlers) findListing(v *visit, s *client.SearchText) ([]searchHit, error) {
-	l, err := h.listingByID(v.Context(), s.Listing)
+func (h *searchHandlers) findListing(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+	l, err := h.listingByID(pc.Context(), s.Listing)
 	if err != nil || l == nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: v.either("listing", "名单"), Colour: "badge", Text: v.kindTitle(l.Kind) + v.either(": ", "：") + v.riskType(l.Code), More: v.word(l.State), Address: listingURL(l)}}, nil
+	return []searchHit{{Badge: pc.localize("listing", "名单"), Colour: "badge", Text: pc.kindTitle(l.Kind) + pc.localize(": ", "：") + pc.riskTypeName(l.Code), More: pc.termLabel(l.State), Address: listingURL(l)}}, nil
 }
 
 // listingByID returns the listing with the given id, or nil if there is none.
@@ -306,52 +306,51 @@ func (c *Console) listingByID(ctx context.Context, text string) (*apiv1.Listing,
 	return audit.FindListing(ctx, log, c.node, id)
 }
 
-func (h *searchHandlers) findEntry(v *visit, s *client.SearchText) ([]searchHit, error) {
+func (h *searchHandlers) findEntry(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
 	log, err := h.newLeafReader()
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	checkpoint, err := log.Checkpoint(v.Context())
+	checkpoint, err := log.Checkpoint(pc.Context())
 	number, parseErr := strconv.ParseUint(s.Entry, 10, 64)
 	if err != nil || parseErr != nil || number >= checkpoint.Size {
 		return nil, err
 	}
 	entry := strconv.FormatUint(number, 10) // strips leading zeros
-	return []searchHit{{Badge: v.either("entry", "账本"), Colour: "badge", Text: v.either("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), Address: "ledger/" + entry}}, nil
+	return []searchHit{{Badge: pc.localize("entry", "账本"), Colour: "badge", Text: pc.localize("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), Address: "ledger/" + entry}}, nil
 }
 
-// findSubject looks up text as an identifier of the given kind. It returns a hit if the identifier
-// has listings, or if the caller sets isLikely because text is probably of that kind. The hit
-// includes the number of stopped payments.
-func (h *searchHandlers) findSubject(v *visit, text string, kind risk.Kind, isLikely bool) ([]searchHit, error) {
-	s, err := h.node.ListedSubject(v.Context(), kind, text)
+// findSubject looks up text as an identifier of the given kind. An identifier without listings
+// yields a hit only if isLikely is set, which means that text is probably of that kind.
+func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kind, isLikely bool) ([]searchHit, error) {
+	s, err := h.node.ListedSubject(pc.Context(), kind, text)
 	if err != nil {
 		return nil, err
 	}
-	listings, err := h.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+	listings, err := h.node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
 	if err != nil {
 		return nil, err
 	}
 	stopped, hasMore := 0, false
-	if h.hasPayments() && (isLikely || len(listings) > 0) {
-		stopped, hasMore = h.countStopped(v.Context(), s)
+	if h.canSeePayments() && (isLikely || len(listings) > 0) {
+		stopped, hasMore = h.countStopped(pc.Context(), s)
 	}
 	if !isLikely && len(listings) == 0 {
 		return nil, nil
 	}
 	h.rememberIdentifier(s, text)
-	result := searchHit{Badge: v.either("not listed", "未列入"), Colour: "badge", Text: v.kindTitle(s.Kind), Address: subjectURL(s)}
-	if current := slices.DeleteFunc(slices.Clone(listings), hasEnded); len(current) > 0 {
-		result.Badge, result.Colour = v.either("listed", "已列入"), "badge bad"
-		result.Text += v.either(": ", "：") + v.summarizeRiskTypes(current)
+	result := searchHit{Badge: pc.localize("not listed", "未列入"), Colour: "badge", Text: pc.kindTitle(s.Kind), Address: subjectURL(s)}
+	if current := slices.DeleteFunc(slices.Clone(listings), listingHasEnded); len(current) > 0 {
+		result.Badge, result.Colour = pc.localize("listed", "已列入"), "badge bad"
+		result.Text += pc.localize(": ", "：") + pc.summarizeRiskTypes(current)
 	}
 	if stopped > 0 {
 		suffix := ""
 		if hasMore {
 			suffix = "+"
 		}
-		result.More = fmt.Sprintf(v.either("Payments stopped here in 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
+		result.More = fmt.Sprintf(pc.localize("Payments stopped here in 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
 	}
 	return []searchHit{result}, nil
 }
@@ -365,7 +364,7 @@ func (l locale) kindTitle(kind string) string {
 	return strings.ToUpper(name[:1]) + name[1:]
 }
 
-func hasEnded(l *apiv1.Listing) bool { return !slices.Contains(currentStates, l.State) }
+func listingHasEnded(l *apiv1.Listing) bool { return !slices.Contains(currentListingStates, l.State) }
 
 // maxNamedTypes limits how many risk types a sentence lists by name.
 const maxNamedTypes = 3
@@ -374,14 +373,14 @@ const maxNamedTypes = 3
 func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 	var types []string
 	for _, listing := range listings {
-		if name := l.riskType(listing.Code); name != "" && !slices.Contains(types, name) {
+		if name := l.riskTypeName(listing.Code); name != "" && !slices.Contains(types, name) {
 			types = append(types, name)
 		}
 	}
 	if unnamedCount := len(types) - maxNamedTypes; unnamedCount > 0 {
-		types = append(types[:maxNamedTypes], fmt.Sprintf(l.either("%d more", "另有 %d 类"), unnamedCount))
+		types = append(types[:maxNamedTypes], fmt.Sprintf(l.localize("%d more", "另有 %d 类"), unnamedCount))
 	}
-	return strings.Join(types, l.either(", ", "、"))
+	return strings.Join(types, l.localize(", ", "、"))
 }
 
 // countStopped counts a subject's stopped payments. It gives up after pageWait or 100 payments and
@@ -412,29 +411,29 @@ func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
 
 // findInstitutions finds institutions by id or by part of their name. Members can find only their
 // partners.
-func (h *searchHandlers) findInstitutions(v *visit, s *client.SearchText) (hits []searchHit, err error) {
-	needle := strings.ToLower(s.Text)
-	badge := v.either("institution", "机构")
-	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), needle) }
+func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
+	query := strings.ToLower(s.Text)
+	badge := pc.localize("institution", "机构")
+	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), query) }
 	if h.openingsPath == "" {
-		partners, err := h.node.Partners(v.Context())
+		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
-				hits = append(hits, searchHit{Badge: badge, Colour: "badge", Text: p.Institution, More: v.either("hold requests from it and to it", "与该机构往来的止付请求"), Address: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
+				hits = append(hits, searchHit{Badge: badge, Colour: "badge", Text: p.Institution, More: pc.localize("hold requests from it and to it", "与该机构往来的止付请求"), Address: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
 			}
 		}
 		return hits[:min(len(hits), maxHits)], err
 	}
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	for reporter, name := range reporterNames {
 		if matches(name) || s.ID == reporter {
 			page := "institutions/" + reporter
-			if !h.hasPayments() {
+			if !h.canSeePayments() {
 				page = pageURL("ledger", map[string][]string{"institution": {reporter}})
 			}
 			hits = append(hits, searchHit{Badge: badge, Colour: "badge", Text: name, Address: page})
 		}
 	}
-	slices.SortFunc(hits, func(a, b searchHit) int { return strings.Compare(a.Text, b.Text) })
+	slices.SortFunc(hits, func(decision, b searchHit) int { return strings.Compare(decision.Text, b.Text) })
 	return hits[:min(len(hits), maxHits)], err
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Browsers join pasted lines into one, so each number in a line is searched separately.
-func TestEachNumberOfLineIsSearched(t *testing.T) {
+func TestSearchSplitsLineIntoNumbers(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	node.pastDecisions = &apiv1.ListDecisionsResponse{}
 	for _, text := range []string{"T-404 T-405", "T-404，T-405", "T-404、T-405；"} {
@@ -28,7 +28,7 @@ func TestLedgerEntryIsFoundByNumber(t *testing.T) {
 	wantTexts(t, page, "The last entry of the ledger is ")
 }
 
-func TestMissingListingIsNoError(t *testing.T) {
+func TestSearchForUnknownListingIsNotAnError(t *testing.T) {
 	member, _ := startRealNodes(t)
 	page, _ := openConsole(t, member, "").searchFor("9999.0")
 	wantTexts(t, page, "Nothing was found for")

@@ -25,30 +25,30 @@ type searchHandlers struct {
 type searchQuery struct {
 	text    string
 	isOrder bool                              // the user confirmed that the query is an order number
-	results [2]backgroundValue[[]resultsPart] // results in English and in Chinese
+	results [2]backgroundValue[[]resultGroup] // results in English and in Chinese
 }
 
-func (c *Console) searchPages() pages {
-	d := &searchHandlers{Console: c}
-	return pages{
-		"GET /search":          d.searchPage,
-		"POST /search":         d.search,
-		"GET /search/{number}": d.resultsPage,
-		"GET /about":           d.subjectPage,
+func (c *Console) searchPages() routeTable {
+	h := &searchHandlers{Console: c}
+	return routeTable{
+		"GET /search":          h.searchPage,
+		"POST /search":         h.search,
+		"GET /search/{number}": h.resultsPage,
+		"GET /about":           h.subjectPage,
 	}
 }
 
 // resultsView is the search page, including any results.
 type resultsView struct {
 	Typed       string // empty before a search
-	Parts       []resultsPart
+	Parts       []resultGroup
 	IsLoading   bool // the search is still running
 	Fault       *errorView
 	HasPayments bool // false for auditors, who see no payments
 }
 
-// resultsPart holds the results for one line of the query, or for one number within a line.
-type resultsPart struct {
+// resultGroup holds the results for one line of the query, or for one number within a line.
+type resultGroup struct {
 	Text string
 	Hits []searchHit
 	// AsksIfOrder makes the page ask whether the text is an order number. Orders are searched only
@@ -67,65 +67,65 @@ type searchHit struct {
 	Address       string
 }
 
-func (h *searchHandlers) hasPayments() bool { return h.node.Profile().Role() != roleAuditor }
+func (h *searchHandlers) canSeePayments() bool { return h.node.Profile().Role() != roleAuditor }
 
-func (h *searchHandlers) searchPage(v *visit) error {
-	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", &resultsView{HasPayments: h.hasPayments()})
+func (h *searchHandlers) searchPage(pc *pageContext) error {
+	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", &resultsView{HasPayments: h.canSeePayments()})
 }
 
 // search stores the query and redirects to the results. The URL contains only a sequence number,
 // because the query may be a raw identifier.
-func (h *searchHandlers) search(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (h *searchHandlers) search(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	return v.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: v.PostForm.Get("q"), isOrder: v.PostForm.Get("as") == "order"})))
+	return pc.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: pc.PostForm.Get("q"), isOrder: pc.PostForm.Get("as") == "order"})))
 }
 
 var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this console no longer has this search; type the text again")
 
 // resultsPage shows the results of a search. It redirects straight to a single result, unless part
 // of the search failed or the query might also be an order number.
-func (h *searchHandlers) resultsPage(v *visit) error {
-	number, err := strconv.Atoi(v.PathValue("number"))
+func (h *searchHandlers) resultsPage(pc *pageContext) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
 	if err != nil {
-		return errNoPage
+		return errPageNotFound
 	}
 	query := h.queries.get(number)
 	if query == nil {
 		return errSearchExpired
 	}
-	page := &resultsView{Typed: query.text, HasPayments: h.hasPayments()}
+	page := &resultsView{Typed: query.text, HasPayments: h.canSeePayments()}
 	lines, err := client.ParseSearch(query.text)
 	if err != nil {
-		page.Fault = v.explainError(err)
-		return v.show(http.StatusBadRequest, "search.html", v.either("Search", "查找"), "", page)
+		page.Fault = pc.explainError(err)
+		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
 	}
-	parts, foundMS := h.findAll(v, query, lines)(pageWait)
+	parts, foundMS := h.startSearch(pc, query, lines)(pageWait)
 	page.Parts, page.IsLoading = parts, foundMS == 0
 	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Gaps) == 0 {
-		return v.redirect(parts[0].Hits[0].Address)
+		return pc.redirect(parts[0].Hits[0].Address)
 	}
-	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", page)
+	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", page)
 }
 
 // resultsMaxAge is how long results are cached. After that, reloading the page repeats the search.
 const resultsMaxAge = 2 * time.Second
 
-// findAll starts searching for every line in the background. The returned function waits for the
-// results up to a timeout.
-func (h *searchHandlers) findAll(v *visit, query *searchQuery, lines []client.SearchText) func(time.Duration) ([]resultsPart, int64) {
+// startSearch starts searching for every line in the background. The returned function waits for
+// the results up to a timeout.
+func (h *searchHandlers) startSearch(pc *pageContext, query *searchQuery, lines []client.SearchText) func(time.Duration) ([]resultGroup, int64) {
 	language := 0
-	if v.chinese {
+	if pc.chinese {
 		language = 1
 	}
-	return query.results[language].refresh(resultsMaxAge, h.tasks.running.Go, func() (parts []resultsPart, err error) {
+	return query.results[language].refresh(resultsMaxAge, h.tasks.running.Go, func() (parts []resultGroup, err error) {
 		ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 		defer cancel()
 		// The search may outlive the request, so it uses a separate context.
-		background := &visit{Request: v.WithContext(ctx), console: v.console, locale: v.locale}
+		backgroundPC := &pageContext{Request: pc.WithContext(ctx), console: pc.console, locale: pc.locale}
 		for i := range lines {
-			parts = append(parts, h.findLineOrNumbers(background, &lines[i], query.isOrder)...)
+			parts = append(parts, h.searchLine(backgroundPC, &lines[i], query.isOrder)...)
 		}
 		return parts, nil
 	})

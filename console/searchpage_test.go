@@ -29,12 +29,12 @@ func (web *webClient) searchFor(text ...string) (page, location string) {
 	if len(text) > 1 {
 		form["as"] = text[1:]
 	}
-	response, err := web.client.PostForm(web.root+"search", form)
+	response, err := web.client.PostForm(web.baseURL+"search", form)
 	for page = web.readBody(200, response, err); strings.Contains(page, `id="live"`); { // poll while the search runs
 		response, err = web.client.Get(response.Request.URL.String())
 		page = web.readBody(200, response, err)
 	}
-	return page, strings.TrimPrefix(response.Request.URL.String(), web.root)
+	return page, strings.TrimPrefix(response.Request.URL.String(), web.baseURL)
 }
 
 func TestOrderIsFoundByItsNumber(t *testing.T) {
@@ -90,7 +90,7 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 	}
 }
 
-func TestSearchFindsOnlyPagesOfRole(t *testing.T) {
+func TestAuditorSearchSkipsPayments(t *testing.T) {
 	node, _ := nodeWithPayment(t)
 	node = withRole(t, node, "auditor")
 	web := openConsole(t, node, "")
@@ -114,10 +114,9 @@ func TestSearchWithoutResults(t *testing.T) {
 	wantTexts(t, web.get(400, "search/99"), "path: ")
 }
 
-// The advice step_up only asks the institution to verify the payer, so the payment counts as
-// neither refused nor passed. If no payment has an amount, the page shows a dash rather than a
-// total of 0.
-func TestVerifiedPaymentsCountNeitherAsRefusedNorAsPassed(t *testing.T) {
+// The advice step_up only asks for an identity check of the payer, so the payment counts as neither
+// refused nor passed. If no payment has an amount, the page shows a dash rather than a total of 0.
+func TestStepUpIsNeitherRefusedNorPassed(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	now := time.Now().UnixMilli()
 	node.pastDecisions = &apiv1.ListDecisionsResponse{Decisions: []*apiv1.Decision{{Id: decisionID, AtMs: now, Payment: &apiv1.Payment{TransactionId: "T-1"}, Answer: &apiv1.CheckResponse{Advice: "step_up"}}}}
@@ -138,7 +137,7 @@ func TestSearchResultsAreEscaped(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	node.pastDecisions, node.listings, node.partners = fillHostile(&apiv1.ListDecisionsResponse{}), []*apiv1.Listing{fillHostile(&apiv1.Listing{State: "active"})}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}
 	node.holds, node.warnings = []*apiv1.Hold{fillHostile(&apiv1.Hold{})}, []*apiv1.OrderWarning{fillHostile(&apiv1.OrderWarning{})}
-	resultsPage, _ := web.searchFor("=cmd()1" + hostile[7:])
+	resultsPage, _ := web.searchFor("=cmd()1" + hostileText[7:])
 	for _, page := range []string{resultsPage, web.waitForPage("about?subject=merchant~3." + strings.Repeat("ab", 16))} {
 		wantNoControls(t, page)
 		wantTexts(t, page, "&lt;script&gt;")

@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestDecisionSaysWhatToDoWithThePayeesMoney(t *testing.T) {
+func TestDecisionPageShowsSettlementAdvice(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	web, decision := openConsole(t, node, ""), node.pastDecisions.Decisions[0]
 	decision.Answer = &apiv1.CheckResponse{Advice: "step_up", Settlement: "delay_settlement", SettlementUntilMs: 1_790_259_200_000, PayerWarning: "Mind the merchant."}

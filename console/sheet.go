@@ -23,7 +23,7 @@ func idCell(id string) string {
 
 // sendCSV serves rows as a UTF-8 CSV download. Cells that a spreadsheet would evaluate or alter,
 // such as formulas and long numbers, are marked as text.
-func (v *visit) sendCSV(name string, rows [][]string) error {
+func (pc *pageContext) sendCSV(name string, rows [][]string) error {
 	out := bytes.NewBufferString("\ufeff") // without a BOM, spreadsheets on Windows garble Chinese
 	w := csv.NewWriter(out)
 	for _, row := range rows {
@@ -37,8 +37,8 @@ func (v *visit) sendCSV(name string, rows [][]string) error {
 		}
 	}
 	w.Flush()
-	v.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`.csv"`)
-	_, _ = v.w.Write(out.Bytes())
+	pc.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`.csv"`)
+	_, _ = pc.w.Write(out.Bytes())
 	return nil
 }

@@ -24,8 +24,8 @@ func TestTrialPageLinksBackToDraft(t *testing.T) {
 	web.post(404, "rules/trials", "version", "2", "draft", "../today")
 }
 
-func TestOnlyUsersOwnKeyIsMarked(t *testing.T) {
-	node, draft := hostileHub(t)
+func TestDraftPageMarksOnlyOwnKey(t *testing.T) {
+	node, draft := hostileHubNode(t)
 	node.otherKeys = []ed25519.PrivateKey{node.authorKey}
 	page := openConsole(t, node, "drafts").get(200, "drafts/"+draft.ID().String())
 	if wantTexts(t, page, "(another key of your profile)"); strings.Count(page, "(you)") != 1 {

@@ -17,9 +17,9 @@ const statusInterval = 30 * time.Second
 
 // outage is a period in which a node did not answer.
 type outage struct {
-	from, last   int64 // first and last failed poll, in Unix ms
-	until        int64 // first successful poll afterwards; 0 if still down
-	beganEarlier bool  // the node was already down at the first poll
+	firstFailureMs, lastFailureMs int64
+	recoveredMs                   int64 // first successful poll afterwards, or 0 if still down
+	beganEarlier                  bool  // the node was already down at the first poll
 }
 
 // outageTracker tracks each node's latest outage and latest status, by node name. It covers only
@@ -30,37 +30,37 @@ type outageTracker struct {
 	lastStatus map[string]*apiv1.StatusRow
 }
 
-func (s *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.latest == nil {
-		s.latest, s.lastStatus = map[string]outage{}, map[string]*apiv1.StatusRow{}
+func (t *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.latest == nil {
+		t.latest, t.lastStatus = map[string]outage{}, map[string]*apiv1.StatusRow{}
 	}
 	for _, row := range rows {
-		period, ok := s.latest[row.Name]
+		latest, ok := t.latest[row.Name]
 		switch {
 		case row.Role != "down":
-			s.lastStatus[row.Name] = row
-			if ok && period.until == 0 {
-				period.until = now.UnixMilli()
-				s.latest[row.Name] = period
+			t.lastStatus[row.Name] = row
+			if ok && latest.recoveredMs == 0 {
+				latest.recoveredMs = now.UnixMilli()
+				t.latest[row.Name] = latest
 			}
 			continue
-		case !ok || period.until != 0:
-			period = outage{from: now.UnixMilli(), beganEarlier: s.lastStatus[row.Name] == nil}
+		case !ok || latest.recoveredMs != 0:
+			latest = outage{firstFailureMs: now.UnixMilli(), beganEarlier: t.lastStatus[row.Name] == nil}
 		}
-		period.last = now.UnixMilli()
-		s.latest[row.Name] = period
+		latest.lastFailureMs = now.UnixMilli()
+		t.latest[row.Name] = latest
 	}
 }
 
 // recoveredSince returns the nodes that are up now but were down at some point after since. lastMs
 // is the latest time at which any of them was down.
-func (s *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered []nodeView, lastMs int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (t *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered []nodeView, lastMs int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, n := range nodes {
-		if failedMs := s.latest[n.Name].last; failedMs >= since && failedMs != 0 && !n.Down {
+		if failedMs := t.latest[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.Down {
 			recovered, lastMs = append(recovered, n), max(lastMs, failedMs)
 		}
 	}
@@ -68,21 +68,21 @@ func (s *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered
 }
 
 // annotate adds the start of the outage and the last known status to each node that is down.
-func (s *outageTracker) annotate(nodes []nodeView) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (t *outageTracker) annotate(nodes []nodeView) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for i := range nodes {
 		n := &nodes[i]
 		if !n.Down {
 			continue
 		}
-		period := s.latest[n.Name]
-		n.SilentMS, n.Earlier = period.from, period.beganEarlier
-		if answer := s.lastStatus[n.Name]; answer != nil {
-			status := proto.CloneOf(answer)
+		latest := t.latest[n.Name]
+		n.SilentMS, n.Earlier = latest.firstFailureMs, latest.beganEarlier
+		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
+			status := proto.CloneOf(lastStatus)
 			status.Role, status.Alarms = n.Role, nil
-			*n = newNodeView(status, time.UnixMilli(period.from))
-			n.SilentMS, n.HasLastAnswer, n.Stale = period.from, true, false
+			*n = newNodeView(status, time.UnixMilli(latest.firstFailureMs))
+			n.SilentMS, n.HasLastAnswer, n.Stale = latest.firstFailureMs, true, false
 		}
 	}
 }
@@ -93,35 +93,35 @@ func (l locale) downSinceText(n *nodeView) string {
 		return ""
 	}
 	if n.Earlier {
-		return l.either("since "+l.shortTime(n.SilentMS)+" or earlier", "自 "+l.shortTime(n.SilentMS)+" 或更早")
+		return l.localize("since "+l.formatShortTime(n.SilentMS)+" or earlier", "自 "+l.formatShortTime(n.SilentMS)+" 或更早")
 	}
-	return l.either("since ", "自 ") + l.shortTime(n.SilentMS)
+	return l.localize("since ", "自 ") + l.formatShortTime(n.SilentMS)
 }
 
-// describeEnded returns a sentence about the latest outage of each node that has recovered.
-func (s *outageTracker) describeEnded(l locale, nodes []nodeView) (sentences []string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// describePastOutages returns a sentence about the latest outage of each node that has recovered.
+func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentences []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, n := range nodes {
-		period := s.latest[n.Name]
-		if period.until == 0 {
+		latest := t.latest[n.Name]
+		if latest.recoveredMs == 0 {
 			continue
 		}
-		format := l.either("%s (%s) did not answer from %s to %s: %s.", "%s（%s）自 %s 至 %s 无应答，持续%s。")
-		if period.beganEarlier {
-			format = l.either("%s (%s) did not answer from %s or earlier to %s: %s since the start of this console.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
+		format := l.localize("%s (%s) did not answer from %s to %s: %s.", "%s（%s）自 %s 至 %s 无应答，持续%s。")
+		if latest.beganEarlier {
+			format = l.localize("%s (%s) did not answer from %s or earlier to %s: %s since the start of this console.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
 		}
-		duration := time.Duration(period.until-period.from) * time.Millisecond
-		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.shortTime(period.from), l.shortTime(period.until), l.roughDuration(duration)))
+		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
+		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatShortTime(latest.firstFailureMs), l.formatShortTime(latest.recoveredMs), l.formatRoughDuration(duration)))
 	}
 	return sentences
 }
 
-// roughDuration formats d in whole minutes or hours.
-func (l locale) roughDuration(d time.Duration) string {
+// formatRoughDuration formats d in whole minutes or hours.
+func (l locale) formatRoughDuration(d time.Duration) string {
 	switch {
 	case d < time.Minute:
-		return l.either("less than a minute", "不到 1 分钟")
+		return l.localize("less than a minute", "不到 1 分钟")
 	case d < 2*time.Hour:
 		return l.withCount(phrase{"about %d minutes", "约 %d 分钟"}, int(d.Round(time.Minute).Minutes()))
 	}

@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// startPageWait is how long the start page waits for the stopped payments. If they take longer,
-// they appear on the next reload.
-const startPageWait = 150 * time.Millisecond
+// briefWait is how long a page waits for optional data, such as the stopped payments on the
+// start page. Data that takes longer appears on the next reload.
+const briefWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
@@ -31,10 +31,10 @@ type startView struct {
 	Notices []todo // items that need no action
 	Entries string // text of the link to the inbox
 
-	HourNews *dayNews // nil if the node does not count payments
+	HourNews *daySummary // nil if the node does not count payments
 	Figures  []stat
 
-	Stopped, All template.HTML // hourly charts of stopped and of all payments
+	Stopped, All template.HTML // payments per hour
 	Reasons      []bar
 	Counted      string // caveat shown if only some payments were read
 	Refusals     []refusalRow
@@ -43,8 +43,8 @@ type startView struct {
 	Fault        *errorView // why some numbers are missing
 }
 
-// dayNews reports whether the last 24 hours were normal.
-type dayNews struct {
+// daySummary reports whether the last 24 hours were normal.
+type daySummary struct {
 	Odd  []unusualHourRow // the unusual hours
 	Text string           // shown if no hour was unusual
 }
@@ -65,11 +65,11 @@ type countingNode interface {
 }
 
 // startPage shows a member institution's start page. The hub uses todayPage instead.
-func (c *Console) startPage(v *visit) error {
-	now := v.now()
+func (c *Console) startPage(pc *pageContext) error {
+	now := pc.now()
 	var entries []*apiv1.InboxEntry
 	var counts *apiv1.CountPaymentsResponse
-	group, ctx := errgroup.WithContext(v.Context())
+	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
 		entries, err = c.inboxEntries(ctx, false)
 		return err
@@ -87,67 +87,66 @@ func (c *Console) startPage(v *visit) error {
 	}
 	c.countTasks(entries, 0)
 	tasks, notices := c.splitNotices(entries)
-	page := &startView{Day: v.formatDayAndTime(now), Waiting: mostUrgentRows(c.waitingRows(v, tasks, now)), Notices: mostUrgentRows(c.waitingRows(v, notices, now)), Entries: v.allEntriesText(len(tasks))}
+	page := &startView{Day: pc.formatDayAndTime(now), Waiting: mostUrgentRows(c.todoRows(pc, tasks, now)), Notices: mostUrgentRows(c.todoRows(pc, notices, now)), Entries: pc.allEntriesText(len(tasks))}
 	if n := countLapsing(entries, now); n > 0 {
 		page.Count = fmt.Sprintf("(%s) ", formatBadgeCount(n))
 	}
 	hours := newPastHours(counts, now)
-	unusual := hours.unusualHours()
+	unusualHours := hours.unusualHours()
 	var worstHour unusualHour
-	if len(unusual) > 0 && !unusual[0].hasTooFew {
-		worstHour = unusual[0]
+	if len(unusualHours) > 0 && !unusualHours[0].isLowTraffic {
+		worstHour = unusualHours[0]
 	}
-	stopped, readAtMs := c.startReadingStopped(now, worstHour)(startPageWait)
+	summary, readAtMs := c.startReadingStopped(now, worstHour)(briefWait)
 	if readAtMs == 0 {
-		stopped, page.Loading = &stoppedSummary{isComplete: true}, true
+		summary, page.Loading = &stoppedSummary{isComplete: true}, true
 	}
-	page.Fault = v.explainError(stopped.err)
+	page.Fault = pc.explainError(summary.err)
 	if countErr != nil {
-		page.Fault = v.explainError(countErr)
+		page.Fault = pc.explainError(countErr)
 	} else {
-		page.HourNews = v.newDayNews(hours, unusual, stopped)
+		page.HourNews = pc.newDaySummary(hours, unusualHours, summary)
 	}
 	if hours.oldestMs != 0 {
-		page.Figures = hours.figures(v.locale)
-		stoppedChart, allChart := hours.charts(v.locale, unusual)
+		page.Figures = hours.figures(pc.locale)
+		stoppedChart, allChart := hours.charts(pc.locale, unusualHours)
 		page.Stopped, page.All = stoppedChart.SVG(), allChart.SVG()
 	}
-	page.Figures = append(page.Figures, v.passedPaymentsStat(entries))
-	if !page.Loading && stopped.err == nil {
+	page.Figures = append(page.Figures, pc.passedPaymentsStat(entries))
+	if !page.Loading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
-		missingReason := v.missingAnswersReason(stopped)
-		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny, missingReason)...); isIncomplete(stopped.payments, total.Stopped()) {
-			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(stopped.payments), explain.FormatNumber(total.Stopped()), missingReason)
+		missingReason := pc.missingAnswersReason(summary)
+		if page.Figures = append(page.Figures, summary.figures(pc.locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
+			page.Counted = fmt.Sprintf(pc.localize("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
-	v.addStopped(page, stopped, now)
-	return v.show(http.StatusOK, "start.html", "Today", "inbox", page)
+	pc.addStoppedPayments(page, summary, now)
+	return pc.render(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 
-// newDayNews describes the unusual hours of the last 24, each with its likely cause.
-func (v *visit) newDayNews(hours *pastHours, unusual []unusualHour, stopped *stoppedSummary) *dayNews {
-	news := &dayNews{Text: v.either("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
+// newDaySummary describes the unusual hours of the last 24, each with its likely cause.
+func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
+	news := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
 	case hours.oldestMs == 0:
-		news.Text = v.either("No payments have been checked yet.", "尚无查询交易。")
+		news.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		news.Text = fmt.Sprintf(v.either("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(v.either("Monday, 2 January,", "1 月 2 日")))
+		news.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
 	}
-	for _, hour := range unusual[:min(len(unusual), 3)] {
-		text, usual := hour.describe(v.locale)
-		news.Odd = append(news.Odd, unusualHourRow{text, stopped.commonReason(v.locale, hour.start), usual, v.link(hour.link())})
+	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
+		text, usual := hour.describe(pc.locale)
+		news.Odd = append(news.Odd, unusualHourRow{text, summary.describeDominantCause(pc.locale, hour.startMs), usual, pc.absoluteURL(hour.link())})
 	}
 	return news
 }
 
-// countPayees counts the distinct payees in the given inbox entries. Each entry is about payments
-// that passed before their payee was listed. There is one entry per listing, so a payee with
-// several listings occurs several times.
-func (v *visit) countPayees(entries []*apiv1.InboxEntry) int {
+// countPayees counts the distinct payees in the given inbox entries. There is one entry per
+// listing, so a payee with several listings occurs in several entries.
+func (pc *pageContext) countPayees(entries []*apiv1.InboxEntry) int {
 	payees, payeeByListing := map[string]bool{}, map[string]string{}
-	if c := v.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node has no alerts
-		alerts, _, _, _ := c.alerts.read(v.Context(), c.node) // on error, each listing counts as one payee
+	if c := pc.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node has no alerts
+		alerts, _, _, _ := c.alerts.read(pc.Context(), c.node) // on error, each listing counts as one payee
 		for _, a := range alerts {
 			if a.Token != nil {
 				payeeByListing[a.Listing] = encodeSubject(&apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}})
@@ -162,48 +161,48 @@ func (v *visit) countPayees(entries []*apiv1.InboxEntry) int {
 
 // passedPaymentsText summarizes several inbox entries about payments that passed before the payee
 // was listed. If all concern one payee, it describes the entry with the most payments.
-func (v *visit) passedPaymentsText(entries []*apiv1.InboxEntry) string {
-	if n := v.countPayees(entries); n > 1 {
-		return v.withCount(lookupEntryKind(entries[0].What).several, n)
+func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
+	if n := pc.countPayees(entries); n > 1 {
+		return pc.withCount(lookupEntryKind(entries[0].What).plural, n)
 	}
-	return v.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
+	return pc.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
 }
 
 // passedPaymentsStat counts the payments that passed before their payee was listed, based on the
 // open inbox entries.
-func (v *visit) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
-	payments, passedEntries := 0, []*apiv1.InboxEntry{}
+func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
+	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}
 	for _, entry := range entries {
 		if entry.What == "payments_passed" {
-			payments, passedEntries = payments+int(entry.Payments), append(passedEntries, entry)
+			payments, lookBackEntries = payments+int(entry.Payments), append(lookBackEntries, entry)
 		}
 	}
-	payees := v.countPayees(passedEntries)
-	figure := stat{Label: v.either("Passed, listed afterwards", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: v.either("nothing is open", "无未处理事项")}
+	payees := pc.countPayees(lookBackEntries)
+	figure := stat{Label: pc.localize("Passed, listed afterwards", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: pc.localize("nothing is open", "无未处理事项")}
 	if payees > 0 {
-		figure.Note, figure.Link = v.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), v.link("alerts")
+		figure.Note, figure.Link = pc.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), pc.absoluteURL("alerts")
 	}
 	return figure
 }
 
-// addStopped fills in the top reasons for stopped payments and the newest refusals.
-func (v *visit) addStopped(page *startView, stopped *stoppedSummary, now time.Time) {
+// addStoppedPayments fills in the top reasons for stopped payments and the newest refusals.
+func (pc *pageContext) addStoppedPayments(page *startView, summary *stoppedSummary, now time.Time) {
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
-	page.AllRefusals = v.link(decisionsURL(sinceMs, 0, risk.Deny))
-	for _, r := range stopped.reasons[:min(len(stopped.reasons), maxReasonRows)] {
-		reasonBar := bar{Text: v.reasonText(r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(stopped.reasons[0].count))}
+	page.AllRefusals = pc.absoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
+	for _, r := range summary.reasons[:min(len(summary.reasons), maxReasonRows)] {
+		reasonBar := bar{Text: pc.reasonText(r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(summary.reasons[0].count))}
 		if r.Rule != "" {
-			reasonBar.Link = v.link(pageURL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
+			reasonBar.Link = pc.absoluteURL(pageURL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
 		}
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
-	for _, decision := range stopped.newest {
-		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: v.reasonText(strictestReason(decision)), Found: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
+	for _, decision := range summary.newestRefused {
+		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: pc.reasonText(strictestReason(decision)), Found: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
-			row.Order = v.either("without a number", "无订单号")
+			row.Order = pc.localize("without a number", "无订单号")
 		}
 		if decision.Payment.GetAmount() != 0 {
-			row.Amount = v.money(decision.Payment.Amount, decision.Payment.Currency)
+			row.Amount = pc.formatMoney(decision.Payment.Amount, decision.Payment.Currency)
 		}
 		page.Refusals = append(page.Refusals, row)
 	}

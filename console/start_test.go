@@ -53,8 +53,8 @@ func wantInOrder(t *testing.T, page string, texts ...string) {
 	}
 }
 
-// getLoaded reloads a page until its background data has loaded.
-func (web *webClient) getLoaded(page string) string {
+// getWhenLoaded reloads a page until its background data has loaded.
+func (web *webClient) getWhenLoaded(page string) string {
 	web.t.Helper()
 	for {
 		if text := web.get(200, page); !strings.Contains(text, `data-every="1"`) {
@@ -67,7 +67,7 @@ func (web *webClient) getLoaded(page string) string {
 // whether the last 24 hours were normal.
 func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox")
-	page := web.getLoaded("inbox")
+	page := web.getWhenLoaded("inbox")
 	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All 5, and what was done", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
 		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report waits for you", "5 days", "Answer", "The rules have changed",
 		"was not as usual: ", " payments were stopped, nearly all of one merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or verified", "Amount refused", "12,932.24", "Good customers stopped",
@@ -75,7 +75,7 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")
 	}
-	wantInOrder(t, web.getLoaded("inbox?lang=zh-CN"), "待你处理", "止付一笔订单资金", "认领", "交易异常", "几乎全部属于同一商户", "平时至多", "收款方在黑名单中")
+	wantInOrder(t, web.getWhenLoaded("inbox?lang=zh-CN"), "待你处理", "止付一笔订单资金", "认领", "交易异常", "几乎全部属于同一商户", "平时至多", "收款方在黑名单中")
 	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "/alerts/41.7")
 	if strings.Contains(web.get(200, "inbox?what=payments_passed"), "complaints/5a") {
 		t.Error("the filtered list has entries of other kinds")
@@ -89,7 +89,7 @@ func TestThousandsOfEntriesAreGroupedIntoFewRows(t *testing.T) {
 		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: fmt.Sprint(i), What: []string{"hold_asked", "payments_passed", "warning_received"}[i%3], State: "new", Partner: "临澜农村商业银行股份有限公司滨江新区分行",
 			Hold: map[int]string{0: "c"}[i%3], Amount: 100_00, Currency: "CNY", DueMs: map[int]int64{0: now.Add(110 * time.Minute).UnixMilli()}[i%3], AtMs: now.UnixMilli()})
 	}
-	page := openConsole(t, node, "inbox").getLoaded("inbox")
+	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
 	if rows := strings.Count(page, `class="button small"`); rows > 8 {
 		t.Errorf("the page has %d rows, want at most 8", rows)
 	}
@@ -101,13 +101,13 @@ func TestFirstWeekHasNoComparison(t *testing.T) {
 	node := busyNode(now)
 	node.inbox, node.counts.Hours = nil, node.counts.Hours[len(node.counts.Hours)-30:]
 	node.counts.SinceMs = node.counts.Hours[0].AtMs
-	page := openConsole(t, node, "inbox").getLoaded("inbox")
+	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
 	wantTexts(t, page, "Nothing waits for you.", "From "+time.UnixMilli(node.counts.SinceMs).AddDate(0, 0, 7).Format("Monday, 2 January,")+" on")
 	if strings.Contains(page, "usual:") {
 		t.Error("page shows a baseline during the first week")
 	}
 	node.counts = &apiv1.CountPaymentsResponse{}
-	wantTexts(t, openConsole(t, node, "inbox").getLoaded("inbox"), "No payments have been checked yet.")
+	wantTexts(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "No payments have been checked yet.")
 }
 
 // After forwarding a complaint to the hub, an institution receives updates about it but has nothing
@@ -115,18 +115,18 @@ func TestFirstWeekHasNoComparison(t *testing.T) {
 func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_moved", State: "new", Complaint: "5a"}, {Id: "b", What: "complaint_passed", State: "new", Complaint: "5b"}}
-	page := openConsole(t, node, "inbox").getLoaded("inbox")
+	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
 	wantInOrder(t, page, "Waiting for you", "Nothing waits for you.", "Newest refusals", "Good to know", "Nothing has to be done.", "A complaint has a new step", "/complaints/5a")
 	if strings.Contains(page, `class="count"`) {
 		t.Error("the menu counts notices as tasks")
 	}
 }
 
-func TestStartPageSaysWhyAnswersAreMissing(t *testing.T) {
+func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
-	wantInOrder(t, openConsole(t, node, "inbox").getLoaded("inbox"), "of 10 of the 74 refused payments, because the answers of the others are not kept", "Counted from the answers of 10 of", "because the answers")
+	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "of 10 of the 74 refused payments, because the answers of the others are not kept", "Counted from the answers of 10 of", "because the answers")
 	demo := startConsole(t, node)
 	demo.MarkPractice()
-	wantTexts(t, openLink(t, demo, "inbox").getLoaded("inbox"), "because the demo has made up only the number")
+	wantTexts(t, openLink(t, demo, "inbox").getWhenLoaded("inbox"), "because the demo has made up only the number")
 }

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// maxReadPayments limits how many stopped payments the start page reads. The newest are read
+	// maxPaymentsToRead limits how many stopped payments the start page reads. The newest are read
 	// first.
-	maxReadPayments = 2000
+	maxPaymentsToRead = 2000
 	// maxComparedPayments limits how many stopped payments of an unusual hour are searched for a
 	// common payee or reason.
 	maxComparedPayments = 1000
@@ -29,19 +29,19 @@ const (
 
 // stoppedSummary summarizes the payments stopped in the last 24 hours.
 type stoppedSummary struct {
-	payments         int
-	isComplete       bool  // all stopped payments were read
-	oldestMs         int64 // time of the oldest payment read
-	refused          int
-	amounts          map[string]int64 // refused amounts, by currency
-	reasons          []stopReason     // the most frequent first
-	newest           []*apiv1.Decision
-	goodCustomers    [2]int        // stopped but confirmed good: last 24 h, previous 24 h
-	commonPayeeKind  string        // set if one payee dominates the unusual hour
-	mainReason       *apiv1.Reason // set if one reason dominates the unusual hour
-	commonShare      float64       // share of that payee or reason; 0 if neither is set
-	unusualHourStart int64         // in Unix ms; 0 if no hour was unusual
-	err              error         // if set, all other fields are empty
+	stoppedCount      int
+	isComplete        bool  // all stopped payments were read
+	oldestMs          int64 // time of the oldest payment read
+	refusedCount      int
+	amounts           map[string]int64 // refused amounts, by currency
+	reasons           []stopReason     // the most frequent first
+	newestRefused     []*apiv1.Decision
+	goodCustomers     [2]int        // stopped but confirmed good: last 24 h, previous 24 h
+	dominantPayeeKind string        // set if one payee dominates the unusual hour
+	dominantReason    *apiv1.Reason // set if one reason dominates the unusual hour
+	dominantShare     float64       // share of that payee or reason; 0 if neither is set
+	unusualHourStart  int64         // in Unix ms; 0 if no hour was unusual
+	err               error         // if set, all other fields are empty
 }
 
 // stopReason counts the payments stopped for one reason.
@@ -64,11 +64,11 @@ func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sp
 
 // startReadingStopped starts reading the stopped payments in the background. Errors are cached like
 // results, so that the next page load does not retry immediately.
-func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(time.Duration) (*stoppedSummary, int64) {
+func (c *Console) startReadingStopped(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
 	return c.stoppedCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		s, err := c.readStopped(ctx, now, unusual)
+		s, err := c.readStopped(ctx, now, worstHour)
 		if err != nil {
 			s = &stoppedSummary{err: err}
 		}
@@ -76,12 +76,12 @@ func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(t
 	})
 }
 
-// readStopped reads the payments stopped in the last 24 hours. If unusual is set, it also looks for
-// a payee or reason that dominates that hour.
-func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusualHour) (*stoppedSummary, error) {
-	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: unusual.start}
+// readStopped reads the payments stopped in the last 24 hours. If worstHour is set, it also looks
+// for a payee or reason that dominates that hour.
+func (c *Console) readStopped(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
+	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: worstHour.startMs}
 	reasons := map[string]*stopReason{}
-	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxReadPayments}, func(page *apiv1.ListDecisionsResponse) error {
+	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxPaymentsToRead}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			s.add(d, reasons)
 		}
@@ -97,7 +97,7 @@ func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusua
 	slices.SortFunc(s.reasons, func(a, b stopReason) int {
 		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(reasonKey(a.Reason), reasonKey(b.Reason)))
 	})
-	if _, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-2 * displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Outcome: "confirmed_good", Limit: maxReadPayments}, func(page *apiv1.ListDecisionsResponse) error {
+	if _, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-2 * displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Outcome: "confirmed_good", Limit: maxPaymentsToRead}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			if now.UnixMilli()-decision.AtMs < dayMillis {
 				s.goodCustomers[0]++
@@ -109,14 +109,14 @@ func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusua
 	}); err != nil {
 		return nil, err
 	}
-	if unusual.start != 0 {
-		err = c.findDominantCause(ctx, s, unusual)
+	if worstHour.startMs != 0 {
+		err = c.findDominantCause(ctx, s, worstHour)
 	}
 	return s, err
 }
 
 func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
-	s.payments, s.oldestMs = s.payments+1, decision.AtMs
+	s.stoppedCount, s.oldestMs = s.stoppedCount+1, decision.AtMs
 	if r := strictestReason(decision); r != nil {
 		if reasons[reasonKey(r)] == nil {
 			reasons[reasonKey(r)] = &stopReason{Reason: r}
@@ -126,12 +126,12 @@ func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopR
 	if decision.Answer.GetAdvice() != risk.Deny.String() {
 		return
 	}
-	s.refused++
+	s.refusedCount++
 	if amount := decision.Payment.GetAmount(); amount != 0 {
 		s.amounts[decision.Payment.GetCurrency()] += amount
 	}
-	if len(s.newest) < maxRefusalRows {
-		s.newest = append(s.newest, decision)
+	if len(s.newestRefused) < maxRefusalRows {
+		s.newestRefused = append(s.newestRefused, decision)
 	}
 }
 
@@ -140,7 +140,7 @@ func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopR
 func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour unusualHour) error {
 	total, payees, reasons := 0, map[string]int{}, map[string]int{}
 	kinds, reasonByKey := map[string]string{}, map[string]*apiv1.Reason{}
-	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: hour.start, ToMs: hour.start + hourMillis, Advice: risk.StepUp.String(), Limit: maxComparedPayments}, func(page *apiv1.ListDecisionsResponse) error {
+	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: hour.startMs, ToMs: hour.startMs + hourMillis, Advice: risk.StepUp.String(), Limit: maxComparedPayments}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			total++
 			for _, subject := range decision.Subjects {
@@ -164,9 +164,9 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 		total = max(total, int(hour.payments))
 	}
 	mostFrequent := func(counts map[string]int) (key string, share float64) {
-		for _, candidate := range slices.Sorted(maps.Keys(counts)) {
-			if key == "" || counts[candidate] > counts[key] {
-				key = candidate
+		for _, name := range slices.Sorted(maps.Keys(counts)) {
+			if key == "" || counts[name] > counts[key] {
+				key = name
 			}
 		}
 		return key, float64(counts[key]) / float64(max(total, 1))
@@ -175,9 +175,9 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 	reason, reasonShare := mostFrequent(reasons)
 	switch {
 	case payeeShare >= largeMajority || payeeShare > majority && reasonShare < largeMajority:
-		s.commonPayeeKind, s.commonShare = kinds[payee], payeeShare
+		s.dominantPayeeKind, s.dominantShare = kinds[payee], payeeShare
 	case reasonShare > majority:
-		s.mainReason, s.commonShare = reasonByKey[reason], reasonShare
+		s.dominantReason, s.dominantShare = reasonByKey[reason], reasonShare
 	}
 	return nil
 }
@@ -185,24 +185,24 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 // Thresholds above which the start page says "most" and "nearly all".
 const majority, largeMajority = 0.5, 0.8
 
-// commonReason describes the payee or reason that dominates an hour, or returns "" if none does.
-// The argument hour is the start of that hour in Unix ms. Only the hour at s.unusualHourStart was
-// analysed, so all other hours yield "".
-func (s *stoppedSummary) commonReason(l locale, hour int64) string {
+// describeDominantCause describes the payee or reason that dominates an hour, or returns "" if none
+// does. The hour is given by its start in Unix ms. Any hour other than s.unusualHourStart yields
+// "".
+func (s *stoppedSummary) describeDominantCause(l locale, hour int64) string {
 	if s == nil || s.unusualHourStart != hour {
 		return ""
 	}
-	quantifier := l.either("most", "大多")
-	if s.commonShare >= 1 {
-		quantifier = l.either("all", "全部")
-	} else if s.commonShare >= largeMajority {
-		quantifier = l.either("nearly all", "几乎全部")
+	quantifier := l.localize("most", "大多")
+	if s.dominantShare >= 1 {
+		quantifier = l.localize("all", "全部")
+	} else if s.dominantShare >= largeMajority {
+		quantifier = l.localize("nearly all", "几乎全部")
 	}
 	switch {
-	case s.commonPayeeKind != "":
-		return fmt.Sprintf(l.either("%s of one %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.commonPayeeKind))
-	case s.mainReason != nil:
-		return fmt.Sprintf(l.either("%s for one reason: %s", "%s出于同一原因：%s"), quantifier, l.reasonText(s.mainReason))
+	case s.dominantPayeeKind != "":
+		return fmt.Sprintf(l.localize("%s of one %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.dominantPayeeKind))
+	case s.dominantReason != nil:
+		return fmt.Sprintf(l.localize("%s for one reason: %s", "%s出于同一原因：%s"), quantifier, l.reasonText(s.dominantReason))
 	}
 	return ""
 }
@@ -213,62 +213,61 @@ func (l locale) reasonText(r *apiv1.Reason) string {
 		return ""
 	}
 	if r.Rule == "" {
-		return l.either("Listed: ", "名单命中：") + cmp.Or(l.riskType(r.Code), fmt.Sprint(r.Code))
+		return l.localize("Listed: ", "名单命中：") + cmp.Or(l.riskTypeName(r.Code), fmt.Sprint(r.Code))
 	}
-	return cmp.Or(l.either(r.Text, r.TextZh), r.Text, r.Rule)
+	return cmp.Or(l.localize(r.Text, r.TextZh), r.Text, r.Rule)
 }
 
-// sumWithoutAmounts returns the text to show in place of a total when no payment has an amount.
-func sumWithoutAmounts(payments int) string {
+// placeholderTotal returns the text to show in place of a total when no payment has an amount.
+func placeholderTotal(payments int) string {
 	if payments > 0 {
 		return "–"
 	}
 	return "0"
 }
 
-// isIncomplete reports whether the number of stored answers that were read is noticeably below the
-// node's own count of payments. That count is slightly more recent than the answers, so a gap of up
-// to 10% is ignored.
-func isIncomplete(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
+// hasMissingAnswers reports whether fewer stored answers were read than the node has counted
+// payments. A gap of up to 10% is ignored, because the count is slightly more recent.
+func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
 // missingAnswersReason explains why the page found fewer stored answers than the node counted
 // payments.
-func (v *visit) missingAnswersReason(s *stoppedSummary) string {
+func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:
-		return v.either("this page reads only the newest answers", "本页仅读取最近的应答")
-	case v.console.isPractice:
-		return v.either("the demo has made up only the number of the others", "其余交易在演示中仅虚构了笔数")
+		return pc.localize("this page reads only the newest answers", "本页仅读取最近的应答")
+	case pc.console.isPractice:
+		return pc.localize("the demo has made up only the number of the others", "其余交易在演示中仅虚构了笔数")
 	}
-	return v.either("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
+	return pc.localize("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
 }
 
 // figures returns the start page's figures that are computed from individual answers.
 // countedRefusals is the node's own count of refused payments.
 func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason string) []stat {
-	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refused)}
-	if isIncomplete(s.refused, countedRefusals) {
-		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refused), explain.FormatNumber(countedRefusals), missingReason)
+	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refusedCount)}
+	if hasMissingAnswers(s.refusedCount, countedRefusals) {
+		notes[0] = fmt.Sprintf(l.localize("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
 	}
-	refused := stat{Label: l.either("Amount refused", "拒绝金额"), Number: sumWithoutAmounts(s.refused)}
+	refused := stat{Label: l.localize("Amount refused", "拒绝金额"), Number: placeholderTotal(s.refusedCount)}
 	if sums := l.formatTotals(s.amounts); len(sums) > 0 {
 		refused.Number, refused.Unit, _ = strings.Cut(sums[0], " ")
 		notes = append(notes, sums[1:]...)
 	}
 	if !s.isComplete {
-		notes = append(notes, fmt.Sprintf(l.either("since %s", "%s 以来"), formatClock(s.oldestMs)))
+		notes = append(notes, fmt.Sprintf(l.localize("since %s", "%s 以来"), formatTimeOfDay(s.oldestMs)))
 	}
 	refused.Note = strings.Join(notes, " · ")
-	goodCustomers := stat{Label: l.either("Good customers stopped", "误拦正常客户"), Number: explain.FormatNumber(s.goodCustomers[0])}
+	goodCustomers := stat{Label: l.localize("Good customers stopped", "误拦正常客户"), Number: explain.FormatNumber(s.goodCustomers[0])}
 	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
 	case change < 0:
 		goodCustomers.Note = l.withCount(phrase{"%d fewer than the day before", "较前一日少 %d 笔"}, -change)
 	case change > 0:
 		goodCustomers.Note = l.withCount(phrase{"%d more than the day before", "较前一日多 %d 笔"}, change)
 	case s.goodCustomers[0] > 0:
-		goodCustomers.Note = l.either("as many as the day before", "与前一日持平")
+		goodCustomers.Note = l.localize("as many as the day before", "与前一日持平")
 	default:
-		goodCustomers.Note = l.either("among the payments whose outcome you have noted", "以本机构登记的交易结果为准")
+		goodCustomers.Note = l.localize("among the payments whose outcome you have noted", "以本机构登记的交易结果为准")
 	}
 	return []stat{refused, goodCustomers}
 }

@@ -63,55 +63,55 @@ type subjectEvent struct {
 
 type subjectNote struct{ Name, Text, Address string }
 
-func (h *searchHandlers) subjectPage(v *visit) error {
-	subject, err := parseSubject(v.URL.Query().Get("subject"))
+func (h *searchHandlers) subjectPage(pc *pageContext) error {
+	subject, err := parseSubject(pc.URL.Query().Get("subject"))
 	if err != nil || subject == nil {
 		return errInvalidSubject
 	}
 	subject.Role = ""
-	title := v.subjectLabel("", subject.Kind)
-	if article := "A "; !v.chinese {
+	title := pc.subjectLabel("", subject.Kind)
+	if article := "A "; !pc.chinese {
 		if strings.Contains("aeiou", title[:1]) && subject.Kind != risk.KindURL.String() {
 			article = "An "
 		}
 		title = article + title
 	}
-	page := &subjectPageView{Kind: title, Number: h.identifiers.lookup(subject), HasPayments: h.hasPayments(), HasPast: h.role == roleAuditor, Subject: encodeSubject(subject)}
+	page := &subjectPageView{Kind: title, Number: h.identifiers.lookup(subject), HasPayments: h.canSeePayments(), HasPast: h.role == roleAuditor, Subject: encodeSubject(subject)}
 	if page.Number != "" {
-		page.Kind = v.kindTitle(subject.Kind)
+		page.Kind = pc.kindTitle(subject.Kind)
 	}
 	waitForActivity := func(time.Duration) (*activity, int64) { return nil, 0 }
 	if page.HasPayments {
-		waitForActivity = h.startActivity(subject) // runs while the listings are fetched
+		waitForActivity = h.startReadingActivity(subject) // runs while the listings are fetched
 	}
-	listings, err := h.node.ListingsOf(v.Context(), subject.Kind, subject.Tokens)
+	listings, err := h.node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
 	if err != nil {
 		return err
 	}
 	listings = slices.SortedFunc(slices.Values(listings), func(a, b *apiv1.Listing) int { return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs) })
-	reporterNames, err := h.loadNames(v)
+	reporterNames, err := h.loadNames(pc)
 	if err != nil {
 		return err
 	}
 	for _, listing := range listings {
-		row := subjectListing{h.listingRow(v, listing, reporterNames), v.tierText(listing.Tier), hasEnded(listing)}
+		row := subjectListing{h.newListingRow(pc, listing, reporterNames), pc.tierText(listing.Tier), listingHasEnded(listing)}
 		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.Own
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionForm = h.objectionLink(listings)
-	page.State, page.Events = v.describeListings(listings, h.node.Profile().Reporter), v.reportEvents(listings, reporterNames)
-	page.Also = v.relatedNotes(listings)
+	page.State, page.Events = pc.describeListings(listings, h.node.Profile().Reporter), pc.reportEvents(listings, reporterNames)
+	page.Also = pc.relatedNotes(listings)
 	if page.HasPayments {
 		subjectActivity, readAt := waitForActivity(pageWait)
 		if page.IsLoading = readAt == 0; !page.IsLoading {
-			if err := h.addActivity(v, page, subjectActivity, listings); err != nil {
+			if err := h.addActivity(pc, page, subjectActivity, listings); err != nil {
 				return err
 			}
 		}
 	}
 	slices.SortStableFunc(page.Events, func(a, b subjectEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	page.Events = page.Events[:min(len(page.Events), maxEvents)]
-	return v.show(http.StatusOK, "about.html", title, pageURL("about", url.Values{"subject": {page.Subject}}), page)
+	return pc.render(http.StatusOK, "about.html", title, pageURL("about", url.Values{"subject": {page.Subject}}), page)
 }
 
 // lookup returns a subject's raw identifier if the user has entered it in this session, and ""
@@ -143,10 +143,10 @@ func (l locale) tierText(tier uint32) string {
 	return names[min(int(tier), len(names)-1)]
 }
 
-// findSecondReport returns the listing with which a second institution first reported the subject,
-// or nil. It considers only listings for which isSuspectInForce is true. The listings must be
-// sorted newest first.
-func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
+// findSecondReporterListing returns the oldest listing whose reporter is not the first reporter, or
+// nil. It considers only listings for which isSuspectInForce is true. The listings must be sorted
+// newest first.
+func findSecondReporterListing(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
 	for _, listing := range slices.Backward(listings) { // oldest first
 		if !isSuspectInForce(listing) {
@@ -161,46 +161,46 @@ func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 }
 
 func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) verdict {
-	accusations := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isSuspectInForce(listing) })
-	if len(accusations) == 0 {
+	suspectListings := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isSuspectInForce(listing) })
+	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return verdict{Badge: l.word("suspended"), Tone: "warn", Text: l.either("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Why: l.either("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
+			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Why: l.localize("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
 		case len(listings) > 0:
-			return verdict{Badge: l.either("ended", "已结束"), Text: l.either("It is not listed any more.", "目前不在名单中。"), Why: l.either("Its earlier listings have ended.", "此前的名单记录均已结束。")}
+			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Why: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
 		}
-		return verdict{Badge: l.either("not listed", "未列入"), Text: l.either("It is not listed.", "未列入名单。"), Why: l.either("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
+		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Why: l.localize("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
 	}
 	var reporters []string
 	lastExpiry := int64(0)
-	for _, listing := range accusations {
+	for _, listing := range suspectListings {
 		if lastExpiry = max(lastExpiry, listing.ExpiresAtMs); !slices.Contains(reporters, listing.Reporter) {
 			reporters = append(reporters, listing.Reporter)
 		}
 	}
-	result := verdict{Badge: l.either("listed", "已列入"), Tone: "bad", Why: l.either("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
-	if result.Text = l.either("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(accusations); len(reporters) > 1 {
-		result.Text = fmt.Sprintf(l.either("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(accusations)
-		result.Why = l.either("Yours is not among them.", "本机构未报送。")
+	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Why: l.localize("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
+	if result.Text = l.localize("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(suspectListings); len(reporters) > 1 {
+		result.Text = fmt.Sprintf(l.localize("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(suspectListings)
+		result.Why = l.localize("Yours is not among them.", "本机构未报送。")
 		if slices.Contains(reporters, ownReporter) {
-			result.Why = l.either("Yours is among them.", "其中包括本机构。")
+			result.Why = l.localize("Yours is among them.", "其中包括本机构。")
 		}
 	}
-	result.Why += l.either(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.either(".", "到期。")
+	result.Why += l.localize(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.localize(".", "到期。")
 	return result
 }
 
 // reportEvents returns an event for the start and for the end of each listing.
 func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (events []subjectEvent) {
-	secondListing := findSecondReport(listings)
+	secondReport := findSecondReporterListing(listings)
 	for _, listing := range listings {
-		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.either("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskType(listing.Code)), Address: listingURL(listing), Class: "t-warn"}
-		if listing == secondListing {
-			event.Text, event.Class = l.either("Second report. ", "第二份报送。")+event.Text, "t-bad"
+		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.localize("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), Address: listingURL(listing), Class: "t-warn"}
+		if listing == secondReport {
+			event.Text, event.Class = l.localize("Second report. ", "第二份报送。")+event.Text, "t-bad"
 		}
 		events = append(events, event)
-		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); hasEnded(listing) && endedMs != 0 {
-			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.either("The listing of %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.word(listing.State)), Class: "t-good"})
+		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); listingHasEnded(listing) && endedMs != 0 {
+			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.localize("The listing of %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.termLabel(listing.State)), Class: "t-good"})
 		}
 	}
 	return events
@@ -214,7 +214,7 @@ func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 			notes = append(notes, subjectNote{l.translate("Complaint"), l.translate("listing %s", listing.Id), "complaints/" + listing.Complaint})
 		}
 		if otherIdentifiers := l.otherIdentifiers(listing); otherIdentifiers != "" {
-			notes = append(notes, subjectNote{l.either("Same case", "同一案件"), otherIdentifiers, listingURL(listing)})
+			notes = append(notes, subjectNote{l.localize("Same case", "同一案件"), otherIdentifiers, listingURL(listing)})
 		}
 	}
 	return notes
@@ -222,64 +222,64 @@ func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 
 // addActivity adds the stopped payments, hold requests, exceptions and alerts recorded by the
 // institution's own nodes.
-func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, subjectActivity *activity, listings []*apiv1.Listing) error {
+func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, subjectActivity *activity, listings []*apiv1.Listing) error {
 	for _, err := range subjectActivity.errs {
 		if err != nil {
-			page.Faults = append(page.Faults, v.explainError(err))
+			page.Faults = append(page.Faults, pc.explainError(err))
 		}
 	}
 	query := url.Values{"subject": {page.Subject}, "advice": {risk.StepUp.String()}}
-	for _, decision := range subjectActivity.newest {
-		page.Payments = append(page.Payments, subjectPayment{newDecisionRow(decision), v.paymentAmount(decision)})
+	for _, decision := range subjectActivity.newestDecisions {
+		page.Payments = append(page.Payments, subjectPayment{newDecisionRow(decision), pc.paymentAmount(decision)})
 	}
 	page.All, page.Sheet = pageURL("decisions", query), pageURL("decisions.csv", query)
 	suffix := ""
 	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []stat{{Label: v.either("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stopped) + suffix},
-		{Label: v.either("Amount stopped", "拦截金额"), Number: sumWithoutAmounts(subjectActivity.stopped)}, {Label: v.either("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.frauds)}}
-	if amounts := v.formatSums(subjectActivity.amounts); len(amounts) > 0 {
+	page.Figures = []stat{{Label: pc.localize("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
+		{Label: pc.localize("Amount stopped", "拦截金额"), Number: placeholderTotal(subjectActivity.stoppedCount)}, {Label: pc.localize("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
+	if amounts := pc.formatSums(subjectActivity.amounts); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
-		page.Figures[1].Note = strings.Join(amounts[1:], v.either(", ", "，"))
+		page.Figures[1].Note = strings.Join(amounts[1:], pc.localize(", ", "，"))
 	}
-	if subjectActivity.frauds > 0 {
-		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(v.formatSums(subjectActivity.fraudSums), v.either(", ", "，")), true
+	if subjectActivity.fraudCount > 0 {
+		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(pc.formatSums(subjectActivity.fraudSums), pc.localize(", ", "，")), true
 	}
-	page.Days = v.stoppedDaysChart(subjectActivity, findSecondReport(listings))
+	page.Days = pc.stoppedDaysChart(subjectActivity, findSecondReporterListing(listings))
 	for _, hold := range subjectActivity.holds {
-		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(v.either("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), v.money(hold.Amount, hold.Currency), hold.Partner, v.format(fields.HoldStates.Text(hold.State))), Address: "holds/" + hold.Id})
+		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(pc.localize("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), pc.formatMoney(hold.Amount, hold.Currency), hold.Partner, pc.format(fields.HoldStates.Text(hold.State))), Address: "holds/" + hold.Id})
 	}
 	for _, exception := range subjectActivity.exceptions {
-		page.Also = append(page.Also, subjectNote{v.either("Exception", "例外"), v.word(exception.Advice) + v.either(": ", "：") + exception.Comment, "exceptions"})
+		page.Also = append(page.Also, subjectNote{pc.localize("Exception", "例外"), pc.termLabel(exception.Advice) + pc.localize(": ", "：") + exception.Comment, "exceptions"})
 	}
-	return h.addAlerts(v, page, listings)
+	return h.addAlerts(pc, page, listings)
 }
 
 // addAlerts adds the alerts about payments that were checked before the subject was listed. For the
 // newest group of alerts, it also shows how many of those payments were let through.
-func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*apiv1.Listing) error {
-	groups, err := h.alertsAboutListings(v, listings)
+func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listings []*apiv1.Listing) error {
+	groups, err := h.alertGroupsForListings(pc, listings)
 	if err != nil {
 		return err
 	}
 	for _, group := range groups {
-		alert := v.alertView(group, 0)
-		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(v.either("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.Count), Address: "alerts/" + alert.ID, Class: "t-warn"})
+		alert := pc.newAlertView(group, 0)
+		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.Count), Address: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
-		letThrough := *groups[0] // stopped payments are counted in another figure
-		letThrough.payments = slices.DeleteFunc(slices.Clone(letThrough.payments), func(alert *apiv1.Alert) bool {
+		passedGroup := *groups[0] // stopped payments are counted in another figure
+		passedGroup.payments = slices.DeleteFunc(slices.Clone(passedGroup.payments), func(alert *apiv1.Alert) bool {
 			adviceThen, err := risk.ParseAdvice(alert.AdviceThen)
 			return err == nil && adviceThen >= risk.StepUp
 		})
-		if len(letThrough.payments) == 0 {
+		if len(passedGroup.payments) == 0 {
 			return nil
 		}
-		alert := v.alertView(&letThrough, 0)
-		figure := stat{Label: v.either("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.Count), Link: v.link("alerts/" + alert.ID), Note: v.either("look-back alert", "回溯预警")}
+		alert := pc.newAlertView(&passedGroup, 0)
+		figure := stat{Label: pc.localize("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.Count), Link: pc.absoluteURL("alerts/" + alert.ID), Note: pc.localize("look-back alert", "回溯预警")}
 		if len(alert.Amounts) > 0 {
-			figure.Note = alert.Amounts[0] + v.either(", ", "，") + figure.Note
+			figure.Note = alert.Amounts[0] + pc.localize(", ", "，") + figure.Note
 		}
 		page.Figures = append(page.Figures, figure)
 	}
@@ -288,19 +288,19 @@ func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*
 
 // stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
 // institution reported the subject.
-func (l locale) stoppedDaysChart(subjectActivity *activity, secondListing *apiv1.Listing) *chart {
-	result := &chart{Label: l.either("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
+func (l locale) stoppedDaysChart(subjectActivity *activity, secondReport *apiv1.Listing) *chart {
+	result := &chart{Label: l.localize("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
 	today := startOfDay(wallclock.Now())
 	for i, counts := range subjectActivity.days {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayColumn := column{Parts: stoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
-		dayColumn.Title = fmt.Sprintf(l.either("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
+		dayColumn.Title = fmt.Sprintf(l.localize("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
 		if i%7 == 0 {
-			dayColumn.Below = day.Format(l.either("2 Jan", "1/2"))
+			dayColumn.Below = day.Format(l.localize("2 Jan", "1/2"))
 		}
-		if secondListing != nil && startOfDay(time.UnixMilli(secondListing.ReportedAtMs)).Equal(day) {
-			dayColumn.Mark = l.either("second report", "第二份报送")
-			result.Label += fmt.Sprintf(l.either("; the second report came on %s", "；第二份报送于 %s"), l.formatDay(day, today))
+		if secondReport != nil && startOfDay(time.UnixMilli(secondReport.ReportedAtMs)).Equal(day) {
+			dayColumn.Mark = l.localize("second report", "第二份报送")
+			result.Label += fmt.Sprintf(l.localize("; the second report came on %s", "；第二份报送于 %s"), l.formatDay(day, today))
 		}
 		result.Columns = append(result.Columns, dayColumn)
 	}

@@ -24,24 +24,24 @@ type tableReader struct {
 	read func(web *webClient, text string) string
 }
 
-// inputs lists every form field that accepts a file or multi-line text. The value is nil if the
-// field does not accept tables. TestEachInputForTablesIsTested keeps this list complete.
-var inputs = func() map[string]*tableReader {
+// tableInputs lists every form field that accepts a file or multi-line text. The value is nil if
+// the field does not accept tables. TestEachInputForTablesIsTested keeps this list complete.
+var tableInputs = func() map[string]*tableReader {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
 	return map[string]*tableReader{
 		"report.html file": {merchants, func(web *webClient, text string) string {
-			return shownCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>0")
+			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>0")
 		}},
 		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(web *webClient, text string) string {
 			web.postFile(200, "inspections", "i.csv", []byte(text))
 			// The second upload changes nothing, so its result is the same for every format.
-			return shownCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "On the watch list now: 0. Changed: 0. Ended: 0. Rejected: 0.")
+			return previewCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "On the watch list now: 0. Changed: 0. Ended: 0. Rejected: 0.")
 		}},
 		"inbox.html values": {merchants, func(web *webClient, text string) string {
 			if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
 				return "" // a browser cannot submit such text
 			}
-			return between(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
+			return textBetween(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
 		}},
 		"complaintparts.html note": nil, "complaintparts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
 		"edit.html source": nil, "edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
@@ -66,34 +66,34 @@ func TestEachInputForTablesIsTested(t *testing.T) {
 		}
 	}
 	for _, name := range fieldNames {
-		if _, ok := inputs[name]; !ok {
-			t.Errorf("%s accepts a file or a long text, but is missing in inputs", name)
+		if _, ok := tableInputs[name]; !ok {
+			t.Errorf("%s accepts a file or a long text, but is missing from tableInputs", name)
 		}
 	}
-	for name := range inputs {
+	for name := range tableInputs {
 		if !slices.Contains(fieldNames, name) {
-			t.Errorf("%s is in inputs, but on no page", name)
+			t.Errorf("%s is in tableInputs, but not on any page", name)
 		}
 	}
 }
 
-// shownCells returns the cells in a page's preview. It drops line numbers and sorts the cells,
+// previewCells returns the cells in a page's preview. It drops line numbers and sorts the cells,
 // because JSON keys are unordered.
-func shownCells(web *webClient, page string, requiredTexts ...string) string {
+func previewCells(web *webClient, page string, requiredTexts ...string) string {
 	web.t.Helper()
 	wantTexts(web.t, page, requiredTexts...)
-	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(between(web.t, page, "The first rows are understood as: ", "</p>"), -1)
+	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(textBetween(web.t, page, "The first rows are understood as: ", "</p>"), -1)
 	slices.Sort(cells)
 	return strings.Join(cells, ", ")
 }
 
-// watchingNode records the tokens passed to WatchSubjects.
-type watchingNode struct {
+// watchRecordingNode records the tokens passed to WatchSubjects.
+type watchRecordingNode struct {
 	*client.Client
 	tokens []string
 }
 
-func (c *watchingNode) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (uint64, error) {
+func (c *watchRecordingNode) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (uint64, error) {
 	c.tokens = nil
 	for _, token := range tokens {
 		c.tokens = append(c.tokens, hex.EncodeToString(token.Token))
@@ -101,18 +101,18 @@ func (c *watchingNode) WatchSubjects(ctx context.Context, kind risk.Kind, tokens
 	return c.Client.WatchSubjects(ctx, kind, tokens)
 }
 
-func TestEachPageReadsTablesInAllUsualForms(t *testing.T) {
+func TestTableInputsAcceptAllFormats(t *testing.T) {
 	member, _ := startRealNodes(t)
-	n := &watchingNode{Client: member}
-	web := openConsole(t, n, "")
-	for name, reader := range inputs {
+	node := &watchRecordingNode{Client: member}
+	web := openConsole(t, node, "")
+	for name, reader := range tableInputs {
 		if reader == nil {
 			continue
 		}
 		want := reader.read(web, strings.Join(reader.table, "\n")+"\n")
-		watched := slices.Clone(n.tokens)
+		wantTokens := slices.Clone(node.tokens)
 		for variant, text := range tables.AllFormats(t, reader.table) {
-			if got := reader.read(web, text); got != want && got != "" || !slices.Equal(n.tokens, watched) {
+			if got := reader.read(web, text); got != want && got != "" || !slices.Equal(node.tokens, wantTokens) {
 				t.Errorf("%s, %s: got %s\nwant %s", name, variant, got, want)
 			}
 		}

@@ -15,8 +15,8 @@ type task struct {
 	result any
 	err    error
 
-	mu      sync.Mutex
-	current progress
+	mu              sync.Mutex
+	currentProgress progress
 }
 
 // progress is the state of a running task, rendered by "progress" in parts.html.
@@ -28,17 +28,17 @@ type progress struct {
 func (t *task) setProgress(current progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.current = current
+	t.currentProgress = current
 }
 
 func (t *task) progress() *progress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	snapshot := t.current
+	snapshot := t.currentProgress
 	return &snapshot
 }
 
-// hasEnded reports whether the task has finished and its result is available.
+// listingHasEnded reports whether the task has finished and its result is available.
 func (t *task) hasEnded() bool {
 	select {
 	case <-t.done:
@@ -105,6 +105,6 @@ func (s *taskSet) shutdown() {
 }
 
 // showProgress renders a page that shows a task's progress and reloads until the task finishes.
-func (v *visit) showProgress(title string, t *task) error {
-	return v.show(http.StatusOK, "progress.html", title, "", t.progress())
+func (pc *pageContext) showProgress(title string, t *task) error {
+	return pc.render(http.StatusOK, "progress.html", title, "", t.progress())
 }

@@ -23,8 +23,8 @@ func sameDay(a, b time.Time) bool {
 	return a.Year() == b.Year() && a.YearDay() == b.YearDay()
 }
 
-// relativeTime formats t relative to now, such as "4 min ago" or "yesterday, 17:31".
-func (l locale) relativeTime(t, now time.Time) string {
+// formatRelativeTime formats t relative to now, such as "4 min ago" or "yesterday, 17:31".
+func (l locale) formatRelativeTime(t, now time.Time) string {
 	switch age := now.Sub(t); {
 	case age <= -60*24*time.Hour:
 		return l.formatDay(t, now)
@@ -46,8 +46,9 @@ func (l locale) relativeTime(t, now time.Time) string {
 	return l.formatDay(t, now)
 }
 
-// deadline formats the time left until a deadline. urgency is a CSS class: "bad", "warn" or empty.
-func (l locale) deadline(until, now time.Time) (text, urgency string) {
+// formatTimeLeft formats the time left until a deadline. urgency is a CSS class: "bad", "warn" or
+// empty.
+func (l locale) formatTimeLeft(until, now time.Time) (text, urgency string) {
 	switch timeLeft := until.Sub(now); {
 	case timeLeft <= -24*time.Hour:
 		return l.withCount(phrase{"%d days late", "逾期 %d 天"}, daysLate(timeLeft)), "bad"
@@ -66,8 +67,8 @@ func (l locale) deadline(until, now time.Time) (text, urgency string) {
 	}
 }
 
-// dayTime formats the time of day, preceded by the date unless it is today.
-func (l locale) dayTime(t, now time.Time) string {
+// formatDayTime formats the time of day, preceded by the date unless it is today.
+func (l locale) formatDayTime(t, now time.Time) string {
 	text := t.Format("15:04")
 	if !sameDay(t, now) {
 		text = l.formatDay(t, now) + " " + text
@@ -75,9 +76,9 @@ func (l locale) dayTime(t, now time.Time) string {
 	return text
 }
 
-// deadlineTime formats a deadline, such as "by 17:31".
-func (l locale) deadlineTime(until, now time.Time) string {
-	return l.translate("by %s", l.dayTime(until, now))
+// formatDeadline formats a deadline, such as "by 17:31".
+func (l locale) formatDeadline(until, now time.Time) string {
+	return l.translate("by %s", l.formatDayTime(until, now))
 }
 
 // timeElement wraps text in an HTML time element. Its title holds the exact time, which the print
@@ -86,49 +87,49 @@ func timeElement(t time.Time, text string) template.HTML {
 	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + formatTime(t.UnixMilli()) + `">` + template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
 }
 
-// ago renders a time relative to now, for templates. Zero yields "".
-func (l locale) ago(millis int64) template.HTML {
+// relativeTimeHTML renders a time relative to now, for templates. Zero yields "".
+func (l locale) relativeTimeHTML(millis int64) template.HTML {
 	if millis == 0 {
 		return ""
 	}
 	t := time.UnixMilli(millis)
-	return timeElement(t, l.relativeTime(t, wallclock.Now()))
+	return timeElement(t, l.formatRelativeTime(t, wallclock.Now()))
 }
 
-// agoFromRFC3339 is like ago for the RFC 3339 times of an [apiv1.Answer].
-func (l locale) agoFromRFC3339(text string) template.HTML {
+// relativeTimeHTMLFromRFC3339 is like ago for the RFC 3339 times of an [apiv1.Answer].
+func (l locale) relativeTimeHTMLFromRFC3339(text string) template.HTML {
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		return template.HTML(template.HTMLEscapeString(text)) //nolint:gosec // it is escaped
 	}
-	return l.ago(t.UnixMilli())
+	return l.relativeTimeHTML(t.UnixMilli())
 }
 
-// due renders the time left until a deadline, for templates.
-func (l locale) due(millis int64) template.HTML {
+// timeLeftHTML renders the time left until a deadline, for templates.
+func (l locale) timeLeftHTML(millis int64) template.HTML {
 	if millis == 0 {
 		return ""
 	}
 	t := time.UnixMilli(millis)
-	text, urgency := l.deadline(t, wallclock.Now())
+	text, urgency := l.formatTimeLeft(t, wallclock.Now())
 	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // urgency is one of three fixed values
 }
 
-// shortTime is dayTime for Unix milliseconds.
-func (l locale) shortTime(millis int64) string {
-	return l.dayTime(time.UnixMilli(millis), wallclock.Now())
+// formatShortTime is formatDayTime for Unix milliseconds.
+func (l locale) formatShortTime(millis int64) string {
+	return l.formatDayTime(time.UnixMilli(millis), wallclock.Now())
 }
 
-// until is deadlineTime for Unix milliseconds. Zero yields "".
-func (l locale) until(millis int64) string {
+// formatDeadlineMillis is formatDeadline for Unix milliseconds. Zero yields "".
+func (l locale) formatDeadlineMillis(millis int64) string {
 	if millis == 0 {
 		return ""
 	}
-	return l.deadlineTime(time.UnixMilli(millis), wallclock.Now())
+	return l.formatDeadline(time.UnixMilli(millis), wallclock.Now())
 }
 
-// money formats an amount in minor units, such as "18,000.00 CNY".
-func (l locale) money(minor int64, currency string) string {
+// formatMoney formats an amount in minor units, such as "18,000.00 CNY".
+func (l locale) formatMoney(minor int64, currency string) string {
 	unit := currency
 	if l.chinese && currency == "CNY" {
 		unit = "元"

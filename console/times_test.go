@@ -9,9 +9,9 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
 	english, chinese := locale{}, locale{chinese: true}
 	for _, tc := range []struct {
-		at       time.Time
-		en, zh   string
-		left, by string
+		at                       time.Time
+		wantEnglish, wantChinese string
+		wantLeft, wantDeadline   string
 	}{
 		{now.Add(-20 * time.Second), "just now", "刚刚", "overdue", "by 09:01"},
 		{now.Add(-4 * time.Minute), "4 min ago", "4 分钟前", "overdue", "by 08:58"},
@@ -25,9 +25,9 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 		{now.AddDate(0, 0, 5), "in 5 days", "5 天后", "5 days left", "by 28 Dec 09:02"},
 		{now.AddDate(0, 3, 0), "23 Mar 2027", "2027 年 3 月 23 日", "90 days left", "by 23 Mar 2027 09:02"},
 	} {
-		left, _ := english.deadline(tc.at, now)
-		if en, zh, by := english.relativeTime(tc.at, now), chinese.relativeTime(tc.at, now), english.deadlineTime(tc.at, now); en != tc.en || zh != tc.zh || left != tc.left || by != tc.by {
-			t.Errorf("%s: unexpected texts %q, %q, %q, %q", tc.at, en, zh, left, by)
+		left, _ := english.formatTimeLeft(tc.at, now)
+		if en, zh, deadline := english.formatRelativeTime(tc.at, now), chinese.formatRelativeTime(tc.at, now), english.formatDeadline(tc.at, now); en != tc.wantEnglish || zh != tc.wantChinese || left != tc.wantLeft || deadline != tc.wantDeadline {
+			t.Errorf("%s: unexpected texts %q, %q, %q, %q", tc.at, en, zh, left, deadline)
 		}
 	}
 }
@@ -35,7 +35,7 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 func TestDeadlineUrgency(t *testing.T) {
 	now := time.Now()
 	for timeLeft, want := range map[time.Duration]string{-time.Second: "bad", 59 * time.Minute: "bad", 61 * time.Minute: "warn", 23 * time.Hour: "warn", 25 * time.Hour: ""} {
-		if _, urgency := (locale{}).deadline(now.Add(timeLeft), now); urgency != want {
+		if _, urgency := (locale{}).formatTimeLeft(now.Add(timeLeft), now); urgency != want {
 			t.Errorf("%s left: unexpected urgency %q", timeLeft, urgency)
 		}
 	}
@@ -48,7 +48,7 @@ func TestMoneyFormat(t *testing.T) {
 		currency string
 		want     string
 	}{{false, 1_800_000, "CNY", "18,000.00 CNY"}, {true, 1_800_000, "CNY", "18,000.00 元"}, {true, 5_000, "JPY", "5,000 JPY"}} {
-		if got := (locale{tc.chinese}).money(tc.minor, tc.currency); got != tc.want {
+		if got := (locale{tc.chinese}).formatMoney(tc.minor, tc.currency); got != tc.want {
 			t.Errorf("%+v: got %q", tc, got)
 		}
 	}

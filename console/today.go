@@ -47,7 +47,7 @@ type todayView struct {
 	Products       []eventRow
 	Decided        []eventRow // decisions on complaints
 	Refused        []eventRow
-	Undone         []eventRow // imports that were taken back
+	Undone         []eventRow // imports that were undone
 	Timeline       []timelineEvent
 	Nodes          []string // node problems
 	RulesOff       []string // rules that the hub has turned off
@@ -101,12 +101,12 @@ func (c *Console) openLog() (leafReader, error) {
 }
 
 // parseSince returns the start of the day in the "since" parameter, which defaults to yesterday.
-func (v *visit) parseSince() (time.Time, error) {
-	now := v.now()
-	if text := v.URL.Query().Get("since"); text != "" {
+func (pc *pageContext) parseSince() (time.Time, error) {
+	now := pc.now()
+	if text := pc.URL.Query().Get("since"); text != "" {
 		day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 		if err != nil || day.After(now) {
-			return day, errors.New(v.translate("since: must be today or an earlier day; write it as 2026-12-31"))
+			return day, errors.New(pc.translate("since: must be today or an earlier day; write it as 2026-12-31"))
 		}
 		return day, nil
 	}
@@ -114,50 +114,50 @@ func (v *visit) parseSince() (time.Time, error) {
 	return time.Date(year, month, day-1, 0, 0, 0, 0, time.Local), nil
 }
 
-func (v *visit) now() time.Time { return wallclock.Now() }
+func (pc *pageContext) now() time.Time { return wallclock.Now() }
 
-func (c *Console) readToday(v *visit, maxRows int, timeout time.Duration) (*todayView, error) {
-	since, err := v.parseSince()
+func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration) (*todayView, error) {
+	since, err := pc.parseSince()
 	if err != nil {
 		return nil, err
 	}
 	start := time.Now()
 	c.todayCounter.startReading(c.tasks.context, c.tasks.running.Go, since.UnixMilli(), c.newLeafReader)
 	waitForStatus := c.startReadingNodes(0) // runs in parallel with reading the ledger
-	names, err := c.loadNames(v)
+	names, err := c.loadNames(pc)
 	if err != nil {
 		return nil, err
 	}
 	counts := c.todayCounter.waitForCounts(since.UnixMilli(), timeout-time.Since(start))
-	page := &todayView{Since: since.UnixMilli(), Day: since.Format(time.DateOnly), Leaves: counts.leaves, More: counts.droppedEvents, Problem: v.explainError(counts.err), Sheet: pageURL("today.csv", v.URL.Query())}
+	page := &todayView{Since: since.UnixMilli(), Day: since.Format(time.DateOnly), Leaves: counts.leafCount, More: counts.droppedEvents, Problem: pc.explainError(counts.err), Sheet: pageURL("today.csv", pc.URL.Query())}
 	switch {
-	case !counts.hasOldest:
-		page.CountedFromMS = cmp.Or(counts.oldest, v.now().UnixMilli())
-	case !counts.hasNewest:
-		page.CountedUntilMS = cmp.Or(counts.newest, since.UnixMilli())
+	case !counts.reachedOldest:
+		page.CountedFromMS = cmp.Or(counts.oldestMs, pc.now().UnixMilli())
+	case !counts.reachedNewest:
+		page.CountedUntilMS = cmp.Or(counts.newestMs, since.UnixMilli())
 	}
-	page.Listings = v.listingRows(counts.listings, names)
+	page.Listings = pc.listingCountRows(counts.listings, names)
 	for _, row := range page.Listings {
 		page.Created, page.Lifted = page.Created+row.Created, page.Lifted+row.Lifted
 	}
-	page.Moves, page.Rules, page.Refused = v.eventRows(counts.stageChanges, names), v.eventRows(counts.rules, names), v.eventRows(counts.refused, names)
-	page.Products, page.Undone = v.eventRows(counts.products, names), v.eventRows(counts.undone, names)
-	page.Decided = v.eventRows(counts.decisions, names)
+	page.Moves, page.Rules, page.Refused = pc.eventRows(counts.stageChanges, names), pc.eventRows(counts.rules, names), pc.eventRows(counts.refused, names)
+	page.Products, page.Undone = pc.eventRows(counts.products, names), pc.eventRows(counts.undone, names)
+	page.Decided = pc.eventRows(counts.decisions, names)
 	page.Refusals, page.Timeline = len(page.Refused), page.timeline()
-	page.Reporters, page.Types = v.reportBars(page.Listings)
+	page.Reporters, page.Types = pc.reportBars(page.Listings)
 	page.Listings = page.Listings[:min(maxRows, len(page.Listings))]
 	for _, list := range []*[]eventRow{&page.Moves, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.Decided} {
 		*list = (*list)[:min(maxRows, len(*list))]
 	}
 	status, statusAtMs := waitForStatus(todayWait - time.Since(start))
 	page.NodesAt = statusAtMs
-	page.nodes = newNodeViews(status.GetRows(), v.now())
+	page.nodes = newNodeViews(status.GetRows(), pc.now())
 	c.outages.annotate(page.nodes)
-	page.RulesOff = v.describeRulesOff(page.nodes)
+	page.RulesOff = pc.describeRulesOff(page.nodes)
 	for _, n := range page.nodes {
-		page.Nodes = append(page.Nodes, v.nodeNotices(&n)...)
+		page.Nodes = append(page.Nodes, pc.nodeNotices(&n)...)
 		if n.Lag > maxLag {
-			page.Nodes = append(page.Nodes, v.translate("%s (%s) is %d entries behind.", n.Name, n.Institution, n.Lag))
+			page.Nodes = append(page.Nodes, pc.translate("%s (%s) is %d entries behind.", n.Name, n.Institution, n.Lag))
 		}
 	}
 	return page, nil
@@ -166,9 +166,9 @@ func (c *Console) readToday(v *visit, maxRows int, timeout time.Duration) (*toda
 // maxLag is how many ledger entries a node may be behind before the page mentions it.
 const maxLag = 64
 
-func (l locale) listingRows(counts map[listingKey]*listingCount, names nameMap) (rows []countRow) {
+func (l locale) listingCountRows(counts map[listingKey]*listingCount, names nameMap) (rows []countRow) {
 	for key, count := range counts {
-		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), Type: l.riskType(uint32(key.code)), listingCount: *count}
+		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), Type: l.riskTypeName(uint32(key.code)), listingCount: *count}
 		if key.code != 0 {
 			row.Code = strconv.Itoa(int(key.code))
 		}
@@ -213,7 +213,7 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		case risk.RulesInShadow:
 			return l.translate("Rule set %d runs in shadow.", p.Version)
 		case risk.RulesAtSomeInstitutions:
-			return l.translate("Rule set %d was put in force at %s.", p.Version, strings.Join(p.Institutions, l.either(", ", "、")))
+			return l.translate("Rule set %d was put in force at %s.", p.Version, strings.Join(p.Institutions, l.localize(", ", "、")))
 		case risk.RulesNotStaged:
 			return l.translate("Rule set %d does not run any more.", p.Version)
 		}
@@ -228,36 +228,36 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		}
 		return l.translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
-		return fmt.Sprintf(l.either("An import of %s was taken back.", "%s的一次导入已撤回。"), l.spaceBeforeChinese(names.displayName(p.Reporter.String())))
+		return fmt.Sprintf(l.localize("An import of %s was taken back.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
 	case *risk.Permits:
 		var texts []string
 		for i := range p.Changes {
 			texts = append(texts, l.format(explain.PermitChange(&p.Changes[i])))
 		}
-		return strings.Join(texts, l.either("; ", "；"))
+		return strings.Join(texts, l.localize("; ", "；"))
 	case *risk.SetProducts:
 		var names []string
 		for _, product := range p.Products {
-			names = append(names, l.either(product.Name, product.Chinese))
+			names = append(names, l.localize(product.Name, product.Chinese))
 		}
-		return l.translate("Products that can be opened now: %s", strings.Join(names, l.either(", ", "、")))
+		return l.translate("Products that can be opened now: %s", strings.Join(names, l.localize(", ", "、")))
 	}
 	return l.translate("A rule set was published.")
 }
 
 // todayPage shows the hub's start page. Users with other roles are redirected to their own start
 // page, unless the URL has query parameters.
-func (c *Console) todayPage(v *visit) error {
+func (c *Console) todayPage(pc *pageContext) error {
 	role := c.node.Profile().Role()
 	isHub := role == roleHub || role == "" // a profile without a certificate has no role
-	if !isHub && v.URL.RawQuery == "" {
-		return v.redirect(c.menu[0].Path())
+	if !isHub && pc.URL.RawQuery == "" {
+		return pc.redirect(c.menu[0].Path())
 	}
-	now := v.now()
+	now := pc.now()
 	var entries []*apiv1.InboxEntry
-	var tasks hubTasks
+	var todos hubTodos
 	waitForYesterday, waitForLastDay := c.startReadingYesterday(now), c.startReadingLastDay() // these run in parallel with reading the ledger
-	group, ctx := errgroup.WithContext(v.Context())
+	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
 		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // only the hub's inbox matters here
 			return nil
@@ -266,10 +266,10 @@ func (c *Console) todayPage(v *visit) error {
 		return err
 	})
 	group.Go(func() error {
-		c.addPendingDrafts(v, &tasks)
+		c.addPendingDrafts(pc, &todos)
 		return nil
 	})
-	page, err := c.readToday(v, todayTableRows, todayWait)
+	page, err := c.readToday(pc, todayTableRows, todayWait)
 	if groupErr := group.Wait(); err == nil {
 		err = groupErr
 	}
@@ -277,43 +277,43 @@ func (c *Console) todayPage(v *visit) error {
 		return err
 	}
 	page.Hub = isHub
-	tasks.downNodes = downNodes(page.nodes)
+	todos.downNodes = downNodes(page.nodes)
 	inbox, notices := c.splitNotices(entries)
-	page.Waiting, page.Entries = mostUrgentRows(append(c.waitingRows(v, inbox, now), v.hubRows(&tasks)...)), v.allEntriesText(len(inbox)+tasks.count())
-	page.Notices = mostUrgentRows(c.waitingRows(v, notices, now))
+	page.Waiting, page.Entries = mostUrgentRows(append(c.todoRows(pc, inbox, now), pc.hubTodoRows(&todos)...)), pc.allEntriesText(len(inbox)+todos.count())
+	page.Notices = mostUrgentRows(c.todoRows(pc, notices, now))
 	if role == roleHub {
-		c.countTasks(entries, tasks.count())
+		c.countTasks(entries, todos.count())
 	}
-	page.Line = v.formatDayAndTime(now) + " · " + fmt.Sprintf(v.either("Since %s", "自 %s起"), v.formatDay(time.UnixMilli(page.Since), now))
+	page.Line = pc.formatDayAndTime(now) + " · " + fmt.Sprintf(pc.localize("Since %s", "自 %s起"), pc.formatDay(time.UnixMilli(page.Since), now))
 	yesterday, _ := waitForYesterday(0)
-	page.Figures = v.hubFigures(page, yesterday)
+	page.Figures = pc.hubFigures(page, yesterday)
 	lastDay, _ := waitForLastDay(0)
-	v.news = v.hubNews(page, yesterday, lastDay)
-	return v.show(http.StatusOK, "today.html", "Today", pageURL("today", v.URL.Query()), page)
+	pc.headline = pc.hubHeadline(page, yesterday, lastDay)
+	return pc.render(http.StatusOK, "today.html", "Today", pageURL("today", pc.URL.Query()), page)
 }
 
-func (c *Console) todayCSV(v *visit) error {
-	page, err := c.readToday(v, maxCSVRows, csvWait)
+func (c *Console) todayCSV(pc *pageContext) error {
+	page, err := c.readToday(pc, maxCSVRows, csvWait)
 	if err != nil {
 		return err
 	}
 	if page.isPartial() {
-		return errors.New(v.translate("today: the ledger is still being read, so the file would be incomplete; try again in a moment"))
+		return errors.New(pc.translate("today: the ledger is still being read, so the file would be incomplete; try again in a moment"))
 	}
-	table := [][]string{{v.translate("What"), v.translate("Time"), v.translate("Institution"), v.translate("What has happened"), v.translate("Risk type"), v.translate("New listings"), v.translate("Lifted"), v.translate("Refused")}}
+	table := [][]string{{pc.translate("What"), pc.translate("Time"), pc.translate("Institution"), pc.translate("What has happened"), pc.translate("Risk type"), pc.translate("New listings"), pc.translate("Lifted"), pc.translate("Refused")}}
 	for _, r := range page.Listings {
 		formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-		table = append(table, []string{v.translate("Listings"), "", r.Name, "", r.Code + " " + r.Type, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
+		table = append(table, []string{pc.translate("Listings"), "", r.Name, "", r.Code + " " + r.Type, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
 	}
 	for _, part := range []struct {
 		title string
 		rows  []eventRow
-	}{{v.translate("Institutions"), page.Moves}, {v.translate("Rules"), page.Rules}, {v.translate("Products"), page.Products}, {v.translate("Complaints"), page.Decided}, {v.translate("Refused commands"), page.Refused}, {v.either("Imports taken back", "撤回的导入"), page.Undone}} {
+	}{{pc.translate("Institutions"), page.Moves}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.Decided}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports taken back", "撤回的导入"), page.Undone}} {
 		for _, r := range part.rows {
 			table = append(table, []string{part.title, time.UnixMilli(r.At).Format(time.RFC3339), r.Who, r.Text, "", "", "", r.Why})
 		}
 	}
-	return v.sendCSV("today", table)
+	return pc.sendCSV("today", table)
 }
 
 // nodeStatusCache caches the status of all nodes. Fetching it can be slow when a node is down.

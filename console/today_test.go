@@ -31,7 +31,7 @@ func (l *memoryLedger) Checkpoint(context.Context) (*audit.Signed, error) {
 }
 
 func (l *memoryLedger) Leaves(ctx context.Context, from, size uint64, visit func(uint64, [][]byte) error) error {
-	if l.release != nil && size+bundleLeaves <= uint64(len(l.leaves)) {
+	if l.release != nil && size+leavesPerBundle <= uint64(len(l.leaves)) {
 		select {
 		case <-l.release:
 		case <-ctx.Done():
@@ -42,8 +42,9 @@ func (l *memoryLedger) Leaves(ctx context.Context, from, size uint64, visit func
 	return visit(from, l.leaves[from:size])
 }
 
-// grow appends n leaves. They alternate between switching a rule and reporting two identifiers.
-func (l *memoryLedger) grow(t *testing.T, startMs int64, n int) {
+// appendLeaves appends n leaves. They alternate between switching a rule and reporting two
+// identifiers.
+func (l *memoryLedger) appendLeaves(t *testing.T, startMs int64, n int) {
 	t.Helper()
 	_, key, _ := ed25519.GenerateKey(nil)
 	for range n {
@@ -70,7 +71,7 @@ func (l *memoryLedger) grow(t *testing.T, startMs int64, n int) {
 func TestEachEntryOfLedgerIsCountedOnce(t *testing.T) {
 	const startMs = 1_790_000_000_000
 	l := &memoryLedger{}
-	l.grow(t, startMs, 10_000)
+	l.appendLeaves(t, startMs, 10_000)
 	var counter ledgerCounter
 	spawn := func(f func()) { go f() }
 	open := func() (leafReader, error) { return l, nil }
@@ -79,51 +80,51 @@ func TestEachEntryOfLedgerIsCountedOnce(t *testing.T) {
 		t.Helper()
 		counter.startReading(t.Context(), spawn, since, open)
 		state := counter.waitForCounts(since, time.Minute)
-		if state.err != nil || !state.hasOldest || !state.hasNewest {
+		if state.err != nil || !state.reachedOldest || !state.reachedNewest {
 			t.Fatalf("counting is incomplete: %+v", state)
 		}
 		return state.ledgerCounts
 	}
 	counts := countNewLeaves()
-	if counts.leaves != 1000 || counts.listings[listingKey{risk.ID{1}, 12}].Created != 1000 || len(counts.rules) != 500 || counts.rules[0].leaf != 9998 {
-		t.Errorf("got %d leaves, %d rule events, listings %+v; want 1000, 500, and 1000 created", counts.leaves, len(counts.rules), counts.listings)
+	if counts.leafCount != 1000 || counts.listings[listingKey{risk.ID{1}, 12}].Created != 1000 || len(counts.rules) != 500 || counts.rules[0].leaf != 9998 {
+		t.Errorf("got %d leaves, %d rule events, listings %+v; want 1000, 500, and 1000 created", counts.leafCount, len(counts.rules), counts.listings)
 	}
 	if served := l.servedLeaves.Load(); served > 4000 {
 		t.Errorf("read %d leaves to count 1000, want at most 4000", served)
 	}
 	l.servedLeaves.Store(0)
-	l.grow(t, startMs, 100)
-	if counts = countNewLeaves(); counts.leaves != 1100 || l.servedLeaves.Load() != 100 {
-		t.Errorf("counted %d leaves and read %d; want 1100 and 100", counts.leaves, l.servedLeaves.Load())
+	l.appendLeaves(t, startMs, 100)
+	if counts = countNewLeaves(); counts.leafCount != 1100 || l.servedLeaves.Load() != 100 {
+		t.Errorf("counted %d leaves and read %d; want 1100 and 100", counts.leafCount, l.servedLeaves.Load())
 	}
 }
 
 func TestCountsAreShownWhileLedgerIsRead(t *testing.T) {
 	const startMs = 1_790_000_000_000
 	l := &memoryLedger{release: make(chan struct{})}
-	l.grow(t, startMs, 5000)
+	l.appendLeaves(t, startMs, 5000)
 	var counter ledgerCounter
 	spawn, open := func(f func()) { go f() }, func() (leafReader, error) { return l, nil }
 	counter.startReading(t.Context(), spawn, startMs, open)
 	state := counter.waitForCounts(startMs, 50*time.Millisecond)
 	for range 100 {
-		if state.leaves > 0 {
+		if state.leafCount > 0 {
 			break
 		}
 		state = counter.waitForCounts(startMs, 50*time.Millisecond)
 	}
-	if state.err != nil || state.hasOldest || state.leaves == 0 || state.leaves == 5000 || state.newest != startMs+4999*1000 {
-		t.Errorf("got %d leaves, newest %d, hasOldest %v, err %v; want a partial count", state.leaves, state.newest, state.hasOldest, state.err)
+	if state.err != nil || state.reachedOldest || state.leafCount == 0 || state.leafCount == 5000 || state.newestMs != startMs+4999*1000 {
+		t.Errorf("got %d leaves, newest %d, hasOldest %v, err %v; want a partial count", state.leafCount, state.newestMs, state.reachedOldest, state.err)
 	}
 	close(l.release)
-	if state = counter.waitForCounts(startMs, time.Minute); state.err != nil || !state.hasOldest || !state.hasNewest || state.leaves != 5000 {
-		t.Errorf("got %d leaves, hasOldest %v, hasNewest %v, err %v; want all 5000", state.leaves, state.hasOldest, state.hasNewest, state.err)
+	if state = counter.waitForCounts(startMs, time.Minute); state.err != nil || !state.reachedOldest || !state.reachedNewest || state.leafCount != 5000 {
+		t.Errorf("got %d leaves, hasOldest %v, hasNewest %v, err %v; want all 5000", state.leafCount, state.reachedOldest, state.reachedNewest, state.err)
 	}
 }
 
 func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 	l := &memoryLedger{}
-	l.grow(t, 1_790_000_000_000, 10)
+	l.appendLeaves(t, 1_790_000_000_000, 10)
 	var counter ledgerCounter
 	isDown := true
 	open := func() (leafReader, error) {
@@ -134,12 +135,12 @@ func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 	}
 	spawn := func(f func()) { go f() }
 	counter.startReading(t.Context(), spawn, 1, open)
-	if state := counter.waitForCounts(1, time.Minute); state.err == nil || state.hasOldest {
+	if state := counter.waitForCounts(1, time.Minute); state.err == nil || state.reachedOldest {
 		t.Errorf("unexpected state %+v", state)
 	}
 	isDown = false
 	counter.startReading(t.Context(), spawn, 1, open)
-	if state := counter.waitForCounts(1, time.Minute); state.err != nil || !state.hasOldest || state.leaves != 10 {
+	if state := counter.waitForCounts(1, time.Minute); state.err != nil || !state.reachedOldest || state.leafCount != 10 {
 		t.Errorf("unexpected state %+v", state)
 	}
 }

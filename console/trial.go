@@ -59,45 +59,45 @@ type trialResult struct {
 }
 
 // startPublishedTrial starts a trial of a published rule set.
-func (c *Console) startPublishedTrial(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) startPublishedTrial(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	sets, err := c.node.RuleSets(v.Context())
+	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return err
 	}
-	version, err := v.parseVersion("version", v.PostForm.Get("version"), sets)
+	version, err := pc.parseVersion("version", pc.PostForm.Get("version"), sets)
 	if err != nil {
 		return err
 	}
-	source, err := c.node.RuleSource(v.Context(), version)
+	source, err := c.node.RuleSource(pc.Context(), version)
 	if err != nil {
 		return err
 	}
 	signURL := ""
-	if draft := v.PostForm.Get("draft"); draft != "" {
+	if draft := pc.PostForm.Get("draft"); draft != "" {
 		id, err := risk.ParseHash(draft)
 		if err != nil {
-			return errNoPage
+			return errPageNotFound
 		}
 		signURL = "drafts/" + id.String()
 	} else if version != sets.Active && c.node.Profile().Role() == roleHub {
 		signURL = fmt.Sprintf("rules/change?do=activate&version=%d", version)
 	}
-	return c.startTrial(v, source, signURL)
+	return c.startTrial(pc, source, signURL)
 }
 
 // startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
 // page does not repeat the trial. This matters because each member accepts only a limited number of
 // queries from the hub per day.
-func (c *Console) startTrial(v *visit, source []byte, signURL string) error {
-	days, err := strconv.Atoi(cmp.Or(v.PostForm.Get("days"), trialDays[0]))
-	if err != nil || !slices.Contains(trialDays, strconv.Itoa(days)) {
-		return errors.New(v.translate("days: choose one of %s", strings.Join(trialDays, ", ")))
+func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) error {
+	days, err := strconv.Atoi(cmp.Or(pc.PostForm.Get("days"), trialDayOptions[0]))
+	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
+		return errors.New(pc.translate("days: choose one of %s", strings.Join(trialDayOptions, ", ")))
 	}
 	request := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialTimeoutSeconds, Examples: rowsPerPage}
-	lang := v.locale
+	lang := pc.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Text: lang.translate("The past payments are being read.")})
 		result, err := c.node.AskTrial(ctx, request)
@@ -107,29 +107,29 @@ func (c *Console) startTrial(v *visit, source []byte, signURL string) error {
 		c.rememberTrial(source, lang.formatOneLine(explain.Trial(result)))
 		return &trialResult{result, source, days, signURL}, nil
 	})
-	return v.redirect("rules/trials/" + strconv.Itoa(number))
+	return pc.redirect("rules/trials/" + strconv.Itoa(number))
 }
 
-func (v *visit) newTrialView(r *trialResult) *trialView {
-	view := &trialView{Number: v.PathValue("number"), Source: string(r.source), Gaps: v.formatAll(explain.Gaps(r.Reach)),
-		Lines: []string{v.format(explain.TrialCoverage(r.Reach))}, Back: r.signURL, Time: v.either("Payments of the last 24 hours", "近 24 小时的交易")}
+func (pc *pageContext) newTrialView(r *trialResult) *trialView {
+	view := &trialView{Number: pc.PathValue("number"), Source: string(r.source), Gaps: pc.formatAll(explain.Gaps(r.Reach)),
+		Lines: []string{pc.format(explain.TrialCoverage(r.Reach))}, Back: r.signURL, Time: pc.localize("Payments of the last 24 hours", "近 24 小时的交易")}
 	if r.days > 1 {
-		view.Time = v.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
+		view.Time = pc.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
 	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}
-	view.Changed = v.console.node.Profile().Role() == roleHub
-	view.Lines = append(view.Lines, v.format(explain.NewlyStopped(r.TrialResult)), v.format(explain.NewlyAllowed(r.TrialResult)))
+	view.Changed = pc.console.node.Profile().Role() == roleHub
+	view.Lines = append(view.Lines, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind {
 		if b.GetAll().GetPayments() > 0 {
-			view.Gaps = append(view.Gaps, v.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, v.format(explain.Payments(b.All))))
+			view.Gaps = append(view.Gaps, pc.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
 		}
 	}
-	view.Charts = v.newTrialCharts(r.Stopped)
-	view.Tallies = append(v.changeRows(v.translate("would stop"), r.Stopped), v.changeRows(v.translate("would let through"), r.Released)...)
+	view.Charts = pc.newTrialCharts(r.Stopped)
+	view.Tallies = append(pc.changeRows(pc.translate("would stop"), r.Stopped), pc.changeRows(pc.translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.Few = v.format(explain.FewMeans)
+		view.Few = pc.format(explain.FewMeans)
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
@@ -147,7 +147,7 @@ func (l locale) changeRows(effect string, change *apiv1.Change) (rows []tallyRow
 		var groupRows []tallyRow
 		for _, t := range group.list {
 			if t.GetAll().GetPayments() > 0 {
-				groupRows = append(groupRows, l.newTallyRow(effect, group.name+" "+l.word(t.Name), t))
+				groupRows = append(groupRows, l.newTallyRow(effect, group.name+" "+l.termLabel(t.Name), t))
 			}
 		}
 		slices.SortStableFunc(groupRows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
@@ -162,20 +162,20 @@ func (l locale) newTallyRow(effect, name string, t *apiv1.Tally) tallyRow {
 		Good: count(t.GetConfirmedGood()), Approved: count(t.GetApproved()), Declined: count(t.GetDeclined()), count: t.GetAll().GetPayments()}
 }
 
-func (c *Console) trialPage(v *visit) error {
-	result, err := taskResult[*trialResult](c, v, "number", "Past payments")
+func (c *Console) trialPage(pc *pageContext) error {
+	result, err := taskResult[*trialResult](c, pc, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.show(http.StatusOK, "trial.html", "Past payments", "", v.newTrialView(result))
+	return pc.render(http.StatusOK, "trial.html", "Past payments", "", pc.newTrialView(result))
 }
 
-func (c *Console) trialCSV(v *visit) error {
-	result, err := taskResult[*trialResult](c, v, "number", "Past payments")
+func (c *Console) trialCSV(pc *pageContext) error {
+	result, err := taskResult[*trialResult](c, pc, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.sendCSV("trial", v.tallyTable(v.newTrialView(result).Tallies))
+	return pc.sendCSV("trial", pc.tallyTable(pc.newTrialView(result).Tallies))
 }
 
 func (l locale) tallyTable(rows []tallyRow) [][]string {
@@ -199,40 +199,40 @@ type hitsView struct {
 }
 
 // startHitCount asks the members how many of their payments matched each rule.
-func (c *Console) startHitCount(v *visit) error {
+func (c *Console) startHitCount(pc *pageContext) error {
 	request := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: trialTimeoutSeconds}
-	text := v.translate("The nodes of the members are counting their payments.")
+	text := pc.translate("The nodes of the members are counting their payments.")
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Text: text})
 		result, err := c.node.AskHits(ctx, request)
 		return result, err
 	})
-	return v.redirect("rules/hits/" + strconv.Itoa(number))
+	return pc.redirect("rules/hits/" + strconv.Itoa(number))
 }
 
-func (v *visit) newHitsView(r *apiv1.HitsResult) *hitsView {
-	view := &hitsView{Number: v.PathValue("number"), Reach: v.format(explain.TrialCoverage(r.Reach)), Gaps: v.formatAll(explain.Gaps(r.Reach))}
+func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
+	view := &hitsView{Number: pc.PathValue("number"), Reach: pc.format(explain.TrialCoverage(r.Reach)), Gaps: pc.formatAll(explain.Gaps(r.Reach))}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
-	fewCount := uint32(0)
+	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
-		// A rule is either in force or in shadow mode. Show a row for its other mode only if that
-		// mode has a numeric count, because members report even zero payments as "few".
+		// A rule is either live or in shadow mode, where it has no effect. Show a row for the other
+		// mode only if it has an exact count, because a suppressed count may be zero.
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
-			row := v.newTallyRow(v.translate("in force"), rule.Rule, rule.Live)
-			row.Also = v.adviceCounts(rule.ByAdvice)
-			view.Rows, fewCount = append(view.Rows, row), fewCount+rule.Live.GetAll().GetFew()
+			row := pc.newTallyRow(pc.translate("in force"), rule.Rule, rule.Live)
+			row.Also = pc.adviceCounts(rule.ByAdvice)
+			view.Rows, suppressedCount = append(view.Rows, row), suppressedCount+rule.Live.GetAll().GetFew()
 		}
 		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
-			row := v.newTallyRow(v.translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
-			view.Rows, fewCount = append(view.Rows, row), fewCount+rule.Shadow.GetAll().GetFew()
+			row := pc.newTallyRow(pc.translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
+			view.Rows, suppressedCount = append(view.Rows, row), suppressedCount+rule.Shadow.GetAll().GetFew()
 		}
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
-	if fewCount > 0 {
-		view.Few = v.format(explain.FewMeans)
+	if suppressedCount > 0 {
+		view.Few = pc.format(explain.FewMeans)
 	}
-	view.Refusals = v.networkRefusals()
+	view.Refusals = pc.networkRefusals()
 	return view
 }
 
@@ -240,24 +240,24 @@ func (l locale) adviceCounts(tallies []*apiv1.Tally) string {
 	var parts []string
 	for _, t := range tallies {
 		if t.GetAll().GetPayments() > 0 {
-			parts = append(parts, l.word(t.Name)+" "+l.format(explain.Payments(t.All)))
+			parts = append(parts, l.termLabel(t.Name)+" "+l.format(explain.Payments(t.All)))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-func (c *Console) hitsPage(v *visit) error {
-	result, err := taskResult[*apiv1.HitsResult](c, v, "number", "Hits at the members")
+func (c *Console) hitsPage(pc *pageContext) error {
+	result, err := taskResult[*apiv1.HitsResult](c, pc, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.show(http.StatusOK, "hits.html", "Hits at the members", "", v.newHitsView(result))
+	return pc.render(http.StatusOK, "hits.html", "Hits at the members", "", pc.newHitsView(result))
 }
 
-func (c *Console) hitsCSV(v *visit) error {
-	result, err := taskResult[*apiv1.HitsResult](c, v, "number", "Hits at the members")
+func (c *Console) hitsCSV(pc *pageContext) error {
+	result, err := taskResult[*apiv1.HitsResult](c, pc, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.sendCSV("hits", v.tallyTable(v.newHitsView(result).Rows))
+	return pc.sendCSV("hits", pc.tallyTable(pc.newHitsView(result).Rows))
 }

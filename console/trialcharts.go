@@ -35,8 +35,8 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	fraud := &apiv1.Count{Payments: all.GetConfirmedFraud().GetPayments() + all.GetChargedBack().GetPayments(), Few: all.GetConfirmedFraud().GetFew() + all.GetChargedBack().GetFew()}
 	good, total := all.GetConfirmedGood(), all.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
-	charts := &trialCharts{Key: []legendRow{{"stop", l.either("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
-		{"all", l.either("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.either("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
+	charts := &trialCharts{Key: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
+		{"all", l.localize("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
 	charts.Ended = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Key)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
@@ -45,9 +45,8 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	return charts
 }
 
-// tallyBars returns a bar for each tally with a non-zero count. Tallies that institutions reported
-// only as "few" get no bar, because their size is unknown: "few" can mean no payments at all, or
-// many payments to a single payee. See [explain.FewMeans].
+// tallyBars returns a bar for each tally with a non-zero count. Counts that institutions suppressed
+// for privacy get no bar; see [explain.FewMeans].
 func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 	maxPayments := uint64(1)
 	for _, t := range tallies {
@@ -55,7 +54,7 @@ func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 	}
 	for _, t := range tallies {
 		if n := t.GetAll().GetPayments(); n > 0 {
-			bars = append(bars, bar{Text: l.word(t.Name), Number: l.format(explain.Payments(t.All)), Class: "main", Width: formatPercent(100 * float64(n) / float64(maxPayments))})
+			bars = append(bars, bar{Text: l.termLabel(t.Name), Number: l.format(explain.Payments(t.All)), Class: "main", Width: formatPercent(100 * float64(n) / float64(maxPayments))})
 		}
 	}
 	return bars

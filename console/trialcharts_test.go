@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestTrialShowsHowPaymentsEnded(t *testing.T) {
+func TestTrialChartsShowOutcomes(t *testing.T) {
 	count := func(n uint64) *apiv1.Count { return &apiv1.Count{Payments: n} }
 	stopped := &apiv1.Change{All: &apiv1.Tally{All: count(100), ConfirmedFraud: count(20), ChargedBack: count(5), ConfirmedGood: &apiv1.Count{Few: 1}},
 		ByAmount:  []*apiv1.Tally{{Name: "1,000 to 9,999", All: count(80)}, {Name: "100 to 999", All: count(20)}, {Name: "none", All: count(0)}},

@@ -20,8 +20,8 @@ const (
 	// baselineDays is the number of previous days that form the baseline. No hour is flagged until
 	// the node has that much history.
 	baselineDays = 7
-	// minExcess is how many stopped payments above the baseline it takes to flag an hour.
-	minExcess = 20
+	// minExcessStopped is how many stopped payments above the baseline it takes to flag an hour.
+	minExcessStopped = 20
 	// minUsualPayments is how many payments an hour must usually have before a drop in payments can
 	// flag it.
 	minUsualPayments = 100
@@ -71,10 +71,10 @@ func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 
 // unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
-	start         int64
-	hasTooFew     bool   // true: too few payments were checked; false: too many were stopped
-	payments      uint64 // checked payments if hasTooFew, else stopped ones
-	usualPayments uint64 // baseline minimum if hasTooFew, else maximum
+	startMs       int64
+	isLowTraffic  bool   // if false, too many payments were stopped
+	payments      uint64 // checked payments if isLowTraffic, else stopped ones
+	usualPayments uint64 // baseline minimum if isLowTraffic, else maximum
 }
 
 // unusualHours returns the unusual hours, worst first. Each hour is compared with the same time on
@@ -83,8 +83,8 @@ type unusualHour struct {
 // - It has over twice as many stopped payments as any hour within ±1 hour on those days.
 // - It has under half as many payments as the same hour on every one of those days.
 //
-// Small numbers are ignored; see minExcess and minUsualPayments. The second case does not apply to
-// the current hour, which is incomplete.
+// Small numbers are ignored; see minExcessStopped and minUsualPayments. The second case does not
+// apply to the current hour, which is incomplete.
 func (p *pastHours) unusualHours() (unusual []unusualHour) {
 	if !p.hasBaseline() {
 		return nil
@@ -100,10 +100,10 @@ func (p *pastHours) unusualHours() (unusual []unusualHour) {
 			}
 		}
 		h := p.hours[startMs]
-		if n := h.Stopped(); n > 2*mostStopped && n >= mostStopped+minExcess {
-			unusual = append(unusual, unusualHour{start: startMs, payments: n, usualPayments: mostStopped})
+		if n := h.Stopped(); n > 2*mostStopped && n >= mostStopped+minExcessStopped {
+			unusual = append(unusual, unusualHour{startMs: startMs, payments: n, usualPayments: mostStopped})
 		} else if n := h.Payments(); i < displayedHours-1 && fewestPayments >= minUsualPayments && 2*n < fewestPayments {
-			unusual = append(unusual, unusualHour{start: startMs, hasTooFew: true, payments: n, usualPayments: fewestPayments})
+			unusual = append(unusual, unusualHour{startMs: startMs, isLowTraffic: true, payments: n, usualPayments: fewestPayments})
 		}
 	}
 	slices.SortStableFunc(unusual, func(a, b unusualHour) int { return int(b.deviation()) - int(a.deviation()) })
@@ -112,26 +112,28 @@ func (p *pastHours) unusualHours() (unusual []unusualHour) {
 
 // deviation returns the distance from the baseline, in payments.
 func (u *unusualHour) deviation() uint64 {
-	if u.hasTooFew {
+	if u.isLowTraffic {
 		return u.usualPayments - u.payments
 	}
 	return u.payments - u.usualPayments
 }
 
-// formatClock formats Unix milliseconds as a time of day, such as "02:00".
-func formatClock(startMs int64) string { return time.UnixMilli(startMs).Format("15:04") }
+// formatTimeOfDay formats Unix milliseconds as a time of day, such as "02:00".
+func formatTimeOfDay(startMs int64) string { return time.UnixMilli(startMs).Format("15:04") }
 
 // describe returns one text with the hour's count and one with the baseline.
 func (u *unusualHour) describe(l locale) (actual, baseline string) {
-	clock, n, usual := formatClock(u.start), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
-	if u.hasTooFew {
-		return fmt.Sprintf(l.either("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), clock, n), fmt.Sprintf(l.either("usually at least %s", "平时至少 %s 笔"), usual)
+	timeOfDay, n, usual := formatTimeOfDay(u.startMs), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
+	if u.isLowTraffic {
+		return fmt.Sprintf(l.localize("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at least %s", "平时至少 %s 笔"), usual)
 	}
-	return fmt.Sprintf(l.either("%s was not as usual: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), clock, n), fmt.Sprintf(l.either("usually at most %s", "平时至多 %s 笔"), usual)
+	return fmt.Sprintf(l.localize("%s was not as usual: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at most %s", "平时至多 %s 笔"), usual)
 }
 
 // link returns the URL of the hour's stopped payments.
-func (u *unusualHour) link() string { return decisionsURL(u.start, u.start+hourMillis, risk.StepUp) }
+func (u *unusualHour) link() string {
+	return decisionsURL(u.startMs, u.startMs+hourMillis, risk.StepUp)
+}
 
 // decisionsURL returns the URL of the payments with the given advice or a stricter one. A zero toMs
 // leaves the period open-ended.
@@ -145,18 +147,18 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 
 // charts returns hourly charts of the stopped payments, by advice, and of all payments.
 func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
-	stopped, all = &chart{Height: 106, Scale: true}, &chart{Height: 32, Below: true, Label: l.either("All payments by hour", "每小时全部交易")}
+	stopped, all = &chart{Height: 106, Scale: true}, &chart{Height: 32, Below: true, Label: l.localize("All payments by hour", "每小时全部交易")}
 	busiestHour, mostStopped := p.startMs, uint64(0)
 	for i := range int64(displayedHours) {
 		startMs := p.startMs + i*hourMillis
-		h, hour := p.hours[startMs], formatClock(startMs)
+		h, hour := p.hours[startMs], formatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Title: fmt.Sprintf(l.either("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
+			Title: fmt.Sprintf(l.localize("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.Below = hour
 		}
-		if len(unusual) > 0 && unusual[0].start == startMs && !unusual[0].hasTooFew {
+		if len(unusual) > 0 && unusual[0].startMs == startMs && !unusual[0].isLowTraffic {
 			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
@@ -165,50 +167,50 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 			busiestHour, mostStopped = startMs, n
 		}
 	}
-	stopped.Label = l.either("Stopped payments of the last 24 hours by advice", "最近 24 小时按处置措施统计的拦截交易")
+	stopped.Label = l.localize("Stopped payments of the last 24 hours by advice", "最近 24 小时按处置措施统计的拦截交易")
 	if mostStopped > 0 {
-		stopped.Label += fmt.Sprintf(l.either("; most between %s and %s", "；%s 至 %s 最多"), formatClock(busiestHour), formatClock(busiestHour+hourMillis))
+		stopped.Label += fmt.Sprintf(l.localize("; most between %s and %s", "；%s 至 %s 最多"), formatTimeOfDay(busiestHour), formatTimeOfDay(busiestHour+hourMillis))
 	}
 	return stopped, all
 }
 
 // periodStartText formats the start of the displayed period. The period starts yesterday, except
 // between 23:00 and midnight, when it starts at 00:00 today.
-func (l locale) periodStartText(begin int64) string {
-	if formatClock(begin) == "00:00" {
-		return l.either("00:00 today", "今日 00:00 ")
+func (l locale) periodStartText(startMs int64) string {
+	if formatTimeOfDay(startMs) == "00:00" {
+		return l.localize("00:00 today", "今日 00:00 ")
 	}
-	return fmt.Sprintf(l.either("%s yesterday", "昨日 %s "), formatClock(begin))
+	return fmt.Sprintf(l.localize("%s yesterday", "昨日 %s "), formatTimeOfDay(startMs))
 }
 
 // figures returns the totals of checked and of stopped payments.
 func (p *pastHours) figures(l locale) []stat {
 	total := p.sum(displayedHours, 0)
-	checked := stat{Label: fmt.Sprintf(l.either("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
-	weekAgo, endedHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
+	checked := stat{Label: fmt.Sprintf(l.localize("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
+	weekAgo, completeHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
 	if p.hasBaseline() && weekAgo.Payments() > 0 {
-		change := 100 * (float64(endedHours.Payments())/float64(weekAgo.Payments()) - 1)
-		if checked.Note = fmt.Sprintf(l.either("%+.0f%% on a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
-			checked.Note = l.either("as many as a week ago", "与上周同日持平")
+		change := 100 * (float64(completeHours.Payments())/float64(weekAgo.Payments()) - 1)
+		if checked.Note = fmt.Sprintf(l.localize("%+.0f%% on a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
+			checked.Note = l.localize("as many as a week ago", "与上周同日持平")
 		}
 	}
 	var notes []string
 	if total.Payments() > 0 {
-		notes = append(notes, l.either("", "占 ")+formatShare(stoppedShare(total))+"%")
+		notes = append(notes, l.localize("", "占 ")+formatShare(stoppedShare(total))+"%")
 	}
-	if lowestShare, highestShare, ok := p.usualShare(); ok {
+	if lowestShare, highestShare, ok := p.usualShareRange(); ok {
 		from, to := formatShare(lowestShare), formatShare(highestShare)
 		if from != to {
-			to = from + l.either(" to ", "–") + to
+			to = from + l.localize(" to ", "–") + to
 		}
-		notes = append(notes, l.either("usual: ", "平时 ")+to+"%")
+		notes = append(notes, l.localize("usual: ", "平时 ")+to+"%")
 	}
-	stopped := stat{Label: l.either("Stopped or verified", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.either(" · ", "，"))}
+	stopped := stat{Label: l.localize("Stopped or verified", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.localize(" · ", "，"))}
 	return []stat{checked, stopped}
 }
 
-// usualShare returns the lowest and highest daily share of stopped payments in the baseline.
-func (p *pastHours) usualShare() (lowest, highest float64, ok bool) {
+// usualShareRange returns the lowest and highest daily share of stopped payments in the baseline.
+func (p *pastHours) usualShareRange() (lowest, highest float64, ok bool) {
 	if !p.hasBaseline() {
 		return 0, 0, false
 	}

@@ -8,9 +8,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// evenCounts returns identical counts for every hour: 1,000 payments, 10 of them with the advice
+// uniformCounts returns identical counts for every hour: 1,000 payments, 10 of them with the advice
 // step_up.
-func evenCounts(now time.Time, days int) *apiv1.CountPaymentsResponse {
+func uniformCounts(now time.Time, days int) *apiv1.CountPaymentsResponse {
 	counts := &apiv1.CountPaymentsResponse{}
 	last := now.UnixMilli() - now.UnixMilli()%hourMillis
 	for hourMs := last - int64(days)*dayMillis; hourMs <= last; hourMs += hourMillis {
@@ -37,7 +37,7 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 		"the last hour has not ended":               {8, func(h []*apiv1.PaymentHour) { h[len(h)-1].Allow, h[len(h)-1].StepUp = 4, 0 }, ""},
 		"the node has counted for less than a week": {5, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 740 }, ""},
 	} {
-		counts := evenCounts(now, tc.days)
+		counts := uniformCounts(now, tc.days)
 		tc.modify(counts.Hours)
 		var got []string
 		for _, hour := range newPastHours(counts, now).unusualHours() {
@@ -53,7 +53,7 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
 	figuresText := func(days int) string {
-		counts := evenCounts(now, days)
+		counts := uniformCounts(now, days)
 		if len(counts.Hours) > 30 {
 			counts.Hours[len(counts.Hours)-30].Deny = 240 // the day before
 		}

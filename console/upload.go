@@ -15,16 +15,16 @@ const (
 	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number
 	// and a note, take about half of that.
 	maxUploadBytes = 256 << 20
-	// uploadPage is the page to which maxUploadBytes applies.
-	uploadPage = "report"
+	// uploadPath is the page to which maxUploadBytes applies.
+	uploadPath = "report"
 )
 
 // bodyLimit returns the maximum request size for a page, in bytes, including any file.
 func bodyLimit(page string) int64 {
 	switch page {
-	case uploadPage:
+	case uploadPath:
 		return maxUploadBytes + maxFormBytes
-	case inspections:
+	case inspectionsPath:
 		return maxInspectionsBytes + maxFormBytes
 	}
 	return 2 * maxFormBytes
@@ -58,9 +58,9 @@ func discardBody(r *http.Request) {
 
 // readFormFile reads the file in the named form field into memory. text is empty if no file was
 // selected.
-func (v *visit) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
+func (pc *pageContext) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
 	tooLarge := func() error {
-		discardBody(v.Request)
+		discardBody(pc.Request)
 		if limit < 1<<20 {
 			return newPageError("%s：文件超过 %d KiB，即本页面允许的上限，请选择较小的文件",
 				"%s: has more than %d KiB, which is the most that this page takes; choose a smaller one", name, limit>>10)
@@ -68,21 +68,21 @@ func (v *visit) readFormFile(name string, limit int64) (text []byte, filename st
 		return newPageError("%s：文件超过 %d MiB，即本页面允许的上限，请选择较小的文件或拆分后提交",
 			"%s: has more than %d MiB, which is the most that this page takes; choose a smaller one, or split it", name, limit>>20)
 	}
-	if v.ContentLength > limit+maxFormBytes {
+	if pc.ContentLength > limit+maxFormBytes {
 		return nil, "", tooLarge()
 	}
-	if err := v.ParseMultipartForm(limit + maxFormBytes); err != nil { // never spills to disk
+	if err := pc.ParseMultipartForm(limit + maxFormBytes); err != nil { // never spills to disk
 		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 			return nil, "", tooLarge()
 		}
-		return nil, "", errForm
+		return nil, "", errUnreadableForm
 	}
-	file, header, err := v.FormFile(name)
+	file, header, err := pc.FormFile(name)
 	if errors.Is(err, http.ErrMissingFile) {
 		return nil, "", nil
 	}
 	if err != nil {
-		return nil, "", errForm
+		return nil, "", errUnreadableForm
 	}
 	defer file.Close()
 	if text, err = io.ReadAll(io.LimitReader(file, limit+1)); int64(len(text)) > limit {
@@ -136,7 +136,7 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 	}
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil, nil, errForm
+		return nil, nil, errUnreadableForm
 	}
 	values, file := url.Values{}, (*upload)(nil)
 	for range maxFormParts {
@@ -157,7 +157,7 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 		}
 	}
 	file.close()
-	return values, nil, errForm
+	return values, nil, errUnreadableForm
 }
 
 var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: is larger than %d MiB; split it, or use the command `risknet list import`, which takes up to 4 GiB", maxUploadBytes>>20)

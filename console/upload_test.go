@@ -29,7 +29,7 @@ func (web *webClient) postFile(wantStatus int, page, file string, text []byte, f
 	if err := form.Close(); err != nil {
 		web.t.Fatal(err)
 	}
-	response, err := web.client.Post(web.root+page, form.FormDataContentType(), &body)
+	response, err := web.client.Post(web.baseURL+page, form.FormDataContentType(), &body)
 	return web.readBody(wantStatus, response, err)
 }
 

@@ -83,14 +83,14 @@ type namedNode struct {
 type verifiedNode struct {
 	namedNode
 	Size, Records uint64
-	Answer        string // answerGood, answerWrong or answerMissing
+	Answer        string // nodeMatches, nodeDiffers or nodeUnreadable
 	Error         string
 }
 
 const (
-	answerGood    = "as the ledger says"
-	answerWrong   = "not as the ledger says"
-	answerMissing = "could not be read"
+	nodeMatches    = "as the ledger says"
+	nodeDiffers    = "not as the ledger says"
+	nodeUnreadable = "could not be read"
 )
 
 // problem is a finding of a verification.
@@ -103,33 +103,33 @@ type problem struct {
 }
 
 const (
-	problemChanged  = "changed"
-	problemShorter  = "shorter"
-	problemLeaf     = "leaf"
-	problemTile     = "tile"
-	problemKept     = "kept"
-	problemNode     = "node"
-	problemContrary = "contrary"
-	problemSilent   = "silent"
+	problemHistoryChanged         = "changed"
+	problemLedgerShorter          = "shorter"
+	problemBadLeaf                = "leaf"
+	problemBadTile                = "tile"
+	problemSavedState             = "kept"
+	problemNodeRecords            = "node"
+	problemConflictingCheckpoints = "contrary"
+	problemNoCheckpoint           = "silent"
 )
 
-// toProblem converts err to a problem. isFinding is false if err only means that the verification
-// could not run.
-func toProblem(err error) (p problem, isFinding bool) {
+// problemFromError converts err to a problem. isFinding is false if err only means that the
+// verification could not run.
+func problemFromError(err error) (p problem, isFinding bool) {
 	if err == nil {
 		return p, false
 	}
 	p.Text = err.Error()
 	if changed, ok := errors.AsType[*audit.ChangedError](err); ok {
-		p.Kind, p.Number = problemChanged, changed.Before
+		p.Kind, p.Number = problemHistoryChanged, changed.Before
 	} else if shorter, ok := errors.AsType[*audit.ShorterError](err); ok {
-		p.Kind, p.Number = problemShorter, shorter.Before
+		p.Kind, p.Number = problemLedgerShorter, shorter.Before
 	} else if leaf, ok := errors.AsType[*audit.BadLeaf](err); ok {
-		p.Kind, p.Number = problemLeaf, leaf.Leaf
+		p.Kind, p.Number = problemBadLeaf, leaf.Leaf
 	} else if _, ok := errors.AsType[*audit.BadTile](err); ok {
-		p.Kind = problemTile
+		p.Kind = problemBadTile
 	} else if _, ok := errors.AsType[*audit.SavedStateError](err); ok {
-		p.Kind = problemKept
+		p.Kind = problemSavedState
 	}
 	return p, p.Kind != ""
 }
@@ -138,19 +138,19 @@ func toProblem(err error) (p problem, isFinding bool) {
 func (l locale) problemText(p *problem) string {
 	nodes := l.formatNodes(p.Accused)
 	switch p.Kind {
-	case problemChanged:
+	case problemHistoryChanged:
 		return l.translate("%s: the ledger does not begin with the %d entries that were verified before. Its history was changed.", nodes, p.Number)
-	case problemShorter:
+	case problemLedgerShorter:
 		return l.translate("%s: the ledger is shorter than the %d entries that were verified before. If it does not catch up within minutes, its history was changed.", nodes, p.Number)
-	case problemLeaf:
+	case problemBadLeaf:
 		return l.translate("%s: entry %d of the ledger breaks the rules for entries.", nodes, p.Number)
-	case problemTile:
+	case problemBadTile:
 		return l.translate("%s: the entries of the ledger do not match the checkpoint that the node has signed.", nodes)
-	case problemKept:
+	case problemSavedState:
 		return l.translate("The results of the last verification on this machine are damaged or were changed. No node is to blame for that. Verify the whole ledger again.")
-	case problemNode:
+	case problemNodeRecords:
 		return l.translate("%s: the records of the node differ from the ledger.", nodes)
-	case problemSilent:
+	case problemNoCheckpoint:
 		return l.translate("%s: the node signs no checkpoint that agrees with this ledger.", nodes)
 	}
 	return l.translate("%s: there are signed checkpoints that contradict each other.", nodes)
@@ -177,8 +177,8 @@ func (l locale) formatNodes(nodes []namedNode) string {
 
 // addResults fills the report from a verification's result and error. nodeAddress identifies the
 // node whose ledger was read.
-func (r *verificationReport) addResults(outcome *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string) {
-	r.Size, r.Root, r.Origin = outcome.Signed.Size, hex.EncodeToString(outcome.Signed.Root[:]), outcome.Signed.Origin
+func (r *verificationReport) addResults(verification *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string) {
+	r.Size, r.Root, r.Origin = verification.Signed.Size, hex.EncodeToString(verification.Signed.Root[:]), verification.Signed.Origin
 	findNode := func(name string) namedNode {
 		index := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Name == name || n.Http == name })
 		if index < 0 {
@@ -187,7 +187,7 @@ func (r *verificationReport) addResults(outcome *audit.VerificationResult, err e
 		return namedNode{Name: nodes[index].Name, Institution: nodes[index].Institution}
 	}
 	r.SignedBy = findNode(nodeAddress)
-	if report := outcome.Report; report != nil {
+	if report := verification.Report; report != nil {
 		r.Passed, r.Network, r.Before, r.Size = true, report.Network.String(), report.Before, report.Size
 		r.SignedBy = namedNode{Name: report.SignedBy, Institution: report.Signer}
 		for _, c := range report.Cosigners {
@@ -195,30 +195,30 @@ func (r *verificationReport) addResults(outcome *audit.VerificationResult, err e
 		}
 	}
 	if err != nil {
-		p, _ := toProblem(err)
+		p, _ := problemFromError(err)
 		p.Accused = []namedNode{r.SignedBy}
 		r.Problems = append(r.Problems, p)
 	}
-	for _, n := range outcome.Nodes {
-		result := verifiedNode{namedNode: namedNode{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: answerGood}
+	for _, n := range verification.Nodes {
+		result := verifiedNode{namedNode: namedNode{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: nodeMatches}
 		if n.Err != nil {
-			result.Answer, result.Error = answerMissing, n.Err.Error()
+			result.Answer, result.Error = nodeUnreadable, n.Err.Error()
 		}
 		if n.Wrong {
-			result.Answer = answerWrong
-			r.Problems = append(r.Problems, problem{Kind: problemNode, Accused: []namedNode{result.namedNode}, Text: result.Error})
+			result.Answer = nodeDiffers
+			r.Problems = append(r.Problems, problem{Kind: problemNodeRecords, Accused: []namedNode{result.namedNode}, Text: result.Error})
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
-	if err != nil && len(outcome.Alarms) > 0 { // the alarms repeat these problems, with evidence
+	if err != nil && len(verification.Alarms) > 0 { // the alarms repeat these problems, with evidence
 		r.Problems = nil
 	}
-	for _, alarm := range outcome.Alarms {
-		p, _ := toProblem(err)
+	for _, alarm := range verification.Alarms {
+		p, _ := problemFromError(err)
 		if p.Text = alarm.Text; p.Kind == "" {
-			p.Kind = problemContrary
+			p.Kind = problemConflictingCheckpoints
 			if len(alarm.Evidence) == 0 {
-				p.Kind = problemSilent
+				p.Kind = problemNoCheckpoint
 			}
 		}
 		for _, name := range alarm.Accused {
@@ -251,7 +251,7 @@ func (r *verificationReport) saveEvidence(dir string, alarms []audit.Alarm) erro
 // Missing returns the nodes whose records could not be read.
 func (r *verificationReport) Missing() (nodes []namedNode) {
 	for _, n := range r.Nodes {
-		if n.Answer == answerMissing {
+		if n.Answer == nodeUnreadable {
 			nodes = append(nodes, n.namedNode)
 		}
 	}

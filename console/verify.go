@@ -34,14 +34,14 @@ type verifyView struct {
 	Kept     string    // directory that holds the results
 	Task     *todo     // what the auditor should do next, or nil
 	Done     bool      // the whole ledger is verified
-	News     *newsLine // nil if the ledger cannot be read
+	News     *headline // nil if the ledger cannot be read
 	Reading  bool      // the newest entries are still loading
 }
 
 // verifiedAspect is the result of one aspect of a verification, such as the signatures.
 type verifiedAspect struct{ Tone, Text, Why string }
 
-// nodeResult is the result for one node. Why explains a failure.
+// nodeResult is the result for one node. Explanation is set if the node failed.
 type nodeResult struct {
 	verifiedNode
 	Why string
@@ -52,8 +52,8 @@ type nodeResult struct {
 func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
-		if n.Answer == answerMissing && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
-			result.Why = l.either("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
+		if n.Answer == nodeUnreadable && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
+			result.Why = l.localize("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
 		}
 		results = append(results, result)
 	}
@@ -64,7 +64,7 @@ type problemView struct{ Text, Detail, Evidence string }
 
 var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: is a member's, and nodes show their records only to the auditor and the hub; open the console with the profile of one of these")
 
-func (h *auditHandlers) verifyPage(v *visit) error {
+func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	if h.resultsDir == "" {
 		return errNotAuditor
 	}
@@ -74,34 +74,34 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 	var taskErr error
 	if t := h.tasks.get(taskID); t != nil {
 		if !t.hasEnded() {
-			return v.showProgress("Verify the ledger", t)
+			return pc.showProgress("Verify the ledger", t)
 		}
 		taskErr = t.err
 	}
 	lastReport, err := loadLastReport(h.resultsDir)
-	page := &verifyView{Report: lastReport, Fault: v.explainAuditError(cmp.Or(taskErr, err)), Kept: h.resultsDir}
-	size, sizeErr := h.ledgerSize(v.Context())
+	page := &verifyView{Report: lastReport, Fault: pc.explainAuditError(cmp.Or(taskErr, err)), Kept: h.resultsDir}
+	size, sizeErr := h.ledgerSize(pc.Context())
 	if sizeErr == nil {
-		page.Task, page.Done = v.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
-		if newest := h.findNewest(lastReport, size); newest == nil {
+		page.Task, page.Done = pc.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
+		if newest := h.getNewestEntries(lastReport, size); newest == nil {
 			page.Reading = true
-		} else if reporterNames, err := h.loadNames(v); err == nil {
-			page.News = v.ledgerNews(lastReport, newest, reporterNames)
+		} else if reporterNames, err := h.loadNames(pc); err == nil {
+			page.News = pc.ledgerHeadline(lastReport, newest, reporterNames)
 		} else {
 			return err
 		}
 	}
 	if lastReport != nil {
-		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), v.formatNodes(lastReport.Missing()), v.formatNode(lastReport.SignedBy), v.nodeResults(lastReport.Nodes)
-		page.Verdict, page.Checked = v.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), v.verifiedAspects(lastReport)
+		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), pc.formatNodes(lastReport.Missing()), pc.formatNode(lastReport.SignedBy), pc.nodeResults(lastReport.Nodes)
+		page.Verdict, page.Checked = pc.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), pc.verifiedAspects(lastReport)
 		for _, cosigner := range lastReport.Cosigned {
-			page.Cosigned = append(page.Cosigned, v.translate("%s at %s", v.formatNode(cosigner), formatTime(cosigner.AtMS)))
+			page.Cosigned = append(page.Cosigned, pc.translate("%s at %s", pc.formatNode(cosigner), formatTime(cosigner.AtMS)))
 		}
 		for _, p := range lastReport.Problems {
-			page.Problems = append(page.Problems, problemView{v.problemText(&p), p.Text, p.Evidence})
+			page.Problems = append(page.Problems, problemView{pc.problemText(&p), p.Text, p.Evidence})
 		}
 	}
-	return v.show(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)
+	return pc.render(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)
 }
 
 // verificationVerdict summarizes a verification in one sentence. For a successful one, it also
@@ -109,32 +109,32 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 // isSizeKnown is true.
 func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
 	if !r.hasNoProblems() {
-		return verdict{Text: l.translate("Something is wrong."), Why: l.either("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
+		return verdict{Text: l.translate("Something is wrong."), Why: l.localize("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
 	}
-	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.entryNumbers(r.Size))}
-	switch missing, nodeCount := len(r.Missing()), len(r.Nodes); {
-	case missing == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Why += fmt.Sprintf(l.either(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
-	case missing == 0 && nodeCount > 0:
-		result.Why += fmt.Sprintf(l.either(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
-	case missing > 0:
-		result.Text += fmt.Sprintf(l.either(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), missing, nodeCount)
+	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.localize("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
+	switch unreadable, nodeCount := len(r.Missing()), len(r.Nodes); {
+	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
+		result.Why += fmt.Sprintf(l.localize(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
+	case unreadable == 0 && nodeCount > 0:
+		result.Why += fmt.Sprintf(l.localize(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
+	case unreadable > 0:
+		result.Text += fmt.Sprintf(l.localize(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), unreadable, nodeCount)
 	}
 	if !isSizeKnown {
-		result.Why += l.either(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
+		result.Why += l.localize(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
 	} else if unverifiedCount > 0 {
-		result.Text += fmt.Sprintf(l.either(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
+		result.Text += fmt.Sprintf(l.localize(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
 	}
 	return result
 }
 
-// entryNumbers formats the range of entry numbers in a ledger of the given size. Numbering starts
-// at 0.
-func (l locale) entryNumbers(size uint64) string {
+// formatEntryRange formats the range of entry numbers in a ledger of the given size. Numbering
+// starts at 0.
+func (l locale) formatEntryRange(size uint64) string {
 	if size < 2 {
 		return ""
 	}
-	return fmt.Sprintf(l.either(" (numbers 0 to %d)", "（编号 0 至 %d）"), size-1)
+	return fmt.Sprintf(l.localize(" (numbers 0 to %d)", "（编号 0 至 %d）"), size-1)
 }
 
 // verifiedAspects returns the result of each aspect of a verification, or nil if the ledger did not
@@ -143,45 +143,45 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	if !r.Passed {
 		return nil
 	}
-	history := fmt.Sprintf(l.either("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
+	historyText := fmt.Sprintf(l.localize("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
 	if r.Before > 0 {
-		history += fmt.Sprintf(l.either(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
+		historyText += fmt.Sprintf(l.localize(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
 	}
-	copies, tone := 0, "good"
+	matchingCopies, tone := 0, "good"
 	for _, n := range r.Nodes {
-		if n.Answer == answerGood {
-			copies++
+		if n.Answer == nodeMatches {
+			matchingCopies++
 		}
 	}
-	if copies < len(r.Nodes) {
+	if matchingCopies < len(r.Nodes) {
 		tone = "warn"
 	}
 	return []verifiedAspect{
-		{"good", explain.FormatNumber(r.Size) + l.either(" signatures", " 个签名"), l.either("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
-		{"good", explain.FormatNumber(r.Size) + l.either(" decisions", " 项处理结果"), l.either("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
-		{"good", l.either("One history", "账本唯一"), history},
-		{tone, fmt.Sprintf(l.either("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), copies, len(r.Nodes)), l.either("What these nodes store is what the ledger says.", "节点实际存储的内容与账本一致。")},
+		{"good", explain.FormatNumber(r.Size) + l.localize(" signatures", " 个签名"), l.localize("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
+		{"good", explain.FormatNumber(r.Size) + l.localize(" decisions", " 项处理结果"), l.localize("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
+		{"good", l.localize("One history", "账本唯一"), historyText},
+		{tone, fmt.Sprintf(l.localize("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), matchingCopies, len(r.Nodes)), l.localize("What these nodes store is what the ledger says.", "节点实际存储的内容与账本一致。")},
 	}
 }
 
-// verify starts a verification, unless one is already running.
-func (h *auditHandlers) verify(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+// startVerification starts a verification, unless one is already running.
+func (h *auditHandlers) startVerification(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
 	if h.resultsDir == "" {
 		return errNotAuditor
 	}
-	fromScratch := v.PostForm.Get("anew") != ""
+	fromScratch := pc.PostForm.Get("anew") != ""
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t := h.tasks.get(h.verifyTask); t == nil || t.hasEnded() {
-		lang := v.locale
+		lang := pc.locale
 		h.verifyTask = h.tasks.start(func(ctx context.Context, t *task) (any, error) {
 			return nil, h.runVerification(ctx, t, lang, fromScratch)
 		})
 	}
-	return v.redirect("verify")
+	return pc.redirect("verify")
 }
 
 func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang locale, fromScratch bool) error {
@@ -193,17 +193,17 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 	nodes, _ := ledger.Nodes(ctx) // needed only for names, so errors are ignored
 	audit.LimitMemory()
 	report := &verificationReport{BeganMS: wallclock.Now().UnixMilli()}
-	showEntries := func(done, total uint64) {
+	showEntryProgress := func(done, total uint64) {
 		t.setProgress(progress{Text: lang.translate("Checking each entry of the ledger."), Done: done, Total: total})
 	}
-	showRecords := func(done, total int) {
+	showNodeProgress := func(done, total int) {
 		t.setProgress(progress{Text: lang.translate("The ledger is right. The copy of each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
 	}
-	showEntries(0, 0)
-	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showRecords(0, len(nodes)) },
-		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntries, Checked: showRecords}})
+	showEntryProgress(0, 0)
+	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
+		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
 	if err != nil {
-		if _, isFinding := toProblem(err); !isFinding || outcome == nil || ctx.Err() != nil {
+		if _, isFinding := problemFromError(err); !isFinding || outcome == nil || ctx.Err() != nil {
 			return err
 		}
 	}
@@ -228,49 +228,49 @@ func (h *auditHandlers) lastReport() (*verificationReport, error) {
 	return lastReport, err
 }
 
-func (h *auditHandlers) verifyCSV(v *visit) error {
+func (h *auditHandlers) verifyCSV(pc *pageContext) error {
 	report, err := h.lastReport()
 	if err != nil {
 		return err
 	}
 	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	table := [][]string{{v.translate("Verified at"), v.translate("Ledger"), v.translate("Entries verified before"), v.translate("Ledger size"), v.translate("Root"), v.translate("Signed by"), v.translate("Node"), v.translate("Institution"),
-		v.translate("Ledger size of the node"), v.translate("Records"), v.translate("Result"), v.translate("Details")}}
+	table := [][]string{{pc.translate("Verified at"), pc.translate("Ledger"), pc.translate("Entries verified before"), pc.translate("Ledger size"), pc.translate("Root"), pc.translate("Signed by"), pc.translate("Node"), pc.translate("Institution"),
+		pc.translate("Ledger size of the node"), pc.translate("Records"), pc.translate("Result"), pc.translate("Details")}}
 	add := func(node, institution, size, records, result, details string) {
-		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, v.formatNode(report.SignedBy), node, institution, size, records, result, details})
+		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, pc.formatNode(report.SignedBy), node, institution, size, records, result, details})
 	}
 	for _, n := range report.Nodes {
-		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), v.word(n.Answer), n.Error)
+		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), pc.termLabel(n.Answer), n.Error)
 	}
 	for _, p := range report.Problems {
-		if p.Kind != problemNode { // already listed in the nodes' rows
-			add(v.formatNodes(p.Accused), "", "", "", v.problemText(&p), p.Text)
+		if p.Kind != problemNodeRecords { // already listed in the nodes' rows
+			add(pc.formatNodes(p.Accused), "", "", "", pc.problemText(&p), p.Text)
 		}
 	}
-	return v.sendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
+	return pc.sendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
 }
 
 // sendEvidence serves an evidence file. Anyone who knows the network's id can verify the evidence.
-func (h *auditHandlers) sendEvidence(v *visit) error {
+func (h *auditHandlers) sendEvidence(pc *pageContext) error {
 	report, err := h.lastReport()
 	if err != nil {
 		return err
 	}
-	name := v.PathValue("file")
+	name := pc.PathValue("file")
 	if name == "" || !slices.ContainsFunc(report.Problems, func(p problem) bool { return p.Evidence == name }) {
-		return errNoPage
+		return errPageNotFound
 	}
 	data, err := os.ReadFile(filepath.Join(h.resultsDir, name))
 	if err != nil {
 		return err
 	}
-	return v.sendFile(name, data)
+	return pc.sendFile(name, data)
 }
 
 // sendFile serves JSON data as a download.
-func (v *visit) sendFile(name string, data []byte) error {
-	v.w.Header().Set("Content-Type", "application/json")
-	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
-	_, _ = v.w.Write(data)
+func (pc *pageContext) sendFile(name string, data []byte) error {
+	pc.w.Header().Set("Content-Type", "application/json")
+	pc.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	_, _ = pc.w.Write(data)
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// entriesPerStep is the number of ledger entries read per request.
-	entriesPerStep = bundleLeaves
+	// entriesPerRead is the number of ledger entries read per request.
+	entriesPerRead = leavesPerBundle
 	// maxNewestEntries limits how many recent entries are read in total.
-	maxNewestEntries = 4 * entriesPerStep
+	maxNewestEntries = 4 * entriesPerRead
 	// newestMaxAge is how long cached entries may be shown while fresh ones are loading.
 	newestMaxAge = time.Minute
 )
@@ -23,13 +23,13 @@ const (
 // verification is older than that, it holds all entries since that verification.
 type newestEntries struct {
 	size          uint64        // size of the ledger
-	verifiedCount uint64        // entries covered by that verification
+	verifiedCount uint64        // entries covered by the last successful verification
 	readAt        time.Time     // when the entries were read
 	lines         []*audit.Line // newest first
 	isTruncated   bool          // reading stopped at maxNewestEntries
 	readFailed    bool          // some entries could not be read
-	// earlier holds older entries, as a baseline for spotting unusually large reports.
-	earlier []*audit.Line
+	// baseline holds older entries, as a baseline for spotting unusually large reports.
+	baseline []*audit.Line
 }
 
 func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
@@ -45,10 +45,10 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 	return checkpoint.Size, nil
 }
 
-// findNewest returns the newest entries of a ledger of the given size. Entries with many listings
-// are slow to read, so findNewest waits at most startPageWait. It then returns the cached entries
-// instead, or nil if the cache is too old.
-func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
+// getNewestEntries returns the newest entries of a ledger of the given size. Entries with many
+// listings are slow to read, so getNewestEntries waits at most briefWait. It then returns the
+// cached entries instead, or nil if the cache is too old.
+func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.previousSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
@@ -59,8 +59,8 @@ func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) 
 		newest, _ = h.newestCache.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
 			ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 			defer cancel()
-			return h.readNewest(ctx, verifiedCount), nil
-		})(startPageWait)
+			return h.readNewestEntries(ctx, verifiedCount), nil
+		})(briefWait)
 	}
 	if !isUsable(newest) {
 		return nil
@@ -68,9 +68,9 @@ func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) 
 	return newest
 }
 
-// readNewest reads the newest ledger entries. verifiedCount is the number of entries already
+// readNewestEntries reads the newest ledger entries. verifiedCount is the number of entries already
 // verified.
-func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *newestEntries {
+func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uint64) *newestEntries {
 	newest := &newestEntries{verifiedCount: verifiedCount, readAt: time.Now(), readFailed: true}
 	ledger, err := h.openLedger()
 	if err != nil {
@@ -87,7 +87,7 @@ func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *n
 		if newest.isTruncated = len(newest.lines) >= maxNewestEntries; newest.isTruncated {
 			break
 		}
-		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerStep, entriesPerStep)
+		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerRead, entriesPerRead)
 		if err != nil { // the rest of the page still works
 			newest.readFailed = true
 			break
@@ -99,22 +99,22 @@ func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *n
 		})
 		unreadSpan = older
 		if end >= 0 {
-			newest.lines, newest.earlier = append(newest.lines, lines[:end]...), lines[end:]
+			newest.lines, newest.baseline = append(newest.lines, lines[:end]...), lines[end:]
 			break
 		}
 		newest.lines = append(newest.lines, lines...)
 	}
-	newest.readEarlier(ctx, ledger, checkpoint, unreadSpan)
+	newest.readBaseline(ctx, ledger, checkpoint, unreadSpan)
 	return newest
 }
 
 // verificationTask returns the auditor's next task, or nil if the ledger and all nodes are
 // verified. It also returns nil if the last verification found problems, because the page already
 // shows those at the top.
-func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *todo {
-	task := &todo{Kind: v.either("Ledger", "账本"), Due: v.either("no deadline", "无期限"), Do: v.either("Verify", "核验")}
+func (pc *pageContext) verificationTask(lastReport *verificationReport, size uint64) *todo {
+	task := &todo{Kind: pc.localize("Ledger", "账本"), Due: pc.localize("no deadline", "无期限"), Do: pc.localize("Verify", "核验")}
 	if lastReport == nil {
-		task.Text = v.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
+		task.Text = pc.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
 		return task
 	}
 	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.Missing()
@@ -122,46 +122,46 @@ func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *t
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
-		task.Text = v.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
+		task.Text = pc.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
 	case len(missing) > 0:
-		task.Kind, task.Text = v.either("Node", "节点"), fmt.Sprintf(v.either("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), v.formatNodes(missing[:1]))
+		task.Kind, task.Text = pc.localize("Node", "节点"), fmt.Sprintf(pc.localize("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), pc.formatNodes(missing[:1]))
 		if len(missing) > 1 {
-			task.Text = v.withCount(phrase{"Verify %d nodes again: their copies could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
+			task.Text = pc.withCount(phrase{"Verify %d nodes again: their copies could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
 		}
 	default:
 		return nil
 	}
-	task.Details = []string{fmt.Sprintf(v.either("last verification: %s", "上次核验：%s"), v.relativeTime(time.UnixMilli(lastReport.EndedMS), v.now()))}
+	task.Details = []string{fmt.Sprintf(pc.localize("last verification: %s", "上次核验：%s"), pc.formatRelativeTime(time.UnixMilli(lastReport.EndedMS), pc.now()))}
 	return task
 }
 
-// ledgerNews returns a headline stating whether the newest entries look normal, or nil if they
+// ledgerHeadline returns a headline stating whether the newest entries look normal, or nil if they
 // could not be read.
-func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries, reporterNames nameMap) *newsLine {
+func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *newestEntries, reporterNames nameMap) *headline {
 	if newest.readFailed {
 		return nil
 	}
-	now := v.now()
-	period := v.either("in the last 24 hours", "最近 24 小时")
+	now := pc.now()
+	period := pc.localize("in the last 24 hours", "最近 24 小时")
 	if newest.isTruncated {
 		from := newest.lines[len(newest.lines)-1].At
-		period = fmt.Sprintf(v.either("since %s", "%s 以来"), v.formatDay(from, now)+" "+from.Format("15:04"))
+		period = fmt.Sprintf(pc.localize("since %s", "%s 以来"), pc.formatDay(from, now)+" "+from.Format("15:04"))
 	} else if _, endedMS := lastReport.previousSession(now); endedMS != 0 {
 		endedAt := time.UnixMilli(endedMS)
 		switch age := now.Sub(endedAt); {
 		case age > 24*time.Hour:
-			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relativeTime(endedAt, now))
+			period = fmt.Sprintf(pc.localize("since the last verification (%s)", "上次核验（%s）以来"), pc.formatRelativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relativeTime(endedAt, now))
+			period += fmt.Sprintf(pc.localize(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
 		}
 	}
 	categories := &entryCounts{}
 	for _, line := range newest.lines {
 		categories.add(line.Kind, line.Refusal != "")
 	}
-	usualParts := slices.Concat(v.ruleNews(categories),
-		v.countNews(categories.institutions, phrase{"%d steps in admissions", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
-		v.countNews(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
-	return v.newNewsLine(fmt.Sprintf(v.either("The ledger was as usual %s", "%s账本情况正常"), period),
-		fmt.Sprintf(v.either("The ledger was not as usual %s", "%s账本有异常"), period), slices.Concat(v.largeReports(newest, reporterNames), v.unusualNews(categories)), usualParts)
+	usualParts := slices.Concat(pc.ruleChangeParts(categories),
+		pc.countPart(categories.institutions, phrase{"%d steps in admissions", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
+		pc.countPart(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
+	return pc.newHeadline(fmt.Sprintf(pc.localize("The ledger was as usual %s", "%s账本情况正常"), period),
+		fmt.Sprintf(pc.localize("The ledger was not as usual %s", "%s账本有异常"), period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
 }

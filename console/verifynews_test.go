@@ -16,12 +16,12 @@ import (
 // The auditor's start page shows how much of the ledger is unverified and whether the newest
 // entries look normal.
 func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
-	entry := func(leaf uint64, kind string, age time.Duration) *audit.Line {
-		newEntry := newLine(leaf, kind, audit.Phrase{})
-		newEntry.At = time.Now().Add(-age)
-		return newEntry
+	newEntryAt := func(leaf uint64, kind string, age time.Duration) *audit.Line {
+		line := newLedgerLine(leaf, kind, audit.Phrase{})
+		line.At = time.Now().Add(-age)
+		return line
 	}
-	ledger := &fakeLedger{lines: []*audit.Line{entry(1, "activate_rules", time.Hour), entry(0, "found", 25*time.Hour)}, account: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
+	ledger := &fakeLedger{lines: []*audit.Line{newEntryAt(1, "activate_rules", time.Hour), newEntryAt(0, "found", 25*time.Hour)}, result: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
@@ -32,9 +32,9 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	web.post(200, "verify")
 	wantInOrder(t, web.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
 
-	refused := entry(2, "activate_rules", time.Minute)
+	refused := newEntryAt(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
-	ledger.lines = append([]*audit.Line{entry(3, "listings", time.Minute), refused}, ledger.lines...)
+	ledger.lines = append([]*audit.Line{newEntryAt(3, "listings", time.Minute), refused}, ledger.lines...)
 	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries of the ledger", "last verification: just now", "no deadline",
 		"The ledger was not as usual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
 	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
@@ -42,16 +42,16 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 
 func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	newReport := func(leaf uint64, n int, age time.Duration) *audit.Line {
-		newEntry := newLine(leaf, "listings", audit.Phrase{})
-		newEntry.At, newEntry.Author, newEntry.Outcomes = time.Now().Add(-age), risk.ID{0xac}, map[string]int{"created": n}
-		return newEntry
+		line := newLedgerLine(leaf, "listings", audit.Phrase{})
+		line.At, line.Author, line.Outcomes = time.Now().Add(-age), risk.ID{0xac}, map[string]int{"created": n}
+		return line
 	}
 	ledger := &fakeLedger{lines: []*audit.Line{newReport(3, 4, time.Hour), newReport(2, 200, 2*time.Hour), newReport(1, 6, 50*time.Hour), newReport(0, 1, 51*time.Hour)}}
 	console.UseAuditLedger(t, ledger)
 	node := withAuditorRole(t, &fakeNode{})
 	node.profile.Reporter, node.profile.Institution = risk.ID{0xac}.String(), "Acme Bank"
 	node.institutions = []*apiv1.Institution{{Reporter: risk.ID{0xac}.String()}}
-	ledger.account = audit.VerificationResult{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
+	ledger.result = audit.VerificationResult{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
 	web := openConsole(t, node, "")
 	web.post(200, "verify")
 	wantInOrder(t, web.waitForPage("verify"), "The ledger was not as usual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
@@ -59,13 +59,13 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	wantTexts(t, web.get(200, "verify"), "The ledger was as usual")
 }
 
-func TestOneNewEntryHasNoPlural(t *testing.T) {
-	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
+func TestSingleNewEntryUsesSingular(t *testing.T) {
+	ledger := &fakeLedger{lines: []*audit.Line{newLedgerLine(0, "found", audit.Phrase{})}, result: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
 	web.waitForPage("verify")
-	ledger.lines = append([]*audit.Line{newLine(1, "set_sealing_key", audit.Phrase{})}, ledger.lines...)
+	ledger.lines = append([]*audit.Line{newLedgerLine(1, "set_sealing_key", audit.Phrase{})}, ledger.lines...)
 	wantTexts(t, web.get(200, "verify"), "Verify 1 new entry of the ledger")
 	wantTexts(t, web.get(200, "ledger"), "set a sealing key")
 }
@@ -73,7 +73,7 @@ func TestOneNewEntryHasNoPlural(t *testing.T) {
 func TestLedgerSearchFindsAllCommandsOfGroup(t *testing.T) {
 	var lines []*audit.Line
 	for i, kind := range []string{"found", "publish_rules", "listings", "activate_rules", "switch_rule", "put_node"} {
-		lines = append([]*audit.Line{newLine(uint64(i), kind, audit.Phrase{})}, lines...)
+		lines = append([]*audit.Line{newLedgerLine(uint64(i), kind, audit.Phrase{})}, lines...)
 	}
 	console.UseAuditLedger(t, &fakeLedger{lines: lines})
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")

@@ -18,21 +18,21 @@ import (
 )
 
 //go:embed templates console.css old.css icon.svg live.js
-var files embed.FS
+var embeddedFiles embed.FS
 
-var errNoPage = newPageError("没有该页面，请从菜单中选择", "path: there is no such page; choose one from the menu")
+var errPageNotFound = newPageError("没有该页面，请从菜单中选择", "path: there is no such page; choose one from the menu")
 
 // requestTimeout limits how long a page waits for nodes.
 const requestTimeout = 30 * time.Second
 
-// visit is one HTTP request from the browser, with everything a page handler needs to respond.
-type visit struct {
+// pageContext holds one HTTP request and everything that a page handler needs to respond.
+type pageContext struct {
 	*http.Request
 	console *Console
 	w       http.ResponseWriter
 	locale
-	cachedPartners []*apiv1.Partner // see [visit.partners]
-	news           *newsLine        // copied to frame.News
+	cachedPartners []*apiv1.Partner // see [pageContext.partners]
+	headline       *headline        // copied to frame.Headline
 }
 
 // frame is the data passed to the layout template. Page holds the page's own data; the other fields
@@ -53,7 +53,7 @@ type frame struct {
 	At            menuEntry         // the menu entry of this page
 	Tab           string            // path of the open tab
 	Find          string            // placeholder of the search field; empty hides the field
-	News          *newsLine         // headline of the hub's start page
+	News          *headline         // headline of the hub's start page
 	RelatedEntry  *relatedEntry     // the inbox entry about this page, or nil
 	Page          any
 
@@ -69,20 +69,20 @@ func (f frame) LinkWith(param, value string) string {
 	return f.Root + "/" + pageURL(f.path, query)
 }
 
-func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*visit) error) {
+func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*pageContext) error) {
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	v := &visit{Request: r.WithContext(ctx), console: c, w: w, locale: parseLocale(r.Header.Get("Accept-Language"))}
+	pc := &pageContext{Request: r.WithContext(ctx), console: c, w: w, locale: parseLocale(r.Header.Get("Accept-Language"))}
 	query := r.URL.Query()
 	if c.applyChoices(query) {
-		_ = v.redirect(pageURL(strings.TrimPrefix(r.URL.Path, "/"), query))
+		_ = pc.redirect(pageURL(strings.TrimPrefix(r.URL.Path, "/"), query))
 		return
 	}
 	if selected := c.language.Load(); selected != nil {
-		v.locale = *selected
+		pc.locale = *selected
 	}
-	if err := handler(v); err != nil {
-		v.showError(err)
+	if err := handler(pc); err != nil {
+		pc.showError(err)
 	}
 }
 
@@ -115,37 +115,37 @@ func pageURL(path string, query url.Values) string {
 }
 
 // redirect responds with 303 See Other, so that reloading the target page does not resubmit a form.
-func (v *visit) redirect(page string) error {
-	if v.Method == http.MethodPost { // submitting the form may have completed a pending task
-		v.console.counts.expire()
+func (pc *pageContext) redirect(page string) error {
+	if pc.Method == http.MethodPost { // submitting the form may have completed a pending task
+		pc.console.menuCounts.expire()
 	}
-	v.w.Header().Set("Location", "/"+v.console.guard.secret+"/"+page)
-	v.w.WriteHeader(http.StatusSeeOther)
+	pc.w.Header().Set("Location", "/"+pc.console.guard.secret+"/"+page)
+	pc.w.WriteHeader(http.StatusSeeOther)
 	return nil
 }
 
-// show renders the named template with a translated title.
-func (v *visit) show(status int, name, title, sharedURL string, page any) error {
-	c := v.console
-	pageFrame := frame{Root: "/" + c.guard.secret, Language: v.languageTag(), Title: v.translate(title), SharedAddress: sharedURL,
-		Institution: cmp.Or(c.node.Profile().Institution, c.role), Practice: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(v.Context()), News: v.news, Page: page,
-		path: strings.TrimPrefix(v.URL.Path, "/"), query: v.URL.Query()}
+// render renders the named template with a translated title.
+func (pc *pageContext) render(status int, name, title, sharedURL string, page any) error {
+	c := pc.console
+	pageFrame := frame{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedAddress: sharedURL,
+		Institution: cmp.Or(c.node.Profile().Institution, c.role), Practice: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), News: pc.headline, Page: page,
+		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
 	pageFrame.At, pageFrame.Tab = c.findMenuEntry(pageFrame.path)
-	pageFrame.RelatedEntry = c.findRelatedEntry(v, pageFrame.path)
+	pageFrame.RelatedEntry = c.findRelatedEntry(pc, pageFrame.path)
 	if theme := c.theme.Load(); theme != nil {
 		pageFrame.Theme = *theme
 	}
 	if c.hasSearch {
 		hint := searchHints[c.role]
-		pageFrame.Find = v.either(hint.english, hint.chinese)
+		pageFrame.Find = pc.localize(hint.english, hint.chinese)
 	}
 	var out bytes.Buffer
-	if err := v.template(name).ExecuteTemplate(&out, "layout.html", pageFrame); err != nil {
+	if err := pc.template(name).ExecuteTemplate(&out, "layout.html", pageFrame); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
-	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	v.w.WriteHeader(status)
-	_, _ = v.w.Write(escapeControls(v.replaceFieldNames(out.Bytes()))) // fails only if the browser disconnected
+	pc.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	pc.w.WriteHeader(status)
+	_, _ = pc.w.Write(escapeControls(pc.replaceFieldNames(out.Bytes()))) // fails only if the browser disconnected
 	return nil
 }
 
@@ -161,7 +161,7 @@ func nodeLabel(n Node) string {
 func httpStatus(err error) int {
 	call, isCallError := errors.AsType[*client.CallError](err)
 	switch {
-	case errors.Is(err, errNoPage), errors.Is(err, errNoPartnerRecord):
+	case errors.Is(err, errPageNotFound), errors.Is(err, errNoPartnerRecord):
 		return http.StatusNotFound
 	case isCallError && call.Temporary():
 		return http.StatusBadGateway
@@ -169,8 +169,8 @@ func httpStatus(err error) int {
 	return http.StatusBadRequest
 }
 
-func (v *visit) showError(err error) {
-	if renderErr := v.show(httpStatus(err), "error.html", "Error", "", v.explainError(err)); renderErr != nil {
-		http.Error(v.w, renderErr.Error(), http.StatusInternalServerError)
+func (pc *pageContext) showError(err error) {
+	if renderErr := pc.render(httpStatus(err), "error.html", "Error", "", pc.explainError(err)); renderErr != nil {
+		http.Error(pc.w, renderErr.Error(), http.StatusInternalServerError)
 	}
 }

@@ -14,27 +14,25 @@ import (
 )
 
 const (
-	// maxWaitingRows limits the task list on the start page. The inbox shows all entries.
-	maxWaitingRows = 8
+	// maxTodoRows limits the task list on the start page. The inbox shows all entries.
+	maxTodoRows = 8
 	// maxRowsPerKind limits the rows for one kind of inbox entry. If there are more entries, the
 	// last row summarizes the rest.
 	maxRowsPerKind = 3
-	// lapseWarning is the time before an unanswered hold request lapses during which the start page
-	// counts the request in its title. A hold request asks an acquirer to withhold the money of an
-	// order.
-	lapseWarning = 2 * time.Hour
+	// lapseWarningPeriod is how long before its deadline a hold request is counted in the title of
+	// the start page. A hold request asks an acquirer to withhold the money of an order.
+	lapseWarningPeriod = 2 * time.Hour
 )
 
-// waitingRow is a row of the task list. Rows are sorted by deadline, then by creation time. Both
+// todoRow is a row of the task list. Rows are sorted by deadline, then by creation time. Both
 // are in Unix ms.
-type waitingRow struct {
+type todoRow struct {
 	todo
 	deadline, createdMs int64
 }
 
-// entryDeadline returns an inbox entry's deadline, or zero if it has none. In entries about holds,
-// DueMs may just say when the hold ends. There, DueMs counts as a deadline only if the entry asks
-// the user to act by that time.
+// entryDeadline returns an inbox entry's deadline, or zero if it has none. For a hold that needs no
+// action, DueMs is only the end of the hold and does not count as a deadline.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
@@ -48,8 +46,8 @@ func effectiveDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
 	return cmp.Or(entryDeadline(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
 }
 
-// waitingRows converts open inbox entries to rows.
-func (c *Console) waitingRows(v *visit, entries []*apiv1.InboxEntry, now time.Time) (rows []waitingRow) {
+// todoRows converts open inbox entries to rows.
+func (c *Console) todoRows(pc *pageContext, entries []*apiv1.InboxEntry, now time.Time) (rows []todoRow) {
 	entriesByKind := map[string][]*apiv1.InboxEntry{}
 	for _, e := range entries {
 		entriesByKind[e.What] = append(entriesByKind[e.What], e)
@@ -67,34 +65,34 @@ func (c *Console) waitingRows(v *visit, entries []*apiv1.InboxEntry, now time.Ti
 			individualRows = maxRowsPerKind - 1
 		}
 		for _, e := range group[:individualRows] {
-			rows = append(rows, c.singleEntryRow(v, e, now))
+			rows = append(rows, c.singleEntryRow(pc, e, now))
 		}
-		if grouped := group[individualRows:]; len(grouped) > 0 {
-			rows = append(rows, v.groupedEntriesRow(grouped, individualRows > 0, now))
+		if remaining := group[individualRows:]; len(remaining) > 0 {
+			rows = append(rows, pc.groupedEntriesRow(remaining, individualRows > 0, now))
 		}
 	}
 	return rows
 }
 
 // mostUrgentRows returns the most urgent rows.
-func mostUrgentRows(rows []waitingRow) (todos []todo) {
-	slices.SortStableFunc(rows, func(a, b waitingRow) int {
+func mostUrgentRows(rows []todoRow) (todos []todo) {
+	slices.SortStableFunc(rows, func(a, b todoRow) int {
 		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.createdMs, b.createdMs))
 	})
-	for _, row := range rows[:min(len(rows), maxWaitingRows)] {
+	for _, row := range rows[:min(len(rows), maxTodoRows)] {
 		todos = append(todos, row.todo)
 	}
 	return todos
 }
 
-// newWaitingRow returns a row with the badge, deadline, age and link of e.
-func (v *visit) newWaitingRow(e *apiv1.InboxEntry, now time.Time) waitingRow {
+// newTodoRow returns a row with the badge, deadline, age and link of e.
+func (pc *pageContext) newTodoRow(e *apiv1.InboxEntry, now time.Time) todoRow {
 	kind := lookupEntryKind(e.What)
-	return waitingRow{todo{Kind: v.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), Due: v.waitingTime(e.AtMs, now), Link: v.link(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
+	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), Due: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
 }
 
-// waitingTime formats how long an entry has been waiting. Zero yields "".
-func (l locale) waitingTime(since int64, now time.Time) string {
+// formatWaitingTime formats how long an entry has been waiting. Zero yields "".
+func (l locale) formatWaitingTime(since int64, now time.Time) string {
 	if since == 0 {
 		return ""
 	}
@@ -113,25 +111,25 @@ func (l locale) waitingTime(since int64, now time.Time) string {
 // allEntriesText returns the text of the link to the full inbox.
 func (l locale) allEntriesText(openCount int) string {
 	if openCount == 0 {
-		return l.either("What was done", "已处理事项")
+		return l.localize("What was done", "已处理事项")
 	}
 	return l.withCount(phrase{"All %d, and what was done", "全部 %d 项及已处理"}, openCount)
 }
 
-func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Time) waitingRow {
-	l, kind, row := v.locale, lookupEntryKind(entry.What), v.newWaitingRow(entry, now)
+func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now time.Time) todoRow {
+	l, kind, row := pc.locale, lookupEntryKind(entry.What), pc.newTodoRow(entry, now)
 	row.Text, row.Do = l.describeEntry(entry), l.withCount(kind.button, 0)
 	if c.role == roleHub && kind.topic.name == complaintTopic.name && kind.button == answerButton {
 		row.Do = l.withCount(decideButton, 0)
 	}
 	if page := entryURL(entry); page != "" {
-		row.Link = v.link(page)
+		row.Link = pc.absoluteURL(page)
 	}
 	if entry.State == "taken" {
-		row.Taken, row.Do = cmp.Or(entry.By, l.either("A colleague", "同事")), l.withCount(openButton, 0)
+		row.Taken, row.Do = cmp.Or(entry.By, l.localize("A colleague", "同事")), l.withCount(openButton, 0)
 	}
-	if subject := l.joinWords(c.identifiers.lookupEntry(entry), l.riskType(entry.Code)); subject != "" {
-		row.Text += l.either(": ", "：") + subject
+	if subject := l.joinWords(c.identifiers.lookupEntry(entry), l.riskTypeName(entry.Code)); subject != "" {
+		row.Text += l.localize(": ", "：") + subject
 	}
 	if sender := strings.Trim(entry.Partner+" · "+entry.Order, " ·"); sender != "" {
 		row.Details = append(row.Details, sender)
@@ -141,31 +139,31 @@ func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Tim
 	}
 	row.Details = append(row.Details, l.formatAll(explain.Entry(entry))...)
 	if entry.Amount != 0 {
-		row.Money = l.shortMoney(entry.Amount, entry.Currency)
+		row.Money = l.formatKnownMoney(entry.Amount, entry.Currency)
 	}
 	return row
 }
 
 // joinWords joins the non-empty words with commas.
 func (l locale) joinWords(words ...string) string {
-	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), l.either(", ", "，"))
+	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), l.localize(", ", "，"))
 }
 
 // groupedEntriesRow returns a single row for several entries of one kind. isRemainder means that
 // other entries of that kind have their own rows, so the text starts with "Others".
-func (v *visit) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool, now time.Time) waitingRow {
-	l, row, n := v.locale, v.newWaitingRow(entries[0], now), len(entries)
+func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool, now time.Time) todoRow {
+	l, row, n := pc.locale, pc.newTodoRow(entries[0], now), len(entries)
 	for _, entry := range entries {
 		if entry.Group != "" {
 			n += int(entry.Count) - 1
 		}
 	}
-	row.Text, row.Do = l.withCount(lookupEntryKind(entries[0].What).several, n), l.either("All", "全部")
+	row.Text, row.Do = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.localize("All", "全部")
 	if entries[0].What == "payments_passed" {
-		row.Text, row.Link = v.passedPaymentsText(entries), v.link("alerts")
+		row.Text, row.Link = pc.passedPaymentsText(entries), pc.absoluteURL("alerts")
 	}
 	if isRemainder {
-		row.Text = l.either("Others: ", "其他：") + row.Text
+		row.Text = l.localize("Others: ", "其他：") + row.Text
 	}
 	sums := map[string]int64{}
 	for _, entry := range entries {
@@ -174,23 +172,23 @@ func (v *visit) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool,
 		}
 	}
 	if partner := entries[0].Partner; partner != "" {
-		row.Details = append(row.Details, l.either("The first one: ", "最早一项：")+partner)
+		row.Details = append(row.Details, l.localize("The first one: ", "最早一项：")+partner)
 	}
-	if takersText := l.claimSummary(entries); takersText != "" {
-		row.Details = append(row.Details, takersText)
+	if claimText := l.claimSummary(entries); claimText != "" {
+		row.Details = append(row.Details, claimText)
 	}
 	if row.Money = strings.Join(l.formatTotals(sums), " + "); row.Money != "" {
-		row.Money = l.either("Total ", "合计 ") + row.Money
+		row.Money = l.localize("Total ", "合计 ") + row.Money
 	}
 	return row
 }
 
-// shortMoney formats an amount, omitting the currency code if it is not a known one.
-func (l locale) shortMoney(minor int64, currency string) string {
+// formatKnownMoney formats an amount, omitting the currency code if it is not a known one.
+func (l locale) formatKnownMoney(minor int64, currency string) string {
 	if _, ok := risk.Currencies.Canonical(currency); !ok {
 		currency = ""
 	}
-	return strings.TrimSpace(l.money(minor, currency))
+	return strings.TrimSpace(l.formatMoney(minor, currency))
 }
 
 // formatTotals formats the total for each currency, largest first.
@@ -198,7 +196,7 @@ func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 	for _, currency := range slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
 		return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b))
 	}) {
-		texts = append(texts, l.shortMoney(sums[currency], currency))
+		texts = append(texts, l.formatKnownMoney(sums[currency], currency))
 	}
 	return texts
 }
@@ -207,7 +205,7 @@ func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 // whose money has not been withheld yet.
 func countLapsing(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {
-		if canLapse(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(lapseWarning).UnixMilli() {
+		if canLapse(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(lapseWarningPeriod).UnixMilli() {
 			n++
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // The task list is sorted by deadline. An approved hold still has a deadline if its money has not
 // been withheld yet.
-func TestAllowedHoldsComeFirstAndPayeesCountOnce(t *testing.T) {
+func TestStartPageTaskOrderAndPayeeCount(t *testing.T) {
 	now := time.Now()
 	node := busyNode(now)
 	due := now.Add(10*time.Minute + 30*time.Second).UnixMilli()
@@ -24,10 +24,10 @@ func TestAllowedHoldsComeFirstAndPayeesCountOnce(t *testing.T) {
 		node.alerts = append(node.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: node.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
 	web := openConsole(t, node, "inbox")
-	wantInOrder(t, web.getLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
+	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
 	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
 	node.inbox = node.inbox[:2]
-	wantInOrder(t, web.getLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
+	wantInOrder(t, web.getWhenLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
 }
 
 func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// objectionAtHub returns the inbox entry for an objection that this institution forwarded to the
-// hub, or nil. Until the hub opens the complaint, this entry is the only record of it.
-func (c *Console) objectionAtHub(ctx context.Context, complaintID string) *apiv1.InboxEntry {
+// findForwardedObjection returns the inbox entry for an objection that this institution forwarded
+// to the hub, or nil. Until the hub opens the complaint, this entry is the only record of it.
+func (c *Console) findForwardedObjection(ctx context.Context, complaintID string) *apiv1.InboxEntry {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || complaintID == "" {
 		return nil
 	}
@@ -26,10 +26,10 @@ func (c *Console) objectionAtHub(ctx context.Context, complaintID string) *apiv1
 }
 
 // showWaitingObjection shows an objection that the hub has not opened yet.
-func (v *visit) showWaitingObjection(e *apiv1.InboxEntry) error {
-	page := &verdict{Badge: v.either("with the hub", "待清算机构受理"), Tone: "info", Text: v.either("The hub has the objection, and has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
-		Why: fmt.Sprintf(v.either("It is about listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
-	return v.show(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
+func (pc *pageContext) showWaitingObjection(e *apiv1.InboxEntry) error {
+	page := &verdict{Badge: pc.localize("with the hub", "待清算机构受理"), Tone: "info", Text: pc.localize("The hub has the objection, and has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
+		Why: fmt.Sprintf(pc.localize("It is about listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
+	return pc.render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }
 
 // objectionLink returns the URL of the form for objecting to the listings. It skips listings that
@@ -38,7 +38,7 @@ func (v *visit) showWaitingObjection(e *apiv1.InboxEntry) error {
 func (c *Console) objectionLink(listings []*apiv1.Listing) string {
 	query := url.Values{}
 	for _, l := range listings {
-		if !hasEnded(l) && l.Complaint == "" && !risk.IsSecretRisk(l.Code) {
+		if !listingHasEnded(l) && l.Complaint == "" && !risk.IsSecretRisk(l.Code) {
 			query.Add("listing", l.Id)
 		}
 	}

@@ -22,8 +22,8 @@ type warningView struct {
 	Fault         *errorView
 }
 
-func (c *Console) warningFromURL(v *visit) (warning *apiv1.OrderWarning, err error) {
-	err = c.node.Warnings(v.Context(), &apiv1.ListWarningsRequest{Id: v.PathValue("id")}, func(w *apiv1.OrderWarning) error {
+func (c *Console) warningFromURL(pc *pageContext) (warning *apiv1.OrderWarning, err error) {
+	err = c.node.Warnings(pc.Context(), &apiv1.ListWarningsRequest{Id: pc.PathValue("id")}, func(w *apiv1.OrderWarning) error {
 		warning = w
 		return nil
 	})
@@ -33,53 +33,53 @@ func (c *Console) warningFromURL(v *visit) (warning *apiv1.OrderWarning, err err
 	return warning, err
 }
 
-func (c *Console) warningPage(v *visit) error { return c.showWarning(v, url.Values{}, nil) }
+func (c *Console) warningPage(pc *pageContext) error { return c.showWarning(pc, url.Values{}, nil) }
 
-func (c *Console) showWarning(v *visit, values url.Values, formErr error) error {
-	warning, err := c.warningFromURL(v)
+func (c *Console) showWarning(pc *pageContext, values url.Values, formErr error) error {
+	warning, err := c.warningFromURL(pc)
 	if err != nil {
 		return err
 	}
-	page := &warningView{warningRow: v.warningRow(warning), Waits: v.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: v.explainError(formErr)}
-	if page.Steps, err = c.partnerSteps(v, warning.Id); err != nil {
+	page := &warningView{warningRow: pc.newWarningRow(warning), Waits: pc.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: pc.explainError(formErr)}
+	if page.Steps, err = c.partnerSteps(pc, warning.Id); err != nil {
 		return err
 	}
 	if page.Ours && c.canWrite() {
 		page.CanMarkAsSeen = warning.State == partner.Delivered
 		page.Answer = []field{{Name: "result", Label: "What was done", Value: values.Get("result"),
-			Options: append(append([]option{{"", v.translate("Choose one")}}, v.handlingOptions()[1:]...), option{partner.NotConfirmed, v.translate("Nothing, because nothing is wrong")})},
+			Options: append(append([]option{{"", pc.translate("Choose one")}}, pc.handlingOptions()[1:]...), option{partner.NotConfirmed, pc.translate("Nothing, because nothing is wrong")})},
 			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
 	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
+	return pc.render(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
 }
 
 var errNoResult = newPageError("请选择处理结果", "result: is missing; choose what was done")
 
 // answerWarning sends the partner either a final answer or an acknowledgement. Acknowledging takes
 // an explicit click, because opening the page does not mean that anyone is handling the warning.
-func (c *Console) answerWarning(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) answerWarning(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
-	request := &apiv1.AnswerWarningRequest{Id: v.PathValue("id"), Answer: partner.Seen}
-	if v.PostForm.Get("act") != partner.Seen {
-		request.Answer, request.Words = partner.Done, strings.TrimSpace(v.PostForm.Get("words"))
-		if selected := v.PostForm.Get("result"); selected == partner.NotConfirmed {
+	request := &apiv1.AnswerWarningRequest{Id: pc.PathValue("id"), Answer: partner.Seen}
+	if pc.PostForm.Get("act") != partner.Seen {
+		request.Answer, request.Words = partner.Done, strings.TrimSpace(pc.PostForm.Get("words"))
+		if selected := pc.PostForm.Get("result"); selected == partner.NotConfirmed {
 			request.Answer = selected
 		} else {
 			result, err := strconv.ParseUint(selected, 10, 16)
 			if err != nil {
-				return c.showWarning(v, v.PostForm, errNoResult)
+				return c.showWarning(pc, pc.PostForm, errNoResult)
 			}
 			request.Result = uint32(result)
 		}
 	}
-	if _, err := c.node.AnswerWarning(v.Context(), request); err != nil {
-		return c.showWarning(v, v.PostForm, err)
+	if _, err := c.node.AnswerWarning(pc.Context(), request); err != nil {
+		return c.showWarning(pc, pc.PostForm, err)
 	}
-	return v.redirect("warnings/" + url.PathEscape(request.Id))
+	return pc.redirect("warnings/" + url.PathEscape(request.Id))
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// warningRow is a warning with its display texts. A warning notifies another institution of orders
-// that look fraudulent.
+// newWarningRow is a warning with its display texts. A warning notifies another institution of
+// orders that look fraudulent.
 type warningRow struct {
 	*apiv1.OrderWarning
 	StateText, Type, DirectionText, Result string
 	Ours                                   bool // this institution must answer it
 }
 
-func (l locale) warningRow(w *apiv1.OrderWarning) warningRow {
+func (l locale) newWarningRow(w *apiv1.OrderWarning) warningRow {
 	text := func(name string) string { return l.format(fields.Warning.Text(w, name)) }
 	return warningRow{w, text("state"), text("code"), text("direction"), text("result"), fields.WaitsForAnswer(w)}
 }
@@ -41,9 +41,9 @@ type warningsView struct {
 
 // findWarnings returns the warnings that match the filter. Warnings awaiting this institution's
 // answer come first, and each group is sorted by most recent change.
-func (c *Console) findWarnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool, err error) {
-	query := v.URL.Query()
-	if err := v.resolvePartner(query); err != nil {
+func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning, isPartial bool, err error) {
+	query := pc.URL.Query()
+	if err := pc.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
 	request := &apiv1.ListWarningsRequest{States: allowedStates(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
@@ -51,21 +51,21 @@ func (c *Console) findWarnings(v *visit) (list []*apiv1.OrderWarning, isPartial 
 	if order != "" && openOnly {
 		request.States, openOnly = nil, false
 	}
-	err = c.node.Warnings(v.Context(), request, func(warning *apiv1.OrderWarning) error {
+	err = c.node.Warnings(pc.Context(), request, func(warning *apiv1.OrderWarning) error {
 		switch {
 		case order != "" && !slices.Contains(warning.Orders, order), openOnly && warning.EndedAtMs != 0:
 			return nil
-		case len(list) == maxReadHolds:
+		case len(warnings) == maxHoldsToRead:
 			return errLimitReached
 		}
 		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits))
-		list = append(list, warning)
+		warnings = append(warnings, warning)
 		return nil
 	})
 	if errors.Is(err, errLimitReached) {
 		isPartial, err = true, nil
 	}
-	slices.SortStableFunc(list, func(a, b *apiv1.OrderWarning) int {
+	slices.SortStableFunc(warnings, func(a, b *apiv1.OrderWarning) int {
 		switch needsAnswer := fields.WaitsForAnswer(a); {
 		case needsAnswer == fields.WaitsForAnswer(b):
 			return cmp.Compare(b.Cursor, a.Cursor)
@@ -74,40 +74,40 @@ func (c *Console) findWarnings(v *visit) (list []*apiv1.OrderWarning, isPartial 
 		}
 		return 1
 	})
-	return list, isPartial, err
+	return warnings, isPartial, err
 }
 
-func (c *Console) warningsPage(v *visit) error {
-	page := &warningsView{CanSendWarnings: c.canWrite(), Filtered: v.URL.RawQuery != "", Sheet: pageURL("warnings.csv", v.URL.Query())}
+func (c *Console) warningsPage(pc *pageContext) error {
+	page := &warningsView{CanSendWarnings: c.canWrite(), Filtered: pc.URL.RawQuery != "", Sheet: pageURL("warnings.csv", pc.URL.Query())}
 	var err error
-	if page.Filter, err = c.partnerFilter(v, fields.WarningStates); err != nil {
+	if page.Filter, err = c.partnerFilter(pc, fields.WarningStates); err != nil {
 		return err
 	}
-	var list []*apiv1.OrderWarning
-	if list, page.Partly, err = c.findWarnings(v); err == nil {
-		page.pager, err = v.newPager("warnings", len(list), rowsPerPage)
+	var warnings []*apiv1.OrderWarning
+	if warnings, page.Partly, err = c.findWarnings(pc); err == nil {
+		page.pager, err = pc.newPager("warnings", len(warnings), rowsPerPage)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = httpStatus(err), v.explainError(err)
+		status, page.Fault = httpStatus(err), pc.explainError(err)
 	}
-	for i, warning := range list {
+	for i, warning := range warnings {
 		if fields.WaitsForAnswer(warning) {
 			page.Waiting++
 		}
 		if i >= page.from && i < page.to {
-			page.Rows = append(page.Rows, v.warningRow(warning))
+			page.Rows = append(page.Rows, pc.newWarningRow(warning))
 		}
 	}
-	return v.show(status, "warnings.html", "Warnings", pageURL("warnings", v.URL.Query()), page)
+	return pc.render(status, "warnings.html", "Warnings", pageURL("warnings", pc.URL.Query()), page)
 }
 
-func (c *Console) warningsCSV(v *visit) error {
-	list, _, err := c.findWarnings(v)
+func (c *Console) warningsCSV(pc *pageContext) error {
+	warnings, _, err := c.findWarnings(pc)
 	if err != nil {
 		return err
 	}
-	return v.sendCSV("warnings", fields.Warning.Sheet(list, v.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
+	return pc.sendCSV("warnings", fields.Warning.Sheet(warnings, pc.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
 }
 
 // sendWarningView is the form for a new warning.
@@ -117,46 +117,48 @@ type sendWarningView struct {
 	Fault  *errorView
 }
 
-func (c *Console) sendWarningPage(v *visit) error { return c.showSendWarning(v, v.URL.Query(), nil) }
+func (c *Console) sendWarningPage(pc *pageContext) error {
+	return c.showSendWarning(pc, pc.URL.Query(), nil)
+}
 
-func (c *Console) showSendWarning(v *visit, values url.Values, formErr error) error {
-	partners, err := v.partnerChoices(values.Get("partner"))
+func (c *Console) showSendWarning(pc *pageContext, values url.Values, formErr error) error {
+	partners, err := pc.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &sendWarningView{Orders: values.Get("orders"), Fault: v.explainError(formErr), Fields: partnerFormFields(v.locale, fields.WarningRequestForm, values, partners)}
+	page := &sendWarningView{Orders: values.Get("orders"), Fault: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.WarningRequestForm, values, partners)}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "warningsend.html", "Warn a partner", "warnings/send", page)
+	return pc.render(status, "warningsend.html", "Warn a partner", "warnings/send", page)
 }
 
-func (c *Console) sendWarning(v *visit) error {
-	if err := v.ParseForm(); err != nil {
-		return errForm
+func (c *Console) sendWarning(pc *pageContext) error {
+	if err := pc.ParseForm(); err != nil {
+		return errUnreadableForm
 	}
 	request := &apiv1.SendWarningRequest{}
-	for line := range strings.Lines(v.PostForm.Get("orders")) {
+	for line := range strings.Lines(pc.PostForm.Get("orders")) {
 		if order := strings.TrimSpace(line); order != "" {
 			request.Orders = append(request.Orders, order)
 		}
 	}
-	err := v.resolvePartner(v.PostForm)
+	err := pc.resolvePartner(pc.PostForm)
 	if err == nil {
-		err = fields.WarningRequestForm.Read(request, v.PostForm)
+		err = fields.WarningRequestForm.Read(request, pc.PostForm)
 	}
 	if err == nil && len(request.Orders) == 0 {
 		err = errNoOrder
 	}
 	if err != nil {
-		return c.showSendWarning(v, v.PostForm, err)
+		return c.showSendWarning(pc, pc.PostForm, err)
 	}
-	warning, err := c.node.SendWarning(v.Context(), request)
+	warning, err := c.node.SendWarning(pc.Context(), request)
 	if err != nil {
-		return c.showSendWarning(v, v.PostForm, err)
+		return c.showSendWarning(pc, pc.PostForm, err)
 	}
-	return v.redirect("warnings/" + warning.Id)
+	return pc.redirect("warnings/" + warning.Id)
 }
 
 var errNoOrder = newPageError("请填写对方系统中的订单号", "order: is missing; give the number by which the partner knows the order")
