@@ -29,48 +29,48 @@ const (
 )
 
 type alertsView struct {
-	Groups []alertView
-	Notes  []string
-	Next   string // address of the next page
-	Node   string
+	Groups       []alertView
+	Notes        []string
+	NextPageURL  string
+	NodeEndpoint string
 }
 
 // newAlertView is the template data for an alertGroup.
 type alertView struct {
-	ID, Title, Level, Advice string
-	CurrentState             string // "listed", "suspended", "withdrawn", …
-	Reason, State            string // from the listing itself; empty if it was not found
-	AtMS                     int64  // time of the newest alert
-	Payments                 []alertPayment
-	Count                    int
-	Amounts                  []string // by currency: sum of the unblocked or released payments
-	CanGoOn                  string   // how a rule change lets the stopped payments proceed
-	Listing                  string   // URL of the listing's page
-	Subject                  string   // URL of the subject's page
-	Number                   string   // the subject's raw identifier, if still in memory
+	ID, Title, Level, Advice  string
+	AlertState                string // "listed", "suspended", "withdrawn", …
+	ListingNote, ListingState string // from the listing itself; empty if it was not found
+	AtMS                      int64  // time of the newest alert
+	Payments                  []alertPayment
+	PaymentCount              int
+	Amounts                   []string // by currency: sum of the unblocked or released payments
+	ReleaseText               string   // how a rule change lets the stopped payments proceed
+	ListingURL                string
+	SubjectURL                string
+	Identifier                string // the subject's raw identifier, if still in memory
 
-	Actions, Results field
-	Fault            *errorView
-	Done             string
+	ActionField, ResultField field
+	Error                    *errorView
+	Confirmation             string
 }
 
 type alertPayment struct {
-	Transaction, Amount, AdviceThen, AdviceNow, Address string
-	Rules                                               string // rules that had stopped the payment
-	CheckedMS                                           int64
+	Transaction, Amount, OriginalAdvice, CurrentAdvice, URL string
+	Rules                                                   string // rules that had stopped the payment
+	CheckedAtMS                                             int64
 }
 
 func (pc *pageContext) newAlertView(g *alertGroup, maxPayments int) alertView {
 	newestAlert := g.newest
 	view := alertView{ID: g.id(), Title: pc.subjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.riskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
-		Advice: newestAlert.AdviceNow, CurrentState: g.state(), AtMS: newestAlert.AtMs, Count: len(g.payments)}
+		Advice: newestAlert.AdviceNow, AlertState: g.state(), AtMS: newestAlert.AtMs, PaymentCount: len(g.payments)}
 	if newestAlert.What == paymentReleased {
-		view.Title, view.CanGoOn = pc.localize("Payments that can go on", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
+		view.Title, view.ReleaseText = pc.localize("Payments that can go on", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
 	}
 	if newestAlert.Token != nil {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
 		query := url.Values{"subject": {encodeSubject(subject)}}
-		view.Listing, view.Subject, view.Number = pageURL("listings/"+newestAlert.Listing, query), pageURL("about", query), pc.console.identifiers.lookup(subject)
+		view.ListingURL, view.SubjectURL, view.Identifier = pageURL("listings/"+newestAlert.Listing, query), pageURL("about", query), pc.console.identifiers.lookup(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.payments {
@@ -82,7 +82,7 @@ func (pc *pageContext) newAlertView(g *alertGroup, maxPayments int) alertView {
 		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
 	}
 	for _, p := range g.payments[:min(maxPayments, len(g.payments))] {
-		payment := alertPayment{Transaction: p.TransactionId, AdviceThen: p.AdviceThen, AdviceNow: p.AdviceNow, CheckedMS: p.CheckedAtMs, Address: pageURL("decisions", decisionsQueryForAlert(p)), Rules: strings.Join(p.Rules, ", ")}
+		payment := alertPayment{Transaction: p.TransactionId, OriginalAdvice: p.AdviceThen, CurrentAdvice: p.AdviceNow, CheckedAtMS: p.CheckedAtMs, URL: pageURL("decisions", decisionsQueryForAlert(p)), Rules: strings.Join(p.Rules, ", ")}
 		if p.Amount != 0 {
 			payment.Amount = client.AmountText(p.Amount, p.Currency)
 		}
@@ -106,7 +106,7 @@ func (c *Console) alertsPage(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	page := &alertsView{Node: c.node.Profile().Endpoint}
+	page := &alertsView{NodeEndpoint: c.node.Profile().Endpoint}
 	if !isComplete {
 		page.Notes = append(page.Notes, pc.translate("There are many alerts, and this page has the ones until %s. Load it again for newer ones.", formatTime(alerts[len(alerts)-1].AtMs)))
 	}
@@ -121,7 +121,7 @@ func (c *Console) alertsPage(pc *pageContext) error {
 		page.Groups = append(page.Groups, pc.newAlertView(g, previewPaymentCount))
 	}
 	if offset+groupsPerPage < len(groups) {
-		page.Next = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
+		page.NextPageURL = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
 	}
 	c.addCurrentStates(pc, shownGroups, page.Groups)
 	return pc.render(http.StatusOK, "alerts.html", "Look-back alerts", pageURL("alerts", pc.URL.Query()), page)
@@ -145,9 +145,9 @@ func (c *Console) addCurrentStates(pc *pageContext, groups []*alertGroup, views 
 				return nil //nolint:nilerr // the page is useful without this state
 			}
 			listing := listings[index]
-			views[i].State, views[i].Reason = listing.State, cmp.Or(pc.localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+			views[i].ListingState, views[i].ListingNote = listing.State, cmp.Or(pc.localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
 			if !slices.Contains(currentListingStates, listing.State) || listing.State == risk.Suspended.String() {
-				views[i].CurrentState = listing.State
+				views[i].AlertState = listing.State
 			}
 			return nil
 		})
@@ -179,9 +179,9 @@ func (c *Console) showAlert(pc *pageContext, confirmation string, formErr error)
 	views := []alertView{pc.newAlertView(group, paymentsPerGroup)}
 	c.addCurrentStates(pc, []*alertGroup{group}, views)
 	page := &views[0]
-	page.Actions = field{Name: "action", Words: adviceNames()}
-	page.Results = field{Name: "result", Words: client.PaymentResults}
-	page.Fault, page.Done = pc.explainError(formErr), confirmation
+	page.ActionField = field{Name: "action", Terms: adviceNames()}
+	page.ResultField = field{Name: "result", Terms: client.PaymentResults}
+	page.Error, page.Confirmation = pc.explainError(formErr), confirmation
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)

@@ -17,42 +17,42 @@ import (
 // result, and how to appeal.
 type answerView struct {
 	apiv1.Answer
-	Reasons []reasonView
-	Weights []weightView
-	Rules   []ruleView
-	Exits   []appealView
-	Device  bool   // the check included a device id
-	AtPlace bool   // no device id, but a one-off payment at a terminal or store
-	Braked  string // notice about rules that the node rolled back locally
-	Money   string // what to do with the payee's money, if anything
-	Warning string // the warning to show to the payer, if any
+	Reasons        []reasonView
+	Weights        []weightView
+	Rules          []ruleView
+	Appeals        []appealView
+	HasDevice      bool   // the check included a device id
+	IsOnSite       bool   // a payment at a terminal or store, without a device id
+	RollbackNotice string // notice about rules that the node rolled back locally
+	SettlementText string // what to do with the payee's money, if anything
+	WarningText    string // the warning to show to the payer, if any
 }
 
 // CanRecordIdentityCheck reports whether the page should offer to record that the payer passed an
 // identity check. That requires the advice step_up, and a device or on-site payment to attach the
 // record to.
 func (a *answerView) CanRecordIdentityCheck() bool {
-	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
+	return a.Advice == risk.StepUp.String() && (a.HasDevice || a.IsOnSite)
 }
 
 type reasonView struct {
 	apiv1.AnswerReason
-	Name  string // id of the rule or listing
-	About string // name of the subject concerned
-	Type  string // the risk code in words
-	Text  string
-	When  string // the rule's condition
+	SourceID    string // id of the rule or listing
+	SubjectName string
+	RiskType    string // the risk code in words
+	Text        string
+	Condition   string
 }
 
 type weightView struct {
 	apiv1.AnswerWeight
-	About string
+	SubjectName string
 }
 
 // ruleView is one rule with its result in an answer.
 type ruleView struct {
-	ID, Text, When, Advice, Error string
-	Applied, Shadow               bool
+	ID, Text, Condition, Advice, Error string
+	Matched, IsShadow                  bool
 }
 
 // appealView holds the instructions for appealing against a listing, which the API calls an "exit".
@@ -73,24 +73,24 @@ func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, 
 		return subjects[i]
 	}
 	if len(view.BrakedRules) > 0 {
-		view.Braked = pc.format(explain.BrakedRules(view.BrakedRules))
+		view.RollbackNotice = pc.format(explain.BrakedRules(view.BrakedRules))
 	}
-	if view.Warning = pc.localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
-		view.Money = pc.settlementText(response)
+	if view.WarningText = pc.localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
+		view.SettlementText = pc.settlementText(response)
 	}
 	rulesByID := c.cachedRuleSet(pc, view.RulesVersion)
 	for _, r := range view.Answer.Reasons {
-		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: pc.riskTypeName(r.Code), Text: pc.localize(r.Text, r.TextZH)}
+		reason := reasonView{AnswerReason: r, SourceID: cmp.Or(r.Rule, r.Listing), RiskType: pc.riskTypeName(r.Code), Text: pc.localize(r.Text, r.TextZH)}
 		if r.Listing != "" && containsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
 			reason.Text = r.Text
 		}
 		if r.Subject != nil {
-			reason.About = subjectName(*r.Subject)
+			reason.SubjectName = subjectName(*r.Subject)
 		}
 		// The node has rolled back the rules in BrakedRules to their previous version, so the
 		// conditions in this rule set do not apply to them.
 		if rule := rulesByID[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
-			reason.When = rule.When
+			reason.Condition = rule.When
 		}
 		view.Reasons = append(view.Reasons, reason)
 		view.addAppeal(&r)
@@ -99,9 +99,9 @@ func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, 
 		view.Weights = append(view.Weights, weightView{w, subjectName(w.Subject)})
 	}
 	for _, t := range view.Trace {
-		rule := ruleView{ID: t.Rule, Applied: t.Value, Error: t.Error, Shadow: slices.Contains(view.Shadow, t.Rule)}
+		rule := ruleView{ID: t.Rule, Matched: t.Value, Error: t.Error, IsShadow: slices.Contains(view.Shadow, t.Rule)}
 		if definition := rulesByID[t.Rule]; definition != nil {
-			rule.Text, rule.When, rule.Advice = pc.localize(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
+			rule.Text, rule.Condition, rule.Advice = pc.localize(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
 		}
 		view.Rules = append(view.Rules, rule)
 	}
@@ -124,7 +124,7 @@ func ruleRank(r ruleView) int {
 	switch {
 	case r.Error != "":
 		return 2
-	case r.Applied:
+	case r.Matched:
 		return 1
 	}
 	return 0
@@ -134,12 +134,12 @@ func (a *answerView) addAppeal(r *apiv1.AnswerReason) {
 	if r.Exit == nil {
 		return
 	}
-	index := slices.IndexFunc(a.Exits, func(e appealView) bool { return e.EN == *r.Exit })
+	index := slices.IndexFunc(a.Appeals, func(e appealView) bool { return e.EN == *r.Exit })
 	if index < 0 {
-		index = len(a.Exits)
-		a.Exits = append(a.Exits, appealView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
+		index = len(a.Appeals)
+		a.Appeals = append(a.Appeals, appealView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
 	}
-	a.Exits[index].Listings = append(a.Exits[index].Listings, r.Listing)
+	a.Appeals[index].Listings = append(a.Appeals[index].Listings, r.Listing)
 }
 
 // ruleSet holds the rules of one published version, by id.

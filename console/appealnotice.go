@@ -15,12 +15,12 @@ import (
 // noticeView is a printable notice that tells a merchant how to appeal a stopped payment. It is in
 // the merchant's language and does not reveal which institution reported the merchant.
 type noticeView struct {
-	Language  string // language of the notice, as a BCP 47 tag
-	Title     string
-	Sections  []noticeSection
-	Other     string // URL of this page in the other language
-	Objection string // URL of the objection form, or empty
-	Forbidden bool   // the law forbids a notice
+	Language         string // language of the notice, as a BCP 47 tag
+	Title            string
+	Sections         []noticeSection
+	OtherLanguageURL string
+	ObjectionURL     string // empty if no objection is possible
+	IsForbidden      bool   // the law forbids a notice
 }
 
 type noticeSection struct {
@@ -44,10 +44,10 @@ func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision
 		otherQuery.Set("objection", number)
 		receipts = h.objections.receipts(number)
 	}
-	page := &noticeView{Language: noticeLocale.languageTag(), Other: pageURL(noticeURL, otherQuery)}
+	page := &noticeView{Language: noticeLocale.languageTag(), OtherLanguageURL: pageURL(noticeURL, otherQuery)}
 	notice, err := client.NoticeOf(decision, h.node.Profile().Institution, receipts, noticeLocale.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
-		page.Forbidden = true
+		page.IsForbidden = true
 		return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 	}
 	if err != nil {
@@ -66,7 +66,7 @@ func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision
 		page.Sections = append(page.Sections, section)
 	}
 	if _, err := client.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
-		page.Objection = pageURL("complaints/new", url.Values{"decision": {decision.Id}})
+		page.ObjectionURL = pageURL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
 	return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 }

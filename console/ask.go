@@ -33,7 +33,7 @@ func (s *subjectRow) fieldName() string {
 type field struct {
 	Name, Label, Value, Example string
 	Type                        string // HTML input type; empty means text
-	Words                       []string
+	Terms                       []string
 	Options                     []option // like Terms, but with labels and no empty default
 	Institutions                []institutionChoice
 	isAboutPerson               bool // list the risk types for individuals first
@@ -51,14 +51,14 @@ func paymentForm() []field {
 		{Name: "amount_decimal", Label: "Amount", Example: "12.50"},
 		{Name: "currency", Label: "Currency", Example: "CNY"},
 		{Name: "transaction_id", Label: "Transaction id"},
-		{Name: "channel", Label: "Channel", Words: risk.Channels.Words()},
-		{Name: "phase", Label: "Phase", Words: phases},
-		{Name: "scene", Label: "Scene", Words: risk.Scenes.Words()},
+		{Name: "channel", Label: "Channel", Terms: risk.Channels.Words()},
+		{Name: "phase", Label: "Phase", Terms: phases},
+		{Name: "scene", Label: "Scene", Terms: risk.Scenes.Words()},
 		{Name: "mcc", Label: "Merchant category code", Example: "5411"},
 		{Name: "country", Label: "Country of acceptance", Example: "CN"},
 		{Name: "payer_country", Label: "Country of the payer's account", Example: "CN"},
 		{Name: "time", Label: "Time of the payment", Example: "2026-01-31 12:00"},
-		{Name: "purpose", Label: "Purpose", Words: []string{"transaction_screening", "onboarding", "aml", "investigation"}},
+		{Name: "purpose", Label: "Purpose", Terms: []string{"transaction_screening", "onboarding", "aml", "investigation"}},
 	}
 }
 
@@ -131,21 +131,21 @@ var allSubjectOptions = func() subjectOptions {
 }()
 
 type subjectView struct {
-	Subject subjectRow
-	Choice  subjectOptions
+	Subject        subjectRow
+	SubjectOptions subjectOptions
 }
 
 // checkView is the check form, with the result of the last check above it.
 type checkView struct {
-	Form     *checkForm
-	Subjects []subjectView
-	Fault    *errorView
-	Answer   *answerView
-	Number   string // the check's number in Console.recentChecks
+	Form        *checkForm
+	Subjects    []subjectView
+	Error       *errorView
+	Answer      *answerView
+	CheckNumber string // the check's number in Console.recentChecks
 }
 
 func (pc *pageContext) showCheckForm(status int, form *checkForm, sharedURL string, answer *answerView, err error) error {
-	page := checkView{Form: form, Number: pc.PathValue("number"), Fault: pc.explainError(err), Answer: answer}
+	page := checkView{Form: form, CheckNumber: pc.PathValue("number"), Error: pc.explainError(err), Answer: answer}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, allSubjectOptions})
 	}
@@ -200,7 +200,7 @@ func (c *Console) answerPage(pc *pageContext) error {
 		sharedURL = "decisions/" + check.answer.DecisionId
 	}
 	answer := c.newAnswerView(pc, check.answer, subjects)
-	answer.Device = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
+	answer.HasDevice = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
 	return pc.showCheckForm(http.StatusOK, check.form, sharedURL, answer, nil)
 }
 

@@ -94,7 +94,7 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 		words = append(words, s.String())
 	}
 	for _, f := range append(paymentForm(), decisionFilterForm()...) {
-		words = append(words, f.Words...)
+		words = append(words, f.Terms...)
 	}
 	for _, word := range words {
 		if chineseWords[word] == "" {

@@ -12,24 +12,24 @@ import (
 // pixels. This lets the chart fit any page while its text keeps its size. Colours come from classes
 // in console.css.
 type chart struct {
-	Label   string // a sentence for screen readers
-	Height  int    // height of the tallest column, in pixels
-	Columns []column
-	Scale   bool // draw grid lines and leave room for column labels
-	Below   bool // align with a chart directly above that has Scale set
+	Label           string // a sentence for screen readers
+	Height          int    // height of the tallest column, in pixels
+	Columns         []column
+	HasScale        bool // draw grid lines and leave room for column labels
+	AlignsWithScale bool // leave the same left margin as a chart with a scale
 }
 
 // column covers one period, such as an hour. Its parts are stacked.
 type column struct {
-	Title string // tooltip with the column's numbers
-	Below string // text under the column; most columns have none
-	Mark  string // why the column is unusual; empty for most
-	Parts []columnPart
+	Tooltip    string
+	AxisLabel  string // text under the column; most columns have none
+	Annotation string // why the column is unusual; empty for most
+	Parts      []columnPart
 }
 
 type columnPart struct {
 	Class string
-	N     uint64
+	Count uint64
 }
 
 // stoppedColumnParts returns the parts of a column of stopped payments. All charts use it, so their
@@ -40,7 +40,7 @@ func stoppedColumnParts(stepUp, limited, refused uint64) []columnPart {
 
 func (c *column) sum() (n uint64) {
 	for _, p := range c.Parts {
-		n += p.N
+		n += p.Count
 	}
 	return n
 }
@@ -57,16 +57,16 @@ const (
 func (c *chart) SVG() template.HTML {
 	var svg strings.Builder
 	top, height := 0, c.Height
-	if c.Scale {
+	if c.HasScale {
 		top, height = markHeight, markHeight+c.Height+textHeight
 	}
-	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`, map[bool]string{true: " axis"}[c.Scale || c.Below], height+1, template.HTMLEscapeString(c.Label))
+	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`, map[bool]string{true: " axis"}[c.HasScale || c.AlignsWithScale], height+1, template.HTMLEscapeString(c.Label))
 	bottom, highest := float64(top+c.Height), uint64(1)
 	for i := range c.Columns {
 		highest = max(highest, c.Columns[i].sum())
 	}
 	pixelsPerUnit := float64(c.Height) / float64(highest)
-	if c.Scale {
+	if c.HasScale {
 		for step, n := scaleStep(highest), uint64(0); n+step <= highest; {
 			n += step
 			y := bottom - float64(n)*pixelsPerUnit
@@ -85,31 +85,31 @@ func (c *chart) SVG() template.HTML {
 // and a label. In the right half of the chart, the label goes to the left of the line so that it
 // fits.
 func (c *column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit float64) {
-	fmt.Fprintf(svg, `<g><title>%s</title>`, template.HTMLEscapeString(c.Title))
+	fmt.Fprintf(svg, `<g><title>%s</title>`, template.HTMLEscapeString(c.Tooltip))
 	y := bottom
 	for _, p := range c.Parts {
-		if p.N == 0 {
+		if p.Count == 0 {
 			continue
 		}
-		height := max(minHeight, float64(p.N)*pixelsPerUnit)
+		height := max(minHeight, float64(p.Count)*pixelsPerUnit)
 		y -= height
 		fmt.Fprintf(svg, `<rect class="%s" x="%s%%" width="%s%%" y="%.1f" height="%.1f"/>`, template.HTMLEscapeString(p.Class), formatPercent(x+slotWidth*(1-columnWidth)/2), formatPercent(slotWidth*columnWidth), y, max(minHeight, height-partSpacing))
 	}
 	svg.WriteString(`</g>`)
 	middle := x + slotWidth/2
-	if c.Below != "" {
+	if c.AxisLabel != "" {
 		position, anchor := middle, "middle"
 		if x == 0 {
 			position, anchor = 0, "start"
 		}
-		fmt.Fprintf(svg, `<text x="%s%%" y="%.0f" text-anchor="%s">%s</text>`, formatPercent(position), bottom+15, anchor, template.HTMLEscapeString(c.Below))
+		fmt.Fprintf(svg, `<text x="%s%%" y="%.0f" text-anchor="%s">%s</text>`, formatPercent(position), bottom+15, anchor, template.HTMLEscapeString(c.AxisLabel))
 	}
-	if c.Mark != "" {
+	if c.Annotation != "" {
 		position, anchor, textPosition := x+slotWidth, "start", x+slotWidth+1
 		if middle > 50 {
 			position, anchor, textPosition = x, "end", x-1
 		}
-		fmt.Fprintf(svg, `<line class="mark" x1="%s%%" x2="%s%%" y1="0" y2="%.0f"/><text class="strong" x="%s%%" y="10" text-anchor="%s">%s</text>`, formatPercent(position), formatPercent(position), bottom, formatPercent(textPosition), anchor, template.HTMLEscapeString(c.Mark))
+		fmt.Fprintf(svg, `<line class="mark" x1="%s%%" x2="%s%%" y1="0" y2="%.0f"/><text class="strong" x="%s%%" y="10" text-anchor="%s">%s</text>`, formatPercent(position), formatPercent(position), bottom, formatPercent(textPosition), anchor, template.HTMLEscapeString(c.Annotation))
 	}
 }
 

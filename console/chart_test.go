@@ -50,11 +50,11 @@ func parseNumber(t *testing.T, text string) float64 {
 }
 
 func TestChartHasColumnForEachHour(t *testing.T) {
-	c := &chart{Label: `Most at "02:00"`, Height: 120, Scale: true}
+	c := &chart{Label: `Most at "02:00"`, Height: 120, HasScale: true}
 	for range 23 {
-		c.Columns = append(c.Columns, column{Title: "hour", Parts: []columnPart{{"verify", 10}, {"limit", 0}, {"stop", 2}}})
+		c.Columns = append(c.Columns, column{Tooltip: "hour", Parts: []columnPart{{"verify", 10}, {"limit", 0}, {"stop", 2}}})
 	}
-	c.Columns = append(c.Columns, column{Title: "08:00 · <b>", Below: "08:00", Mark: "74 refused", Parts: []columnPart{{"verify", 11}, {"limit", 1}, {"stop", 74}}})
+	c.Columns = append(c.Columns, column{Tooltip: "08:00 · <b>", AxisLabel: "08:00", Annotation: "74 refused", Parts: []columnPart{{"verify", 11}, {"limit", 1}, {"stop", 74}}})
 	elements := parseElements(t, string(c.SVG()))
 	if svg := elements[0]; svg.attributes["role"] != "img" || svg.attributes["aria-label"] != c.Label || svg.attributes["viewBox"] != "" {
 		t.Errorf("unexpected svg attributes %v", svg.attributes)
@@ -85,7 +85,7 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 }
 
 func TestChartWithoutDataIsEmpty(t *testing.T) {
-	for _, c := range []*chart{{Height: 32}, {Height: 32, Scale: true, Columns: make([]column, 24)}} {
+	for _, c := range []*chart{{Height: 32}, {Height: 32, HasScale: true, Columns: make([]column, 24)}} {
 		for _, e := range parseElements(t, string(c.SVG())) {
 			if e.name == "rect" || strings.Contains(e.text, "NaN") {
 				t.Errorf("empty chart has unexpected element %s %v", e.name, e.attributes)

@@ -21,12 +21,12 @@ type compareView struct {
 
 // diffView describes how two rule sets differ, as a summary and a list of changes.
 type diffView struct {
-	Same    bool
-	Summary []string
-	Changes []changeRow
+	IsIdentical bool
+	Summary     []string
+	Changes     []changeRow
 }
 
-type changeRow struct{ Rule, What, Before, After string }
+type changeRow struct{ Rule, Change, Before, After string }
 
 // ruleFieldLabel returns the label for the field of an [explain.FieldChange].
 func (l locale) ruleFieldLabel(name string) string {
@@ -72,7 +72,7 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 		}
 		view.Changes = append(view.Changes, changeRow{c.Rule, l.ruleFieldLabel(c.Field), valueBefore, valueAfter})
 	}
-	view.Same = len(view.Summary) == 0
+	view.IsIdentical = len(view.Summary) == 0
 	return view
 }
 
@@ -133,12 +133,12 @@ func (c *Console) readComparison(pc *pageContext) (*compareView, error) {
 	query := pc.URL.Query()
 	newest := sets.Active
 	for _, set := range sets.RuleSets {
-		view.From.Words = append(view.From.Words, fmt.Sprint(set.Version))
+		view.From.Terms = append(view.From.Terms, fmt.Sprint(set.Version))
 		if newest == 0 {
 			newest = set.Version
 		}
 	}
-	view.To.Words = view.From.Words
+	view.To.Terms = view.From.Terms
 	view.From.Value, view.To.Value = query.Get("from"), query.Get("to")
 	if view.To.Value == "" {
 		view.To.Value = fmt.Sprint(newest)
@@ -192,7 +192,7 @@ func (c *Console) compareCSV(pc *pageContext) error {
 	}
 	table := [][]string{{pc.translate("Rule"), pc.translate("What changes"), pc.translate("Before"), pc.translate("After")}}
 	for _, row := range view.Changes {
-		table = append(table, []string{row.Rule, row.What, row.Before, row.After})
+		table = append(table, []string{row.Rule, row.Change, row.Before, row.After})
 	}
 	return pc.sendCSV("rules-"+view.From.Value+"-"+view.To.Value, table)
 }

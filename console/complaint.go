@@ -24,24 +24,24 @@ type complaintView struct {
 	MissingAnswerText string // what happens if nobody answers
 	IsHub             bool
 	PossibleAnswers   []option // answers that this institution can give now
-	// Readers lets the hub share the complaint's encrypted texts with another institution.
-	Readers field
-	Act     string // the answer that the user has chosen
-	Receipt string // the complainant's receipt; see NeedsReceipt
-	Passed  bool   // an answer was just forwarded to the hub
-	Note    string
-	Papers  []hiddenPaper
-	Key     *keyNotice // warning that the encryption key is missing, or nil
-	Sealed  string     // how to get access to texts that cannot be decrypted
-	Draft   string     // id of a decision that an auditor still has to sign
-	Refused string
-	Fault   *errorView
+	// ReaderField lets the hub share the complaint's encrypted texts with another institution.
+	ReaderField  field
+	ChosenAnswer string
+	Receipt      string // the complainant's receipt; see NeedsReceipt
+	WasForwarded bool   // an answer was just forwarded to the hub
+	Note         string
+	Papers       []hiddenPaper
+	KeyNotice    *keyNotice // nil unless the encryption key is missing
+	AccessHint   string     // how to get access to texts that cannot be decrypted
+	DraftID      string     // id of a decision that an auditor still has to sign
+	Refused      string
+	Error        *errorView
 }
 
 type complaintStep struct {
-	Act, Text, Sealed string
-	AtMS              int64
-	Papers            []client.Paper
+	Title, Text, DecryptionNote string
+	AtMS                        int64
+	Papers                      []client.Paper
 }
 
 var stepLabels = []field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
@@ -57,7 +57,7 @@ func (h *complaintHandlers) complaintPage(pc *pageContext) error {
 // retype anything.
 func viewFromAnswerForm(form url.Values) *complaintView {
 	papers, _ := parseHiddenPapers(form) // on error, the user must select the files again
-	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, Act: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
+	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, ChosenAnswer: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
 }
 
 // findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
@@ -103,9 +103,9 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 		page.Basis = pc.lookupLabel(basisLabels, complaint.Basis)
 	}
 	page.MissingAnswerText, page.Steps = pc.missingAnswerText(complaint), h.decryptSteps(pc, complaint)
-	if h.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.Sealed != "" }) {
-		page.Sealed = pc.accessRequestText(complaint)
-		if page.Key, err = h.missingKeyNotice(pc, ""); err != nil {
+	if h.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.DecryptionNote != "" }) {
+		page.AccessHint = pc.accessRequestText(complaint)
+		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
 		}
 	}
@@ -113,23 +113,23 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 	if page.PossibleAnswers, err = h.possibleAnswers(pc, complaint, network.Hub); err != nil {
 		return err
 	}
-	page.Readers = field{Name: "reader", Label: "Let another institution read this"}
-	if page.Readers.Institutions, err = h.possibleReaders(pc, complaint, network.Hub); err != nil {
+	page.ReaderField = field{Name: "reader", Label: "Let another institution read this"}
+	if page.ReaderField.Institutions, err = h.possibleReaders(pc, complaint, network.Hub); err != nil {
 		return err
 	}
 	if len(page.PossibleAnswers) > 0 {
-		if page.Key, err = h.missingKeyNotice(pc, "said"); err != nil {
+		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil {
 			return err
 		}
 	}
 	query := pc.URL.Query()
-	page.Passed = query.Has("passed")
+	page.WasForwarded = query.Has("passed")
 	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
-		page.Draft = id.String()
+		page.DraftID = id.String()
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
+		status, page.Error = httpStatus(formErr), pc.explainError(formErr)
 	}
 	return pc.render(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
 }
@@ -142,15 +142,15 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 	profile := h.node.Profile()
 	decrypted := profile.DecryptSteps(complaint)
 	for i, s := range complaint.Steps {
-		step := complaintStep{Act: pc.lookupLabel(stepLabels, s.Act), AtMS: s.AtMs}
+		step := complaintStep{Title: pc.lookupLabel(stepLabels, s.Act), AtMS: s.AtMs}
 		if s.Act == "" { // an automatic step, not sent by an institution
-			step.Act = pc.lookupLabel(stateLabels, complaint.State)
+			step.Title = pc.lookupLabel(stateLabels, complaint.State)
 		}
 		switch {
 		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
-			step.Sealed = pc.translate("This text is sealed, and your profile has no key for it.")
+			step.DecryptionNote = pc.translate("This text is sealed, and your profile has no key for it.")
 		case decrypted[i].Err != nil:
-			step.Sealed = pc.localize("This text is sealed for other institutions.", "内容已加密，仅限其他有关机构查看。")
+			step.DecryptionNote = pc.localize("This text is sealed for other institutions.", "内容已加密，仅限其他有关机构查看。")
 		case decrypted[i].Words != nil:
 			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
 		}

@@ -30,15 +30,15 @@ func (h *complaintHandlers) handleComplaintForm(pc *pageContext) error {
 
 // confirmAnswerView is the confirmation page for an answer to a complaint.
 type confirmAnswerView struct {
-	ID, Chosen     string
+	ID, AnswerText string
 	Effects        []string
-	Hidden         []field
+	HiddenFields   []field
 	Note           string
 	Papers         []hiddenPaper
 	KeylessReaders []string // intended readers that have no encryption key
-	Auditor        bool     // an auditor has to sign too
-	Keys           []signerChoice
-	Fault          *errorView
+	NeedsAuditor   bool     // an auditor has to sign too
+	AuditorKeys    []signerChoice
+	Error          *errorView
 }
 
 // signerChoice is an auditor's key that the user can select.
@@ -77,10 +77,10 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	if answer.AtMost != 0 {
 		strictestAdvice = pc.termLabel(answer.AtMost.String())
 	}
-	page := &confirmAnswerView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: pc.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Fault: pc.explainError(formErr),
-		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
+	page := &confirmAnswerView{ID: complaint.Id, AnswerText: answerOptions[index].Text, Effects: pc.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Error: pc.explainError(formErr),
+		HiddenFields: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
 	for _, p := range page.Papers {
-		page.Hidden = append(page.Hidden, field{Name: "kept", Value: p.Kept})
+		page.HiddenFields = append(page.HiddenFields, field{Name: "kept", Value: p.JSON})
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
 		sealer, err := client.NewSealer(pc.Context(), h.node)
@@ -91,8 +91,8 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 		page.KeylessReaders = pc.readersWithoutKey(sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
-		if page.Auditor = true; len(form["cosigner"]) == 0 {
-			if page.Keys, err = h.auditorKeys(pc); err != nil {
+		if page.NeedsAuditor = true; len(form["cosigner"]) == 0 {
+			if page.AuditorKeys, err = h.auditorKeys(pc); err != nil {
 				return err
 			}
 		}
@@ -304,12 +304,12 @@ func (pc *pageContext) sendDraftFile(draft *client.CommandDraft, name string) er
 // countersignView is the page on which an auditor reads and signs the hub's decision on a
 // complaint.
 type countersignView struct {
-	Deeds      []effectView
-	Complaints []string
-	Comment    string
-	Text       string // the draft as JSON, for the next form
-	Mine       bool   // this profile's signature is still missing
-	Fault      *errorView
+	Effects           []effectView
+	ComplaintIDs      []string
+	Comment           string
+	DraftJSON         string // posted back by the next form
+	NeedsOwnSignature bool
+	Error             *errorView
 }
 
 func (h *complaintHandlers) countersignPage(pc *pageContext) error {
@@ -342,7 +342,7 @@ func (h *complaintHandlers) countersign(pc *pageContext) error {
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = httpStatus(err), pc.explainError(draftError(err))
+		status, page.Error = httpStatus(err), pc.explainError(draftError(err))
 	}
 	return pc.render(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
 }
@@ -370,22 +370,22 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 	if err != nil {
 		return nil, err
 	}
-	if page.Mine, err = draft.MaySign(ownKeys...); err != nil {
+	if page.NeedsOwnSignature, err = draft.MaySign(ownKeys...); err != nil {
 		return nil, err
 	}
 	for i := range explanations {
-		page.Deeds = append(page.Deeds, pc.newEffectView(&explanations[i]))
+		page.Effects = append(page.Effects, pc.newEffectView(&explanations[i]))
 	}
 	commands, _ := draft.Commands()
 	for _, command := range commands {
 		if p, ok := command.Params.(*risk.AnswerComplaints); ok {
 			for _, a := range p.Answers {
-				page.Complaints = append(page.Complaints, a.Complaint.String())
+				page.ComplaintIDs = append(page.ComplaintIDs, a.Complaint.String())
 			}
 		}
 	}
 	_, page.Comment = client.ParseOpenings(draft.Comment)
 	encodedText, err := json.Marshal(text)
-	page.Text = string(encodedText)
+	page.DraftJSON = string(encodedText)
 	return draft, err
 }

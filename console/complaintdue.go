@@ -66,8 +66,8 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, clo
 	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {
 		r.Due = fmt.Sprintf(l.localize("%s at the latest", "最迟 %s"), r.Due)
 	}
-	if r.Late = closedAt >= due; r.Late {
-		r.Left = l.withCount(phrase{"was late by %d days", "曾逾期 %d 天"}, daysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
+	if r.IsLate = closedAt >= due; r.IsLate {
+		r.TimeLeft = l.withCount(phrase{"was late by %d days", "曾逾期 %d 天"}, daysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
 	}
 }
 

@@ -50,8 +50,8 @@ func TestClosedComplaintDeadline(t *testing.T) {
 			if tc.wantUpperBound {
 				dueText += " at the latest"
 			}
-			if row.DueMS != tc.wantDueDay*day || row.Due != dueText || row.Left != tc.wantLateText || row.Late != (tc.wantLateText != "") {
-				t.Errorf("unexpected row: due day %d (%s), Left %q, Late %t", row.DueMS/day, row.Due, row.Left, row.Late)
+			if row.DueMS != tc.wantDueDay*day || row.Due != dueText || row.TimeLeft != tc.wantLateText || row.IsLate != (tc.wantLateText != "") {
+				t.Errorf("unexpected row: due day %d (%s), Left %q, Late %t", row.DueMS/day, row.Due, row.TimeLeft, row.IsLate)
 			}
 		})
 	}

@@ -12,7 +12,7 @@ import (
 // keyNotice warns that the institution has no sealing (encryption) key, and has a button that
 // creates one. If FormID is set, the button submits that HTML form, which preserves the user's
 // input.
-type keyNotice struct{ Text, Address, Form string }
+type keyNotice struct{ Text, URL, FormID string }
 
 // missingKeyNotice returns a notice if the institution has no registered sealing key, or if the key
 // is missing from the profile. Otherwise it returns nil. A profile without a reporter id needs no
@@ -111,14 +111,14 @@ func (h *complaintHandlers) addKey(pc *pageContext) error {
 // processing.
 type forwardedRequests struct {
 	Institutions []string // the sender of each request
-	Fault        *errorView
+	Error        *errorView
 }
 
 func (h *complaintHandlers) readForwardedRequests(pc *pageContext) (requests forwardedRequests) {
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	list, err := h.node.PassedToHub(pc.Context())
-	requests.Fault = pc.explainError(err)
+	requests.Error = pc.explainError(err)
 	for _, request := range list {
 		requests.Institutions = append(requests.Institutions, request.Institution)
 	}
@@ -131,7 +131,7 @@ type forwardingResult struct{ From, Complaint, Listing, Refusal string }
 
 type forwardingResults struct {
 	Rows  []forwardingResult
-	Fault *errorView
+	Error *errorView
 }
 
 func (r *forwardingResults) add(from string, complaint risk.ID, listing, refusal string) {
@@ -158,7 +158,7 @@ func (h *complaintHandlers) submitForwardedRequests(pc *pageContext) error {
 		}
 		return err
 	})
-	report.Fault = pc.explainError(err)
+	report.Error = pc.explainError(err)
 	reportURL := h.objections.addReport(report)
 	return pc.redirect(reportURL)
 }

@@ -89,26 +89,26 @@ func (s *objectionStore) findReport(number int) *forwardingResults {
 
 // objectionFormView is the form for entering a customer's objection.
 type objectionFormView struct {
-	Decision     string
-	Listings     []string
-	Hub          bool // the user works at the hub, so no forwarding is needed
-	About        []disputedListing
-	Grounds      []option
-	Ground, Note string
-	Papers       []hiddenPaper
-	Key          *keyNotice
-	Waits        *errorView // why the objection cannot be sent yet
-	Fault        *errorView
+	Decision      string
+	Listings      []string
+	IsHub         bool // the user works at the hub, so no forwarding is needed
+	Disputed      []disputedListing
+	Grounds       []option
+	Ground, Note  string
+	Papers        []hiddenPaper
+	KeyNotice     *keyNotice
+	BlockingError *errorView // why the objection cannot be sent yet
+	Error         *errorView
 }
 
-type disputedListing struct{ Listing, Type string }
+type disputedListing struct{ Listing, RiskType string }
 
 func (h *complaintHandlers) objectionPage(pc *pageContext) error {
 	return h.showObjectionForm(pc, pc.URL.Query(), nil)
 }
 
 func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, formErr error) error {
-	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), Hub: h.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Fault: pc.explainError(formErr)}
+	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), IsHub: h.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Error: pc.explainError(formErr)}
 	chosenPapers, _ := parseHiddenPapers(form) // on error, the user must select the files again
 	page.Papers = toHiddenPapers(chosenPapers)
 	ids, answer, err := h.disputedListings(pc, form)
@@ -119,22 +119,22 @@ func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, 
 		row := disputedListing{Listing: id.String()}
 		for _, r := range answer.GetReasons() {
 			if r.Listing == row.Listing {
-				row.Type = pc.riskTypeName(r.Code)
+				row.RiskType = pc.riskTypeName(r.Code)
 			}
 		}
-		page.About = append(page.About, row)
+		page.Disputed = append(page.Disputed, row)
 	}
 	for _, g := range groundLabels {
 		page.Grounds = append(page.Grounds, option{g.Name, pc.translate(g.Label)})
 	}
-	if page.Key, err = h.missingKeyNotice(pc, "said"); err != nil {
+	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil {
 		return err
 	}
 	hubKeyErr, err := h.checkHubKey(pc)
 	if err != nil {
 		return err
 	}
-	page.Waits = pc.explainError(hubKeyErr)
+	page.BlockingError = pc.explainError(hubKeyErr)
 	query := url.Values{}
 	if page.Decision != "" {
 		query.Set("decision", page.Decision)
@@ -229,11 +229,11 @@ type objectionView struct {
 	Papers                         []client.Paper
 	KeylessReaders                 []string
 	Listings                       string
-	Sent                           bool
-	Hub                            bool // the user works at the hub, so no forwarding is needed
-	Node                           string
+	IsSent                         bool
+	IsHub                          bool // the user works at the hub, so no forwarding is needed
+	HubNode                        string
 	Receipts                       []receiptView
-	Fault                          *errorView
+	Error                          *errorView
 }
 
 type receiptView struct{ Receipt, Complaint, Listing, Refusal string }
@@ -248,7 +248,7 @@ func (h *complaintHandlers) showObjection(pc *pageContext, formErr error) error 
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
 	page := &objectionView{Number: pc.PathValue("number"), Decision: obj.decision, Ground: pc.lookupLabel(groundLabels, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
-		Sent: obj.isSent, Hub: h.role() == roleHub, Node: obj.hubNode, Fault: pc.explainError(formErr)}
+		IsSent: obj.isSent, IsHub: h.role() == roleHub, HubNode: obj.hubNode, Error: pc.explainError(formErr)}
 	var listings []string
 	for _, complaint := range obj.complaints {
 		if complaint.Refusal == "" {

@@ -32,7 +32,7 @@ const (
 // select the file again. JSON is the value of the hidden field.
 type hiddenPaper struct {
 	client.Paper
-	Kept string
+	JSON string
 }
 
 func toHiddenPapers(papers []client.Paper) (hidden []hiddenPaper) {
@@ -90,7 +90,7 @@ func readFormWithPapers(pc *pageContext, holder string) (form url.Values, err er
 		if err != nil {
 			return form, explainPapersError(err)
 		}
-		form.Add("kept", toHiddenPapers([]client.Paper{paper})[0].Kept)
+		form.Add("kept", toHiddenPapers([]client.Paper{paper})[0].JSON)
 	}
 	return form, errUnreadableForm
 }

@@ -91,31 +91,31 @@ func (l locale) lookupLabel(labels []field, name string) string {
 // listing, and the filer is the one that submitted the complaint.
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
-	Next                                 string // whose turn it is; empty if the complaint is closed
-	Left                                 string // time left; once closed, how late the last answer was
+	WaitingFor                           string // whose turn it is; empty if the complaint is closed
+	TimeLeft                             string // time left; once closed, how late the last answer was
 	Due                                  string
 	DueMS                                int64
-	Late                                 bool
-	Ours                                 bool // it is this institution's turn
+	IsLate                               bool
+	IsOurTurn                            bool
 }
 
 func (h *complaintHandlers) newComplaintRow(pc *pageContext, complaint *apiv1.Complaint, reporterNames nameMap, hub string) complaintRow {
 	ownReporter := h.node.Profile().Reporter
 	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: pc.lookupLabel(groundLabels, complaint.Ground), State: pc.lookupLabel(stateLabels, complaint.State), Reporter: reporterNames.displayName(complaint.Reporter),
-		Due: formatTime(complaint.DueMs), DueMS: complaint.DueMs, Late: complaint.Late}
+		Due: formatTime(complaint.DueMs), DueMS: complaint.DueMs, IsLate: complaint.Late}
 	switch complaint.WaitsFor {
 	case "reporter":
-		row.Next, row.Ours = row.Reporter, ownReporter == complaint.Reporter
+		row.WaitingFor, row.IsOurTurn = row.Reporter, ownReporter == complaint.Reporter
 	case "hub":
-		row.Next, row.Ours = pc.translate("the hub"), ownReporter == hub
+		row.WaitingFor, row.IsOurTurn = pc.translate("the hub"), ownReporter == hub
 	case "filer":
-		row.Next, row.Ours = pc.translate("the institution that filed it"), ownReporter == complaint.Filer && ownReporter != ""
+		row.WaitingFor, row.IsOurTurn = pc.translate("the institution that filed it"), ownReporter == complaint.Filer && ownReporter != ""
 	}
-	if row.Ours {
-		row.Next = pc.translate("you")
+	if row.IsOurTurn {
+		row.WaitingFor = pc.translate("you")
 	}
 	if complaint.DueMs != 0 {
-		row.Left = pc.daysLeftText(wallclock.Until(time.UnixMilli(complaint.DueMs)))
+		row.TimeLeft = pc.daysLeftText(wallclock.Until(time.UnixMilli(complaint.DueMs)))
 	}
 	return row
 }
@@ -139,19 +139,19 @@ func daysLate(timeLeft time.Duration) int {
 }
 
 type complaintsView struct {
-	Rows      []complaintRow
-	Views     []viewLink
-	Sheet     string
-	Partly    bool // the list is truncated
-	Ours      int  // complaints that this institution has to answer
-	Late      int  // how many of Ours are overdue
-	Passed    forwardedRequests
-	Key       *keyNotice // nil if the institution has an encryption key
-	Receipt   string
-	CanCosign bool // the user is an auditor and cosigns hub decisions
-	CanObject bool // this institution can open complaints
-	Ended     bool // Rows are closed complaints
-	Fault     *errorView
+	Rows         []complaintRow
+	Views        []viewLink
+	ExportURL    string
+	IsTruncated  bool
+	OurTurnCount int // complaints that this institution has to answer
+	OverdueCount int // those of them that are overdue
+	Forwarded    forwardedRequests
+	KeyNotice    *keyNotice // nil unless the encryption key is missing
+	Receipt      string
+	CanCosign    bool // the user is an auditor and cosigns hub decisions
+	CanObject    bool // this institution can open complaints
+	ShowsClosed  bool
+	Error        *errorView
 	pager
 }
 
@@ -165,30 +165,30 @@ func (h *complaintHandlers) showComplaints(pc *pageContext, receipt string, form
 		return err
 	}
 	role := h.role()
-	page := &complaintsView{Partly: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, Sheet: pageURL("complaints.csv", pc.URL.Query())}
+	page := &complaintsView{IsTruncated: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, ExportURL: pageURL("complaints.csv", pc.URL.Query())}
 	for _, r := range rows {
-		if r.Ours {
-			page.Ours++
-			if r.Late {
-				page.Late++
+		if r.IsOurTurn {
+			page.OurTurnCount++
+			if r.IsLate {
+				page.OverdueCount++
 			}
 		}
 	}
 	if page.pager, err = pc.newPager("complaints", len(rows), rowsPerPage); err != nil {
 		return err
 	}
-	page.Rows, page.Views, page.Ended = rows[page.from:page.to], h.complaintViews(pc), showsClosedComplaints(pc)
+	page.Rows, page.Views, page.ShowsClosed = rows[page.from:page.to], h.complaintViews(pc), showsClosedComplaints(pc)
 	if page.CanObject {
-		if page.Key, err = h.missingKeyNotice(pc, ""); err != nil {
+		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
 		}
 	}
 	if role == roleHub {
-		page.Passed = h.readForwardedRequests(pc)
+		page.Forwarded = h.readForwardedRequests(pc)
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
+		status, page.Error = httpStatus(formErr), pc.explainError(formErr)
 	}
 	return pc.render(status, "complaints.html", "Complaints", pageURL("complaints", pc.URL.Query()), page)
 }
@@ -276,7 +276,7 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 				}
 				row := h.newComplaintRow(pc, c, reporterNames, network.Hub)
 				row.addLastDeadline(pc.locale, c, page.Closed)
-				if row.Late || pc.URL.Query().Get("view") != viewLate {
+				if row.IsLate || pc.URL.Query().Get("view") != viewLate {
 					rows = append(rows, row)
 				}
 			}
@@ -297,7 +297,7 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 }
 
 func ourTurnRank(r complaintRow) int {
-	if r.Ours {
+	if r.IsOurTurn {
 		return 0
 	}
 	return 1
@@ -311,10 +311,10 @@ func (h *complaintHandlers) complaintsCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Complaint"), pc.translate("Listing"), pc.translate("What is wrong"), pc.translate("State"), pc.translate("Next"), pc.translate("Due"), pc.translate("Late"), pc.translate("Reported by")}}
 	for _, r := range rows {
 		lateText := pc.translate("no")
-		if r.Late {
+		if r.IsLate {
 			lateText = pc.translate("yes")
 		}
-		table = append(table, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.Next, r.Due, lateText, r.Reporter})
+		table = append(table, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.WaitingFor, r.Due, lateText, r.Reporter})
 	}
 	return pc.sendCSV("complaints", table)
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // factsView lists the facts that the rules saw about a subject.
-type factsView struct{ About, Facts string }
+type factsView struct{ SubjectName, Facts string }
 
 func (c *Console) decisionPage(pc *pageContext) error { return c.showDecision(pc, "", nil) }
 

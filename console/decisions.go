@@ -20,36 +20,36 @@ const (
 
 // decisionsView is the search page for decisions, the stored records of past checks.
 type decisionsView struct {
-	Form    []field
-	Subject subjectRow // the subject entered in the form
-	About   string     // the subject filter, as returned by encodeSubject
-	Named   string     // label for that subject's role and kind
-	Choice  subjectOptions
-	Fault   *errorView
-	Rows    []decisionRow
-	Next    string   // URL of the next page
-	Sheet   string   // URL of the CSV export
-	Gaps    []string // reasons why the list may be incomplete
-	Totals  []stat   // overall totals; empty if the list is filtered
+	Form           []field
+	Subject        subjectRow // the subject entered in the form
+	EncodedSubject string     // the subject filter, as returned by encodeSubject
+	SubjectLabel   string     // label for that subject's role and kind
+	SubjectOptions subjectOptions
+	Error          *errorView
+	Rows           []decisionRow
+	NextPageURL    string
+	ExportURL      string
+	Caveats        []string // reasons why the list may be incomplete
+	Totals         []stat   // overall totals; empty if the list is filtered
 }
 
-// FilledFields returns the number of active filters, which is shown on the collapsed form.
-func (p *decisionsView) FilledFields() (n int) {
+// FilterCount returns the number of active filters, which is shown on the collapsed form.
+func (p *decisionsView) FilterCount() (n int) {
 	for _, f := range p.Form {
 		if f.Value != "" {
 			n++
 		}
 	}
-	if p.About != "" {
+	if p.EncodedSubject != "" {
 		n++
 	}
 	return n
 }
 
 type decisionRow struct {
-	ID, Advice, Transaction, Amount, Currency, Phase, Why string
-	Authorized, Found                                     string // result of the authorization; latest later outcome
-	AtMS                                                  int64
+	ID, Advice, Transaction, Amount, Currency, Phase, Reasons string
+	Authorization, LatestOutcome                              string
+	AtMS                                                      int64
 }
 
 func newDecisionRow(d *apiv1.Decision) decisionRow {
@@ -57,8 +57,8 @@ func newDecisionRow(d *apiv1.Decision) decisionRow {
 	for _, r := range d.Answer.GetReasons() {
 		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 	}
-	row := decisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Why: strings.Join(reasons, " "),
-		Authorized: d.Authorization().GetResult(), Found: d.LastFinding().GetResult()}
+	row := decisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Reasons: strings.Join(reasons, " "),
+		Authorization: d.Authorization().GetResult(), LatestOutcome: d.LastFinding().GetResult()}
 	if d.Payment.GetAmount() != 0 {
 		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
 	}
@@ -94,20 +94,20 @@ func (c *Console) decisionsPage(pc *pageContext) error {
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.About, page.Named = query.Get("subject"), pc.subjectLabel(request.Subject.Role, request.Subject.Kind)
+			page.EncodedSubject, page.SubjectLabel = query.Get("subject"), pc.subjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = subjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		request.Limit = rowsPerPage
 		var results decisionResults
 		results, err = c.findDecisions(pc, request)
-		page.Rows, page.Gaps = results.rows, pc.explainMissingDecisions(request, &results)
+		page.Rows, page.Caveats = results.rows, pc.explainMissingDecisions(request, &results)
 		if results.next != "" {
 			query.Set("after", results.next)
-			page.Next = pageURL("decisions", query)
+			page.NextPageURL = pageURL("decisions", query)
 		}
 	}
 	query.Del("after")
-	page.Sheet = pageURL("decisions.csv", query)
+	page.ExportURL = pageURL("decisions.csv", query)
 	return pc.showDecisions(page, err)
 }
 
@@ -116,7 +116,7 @@ func (pc *pageContext) showDecisions(page *decisionsView, err error) error {
 	if err != nil {
 		status = httpStatus(err)
 	}
-	page.Fault, page.Choice = pc.explainError(err), allSubjectOptions
+	page.Error, page.SubjectOptions = pc.explainError(err), allSubjectOptions
 	return pc.render(status, "decisions.html", "Decisions", pageURL("decisions", pc.URL.Query()), page)
 }
 
@@ -186,7 +186,7 @@ func (c *Console) decisionsCSV(pc *pageContext) error {
 	}
 	table := [][]string{{pc.translate("Time"), pc.translate("Advice"), pc.translate("Transaction id"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Phase"), pc.translate("Reasons"), pc.translate("Outcome"), pc.translate("Decision"), pc.translate("Authorization")}}
 	for _, r := range results.rows {
-		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Why, cmp.Or(r.Found, r.Authorized), r.ID, r.Authorized})
+		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Reasons, cmp.Or(r.LatestOutcome, r.Authorization), r.ID, r.Authorization})
 	}
 	name := "decisions"
 	if results.next != "" {

@@ -22,26 +22,26 @@ const draftsPerPage = 20
 
 // newDraftRow is one draft in the list.
 type draftRow struct {
-	ID, Head, Author, Comment, Fault string
-	Warnings                         int
-	SignedBy, ToSign                 []signerView
-	Ends                             int64  // when the draft expires, in Unix ms
-	Left                             string // time left until the draft expires
-	Mine                             bool   // this profile's signature is still missing
-	Ready                            bool   // all signatures are present
+	ID, Summary, Author, Comment, Error string
+	WarningCount                        int
+	SignedBy, MissingSigners            []signerView
+	ExpiresMS                           int64
+	TimeLeft                            string
+	NeedsOwnSignature                   bool
+	IsFullySigned                       bool
 }
 
 // signerView is one of the hub's signing keys.
 type signerView struct {
-	Key      string
-	Mine     bool // the key is in this profile
-	IsOwnKey bool // the user's own key, which is the profile's first
+	Key         string
+	IsInProfile bool
+	IsOwnKey    bool // the user's own key, which is the profile's first
 }
 
 type draftsView struct {
-	Rows  []draftRow
-	Done  string // ledger size, shown after the user has sent a draft
-	Fault *errorView
+	Rows           []draftRow
+	SentLedgerSize string // ledger size after the user has sent a draft
+	Error          *errorView
 	pager
 }
 
@@ -52,9 +52,9 @@ func (c *Console) showDrafts(pc *pageContext, formErr error) error {
 	if err != nil {
 		return err
 	}
-	view := &draftsView{Rows: rows, pager: page, Fault: pc.explainError(formErr)}
+	view := &draftsView{Rows: rows, pager: page, Error: pc.explainError(formErr)}
 	if size := pc.URL.Query().Get("done"); isNumber(size) {
-		view.Done = size
+		view.SentLedgerSize = size
 	}
 	status := http.StatusOK
 	if formErr != nil {
@@ -95,7 +95,7 @@ func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 func (c *Console) newDraftRow(pc *pageContext, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
 	if draft.Err != nil {
-		row.Fault = draft.Err.Error()
+		row.Error = draft.Err.Error()
 		return row
 	}
 	row.addSigners(pc, draft.Draft, ownKeys)
@@ -105,13 +105,13 @@ func (c *Console) newDraftRow(pc *pageContext, draft client.StoredDraft, ownKeys
 		effects, err = explainer.Draft(pc.Context(), draft.Draft)
 	}
 	if err != nil {
-		row.Fault = err.Error()
+		row.Error = err.Error()
 		return row
 	}
 	row.Author = pc.format(explainer.NameInstitution(draft.Draft.Author()))
-	row.Head = pc.newEffectView(&effects[0]).Head
+	row.Summary = pc.newEffectView(&effects[0]).Summary
 	for i := range effects {
-		row.Warnings += len(effects[i].Warnings)
+		row.WarningCount += len(effects[i].Warnings)
 	}
 	return row
 }
@@ -125,10 +125,10 @@ func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKe
 		return out
 	}
 	signedKeys, missingKeys := draft.Signers()
-	r.SignedBy, r.ToSign = signerViews(signedKeys), signerViews(missingKeys)
+	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
 	_, r.Comment = client.ParseOpenings(draft.Comment)
-	r.Ready, r.Mine = len(missingKeys) == 0, slices.ContainsFunc(r.ToSign, func(s signerView) bool { return s.Mine })
-	r.Ends, r.Left = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
+	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
+	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
 
 // timeLeftText formats d in hours and minutes.
@@ -146,11 +146,11 @@ func (c *Console) draftsCSV(pc *pageContext) error {
 	}
 	table := [][]string{{pc.translate("Draft"), pc.translate("What it does"), pc.translate("In the name of"), pc.translate("Comment"), pc.translate("Signed by"), pc.translate("Still to sign"), pc.translate("Valid until")}}
 	for _, r := range rows {
-		summary := r.Head
-		if r.Fault != "" {
-			summary = r.Fault
+		summary := r.Summary
+		if r.Error != "" {
+			summary = r.Error
 		}
-		table = append(table, []string{r.ID, summary, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.ToSign), formatTime(r.Ends)})
+		table = append(table, []string{r.ID, summary, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.MissingSigners), formatTime(r.ExpiresMS)})
 	}
 	return pc.sendCSV("drafts", table)
 }
@@ -167,15 +167,15 @@ func joinKeys(signers []signerView) string {
 // the console cannot describe.
 type draftView struct {
 	draftRow
-	Deeds []draftEffect
-	// Read is a hash of the commands shown. The form posts it back, so that nothing is signed if
-	// the draft has changed in the meantime.
-	Read           string
+	Effects []draftEffect
+	// CommandsHash is a hash of the commands shown. The form posts it back, so that nothing is
+	// signed if the draft has changed in the meantime.
+	CommandsHash   string
 	Subject        subjectRow
-	Choice         subjectOptions
+	SubjectOptions subjectOptions
 	HasOnlyTokens  bool // subjects appear only as hashes, not in clear text
-	Problem        *errorView
-	Waits          bool // the user has signed and is waiting for others
+	PageError      *errorView
+	AwaitsOthers   bool // the user has signed and is waiting for others
 	HasSeveralKeys bool // the profile has several keys
 }
 
@@ -187,11 +187,11 @@ type draftEffect struct {
 
 func (c *Console) describeDraftEffect(pc *pageContext, effect *explain.Effect, params risk.Params) draftEffect {
 	view := draftEffect{effectView: pc.newEffectView(effect)}
-	view.Change = c.ruleChanges(pc, params)
-	if view.Set == 0 {
+	view.RuleDiff = c.ruleChanges(pc, params)
+	if view.NewRuleSet == 0 {
 		return view
 	}
-	if source, err := c.node.RuleSource(pc.Context(), view.Set); err == nil {
+	if source, err := c.node.RuleSource(pc.Context(), view.NewRuleSet); err == nil {
 		if ownTrial := c.lastTrial(source); ownTrial != nil && ownTrial.Text != view.Trial {
 			view.OwnTrial = ownTrial.Text
 		}
@@ -210,20 +210,20 @@ func (c *Console) showDraft(pc *pageContext, formErr error, subject subjectRow) 
 	if err != nil {
 		return err
 	}
-	page := &draftView{draftRow: draftRow{ID: draft.ID().String()}, Read: hashCommands(draft), Subject: subject, Choice: allSubjectOptions, HasSeveralKeys: len(ownKeys) > 1}
+	page := &draftView{draftRow: draftRow{ID: draft.ID().String()}, CommandsHash: hashCommands(draft), Subject: subject, SubjectOptions: allSubjectOptions, HasSeveralKeys: len(ownKeys) > 1}
 	page.addSigners(pc, draft, ownKeys)
 	effects, author, err := c.explainDraft(pc, draft, subject, nil)
 	if formErr == nil {
 		formErr = err
 	}
 	if err != nil { // nobody should sign a draft that cannot be explained
-		page.Mine, page.Ready = false, false
+		page.NeedsOwnSignature, page.IsFullySigned = false, false
 	}
-	page.Author, page.Problem = author, pc.explainError(formErr)
-	page.Waits = formErr == nil && !page.Mine && !page.Ready && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.Mine })
+	page.Author, page.PageError = author, pc.explainError(formErr)
+	page.AwaitsOthers = formErr == nil && !page.NeedsOwnSignature && !page.IsFullySigned && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.IsInProfile })
 	commands, _ := draft.Commands()
 	for i := range effects {
-		page.Deeds = append(page.Deeds, c.describeDraftEffect(pc, &effects[i], commands[i].Params))
+		page.Effects = append(page.Effects, c.describeDraftEffect(pc, &effects[i], commands[i].Params))
 	}
 	page.HasOnlyTokens = slices.ContainsFunc(commands, func(command *risk.Command) bool { return len(command.Items) > 0 })
 	status := http.StatusOK

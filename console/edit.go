@@ -21,22 +21,22 @@ import (
 // editView is the rule set editor, including any problems found in the text.
 type editView struct {
 	Source         string
-	Checked        bool     // the text has been compiled
-	Merged         []string // ids of rules that were merged into the active set
+	IsCompiled     bool
+	MergedRules    []string // ids of rules that were merged into the active set
 	Problems       []ruleProblem
 	Warnings       []ruleProblem
 	Diff           *diffView // difference from the active set; nil if no set is active
-	Rules          int
+	RuleCount      int
 	CanChangeRules bool
-	Days           field // how many days of past payments a trial replays
-	Fault          *errorView
+	TrialDays      field // how many days of past payments a trial replays
+	Error          *errorView
 }
 
 // ruleProblem is a problem in a rule set and its position.
 type ruleProblem struct {
 	Line, Column int // the column is 0 if it is unknown
 	Rule, Text   string
-	Code         string // the source line
+	SourceLine   string
 }
 
 // trialDayOptions lists the periods that a trial can cover. A trial replays past payments against a
@@ -44,7 +44,7 @@ type ruleProblem struct {
 var trialDayOptions = []string{"1", "7", "30"}
 
 func (c *Console) newEditView(source []byte) *editView {
-	return &editView{Source: string(source), CanChangeRules: c.node.Profile().Role() == roleHub, Days: field{Name: "days", Label: "Payments of the last days", Words: trialDayOptions, Value: trialDayOptions[0]}}
+	return &editView{Source: string(source), CanChangeRules: c.node.Profile().Role() == roleHub, TrialDays: field{Name: "days", Label: "Payments of the last days", Terms: trialDayOptions, Value: trialDayOptions[0]}}
 }
 
 func (c *Console) editPage(pc *pageContext) error {
@@ -91,7 +91,7 @@ func (c *Console) editRules(pc *pageContext) error {
 	}
 	version, err := c.publishSource(pc, []byte(page.Source))
 	if err != nil {
-		page.Fault = pc.explainError(err)
+		page.Error = pc.explainError(err)
 		return c.redirectToEditResult(pc, page)
 	}
 	return pc.redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
@@ -110,7 +110,7 @@ func (c *Console) editResultPage(pc *pageContext) error {
 		return err
 	}
 	status := http.StatusOK
-	if page.Fault != nil {
+	if page.Error != nil {
 		status = http.StatusBadRequest
 	}
 	return pc.render(status, "edit.html", "Edit rules", "", page)
@@ -120,7 +120,7 @@ func (c *Console) editResultPage(pc *pageContext) error {
 // individual rules is first merged into the active set. The program is nil if the text has errors.
 func (c *Console) compileSource(pc *pageContext, source []byte) (*editView, *rules.Program, error) {
 	page := c.newEditView(source)
-	page.Checked = true
+	page.IsCompiled = true
 	sets, err := c.node.RuleSets(pc.Context())
 	if err != nil {
 		return nil, nil, err
@@ -137,14 +137,14 @@ func (c *Console) compileSource(pc *pageContext, source []byte) (*editView, *rul
 		if err != nil {
 			return page, nil, page.addProblems(pc, err)
 		}
-		page.Merged = append(merged.Added, merged.Replaced...)
+		page.MergedRules = append(merged.Added, merged.Replaced...)
 		source, page.Source = merged.Source, string(merged.Source)
 	}
 	program, err := rules.CompileNew(source)
 	if err != nil {
 		return page, nil, page.addProblems(pc, err)
 	}
-	page.Rules = len(program.Rules())
+	page.RuleCount = len(program.Rules())
 	for _, w := range program.Warnings() {
 		page.Warnings = append(page.Warnings, page.newProblem(w.Line, 0, w.Rule, w.Text))
 	}
@@ -170,7 +170,7 @@ func (p *editView) addProblems(pc *pageContext, err error) error {
 func (p *editView) newProblem(line, column int, rule, text string) ruleProblem {
 	view := ruleProblem{Line: line, Column: column, Rule: rule, Text: text}
 	if lines := strings.Split(p.Source, "\n"); line > 0 && line <= len(lines) {
-		view.Code = lines[line-1]
+		view.SourceLine = lines[line-1]
 	}
 	return view
 }

@@ -35,7 +35,7 @@ type escrowView struct {
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
 	Notice             string
-	Fault              *errorView
+	Error              *errorView
 }
 
 const escrowOrdersPerPage = 100
@@ -74,7 +74,7 @@ func (c *Console) showEscrow(pc *pageContext, formErr error) error {
 		return err
 	}
 	now := pc.now().UnixMilli()
-	page := &escrowView{Escrow: record, Form: pc.PostForm, Fault: pc.explainError(formErr), CanDecide: c.canWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
+	page := &escrowView{Escrow: record, Form: pc.PostForm, Error: pc.explainError(formErr), CanDecide: c.canWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
 		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 })}
 	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{Id: record.Id, Language: pc.localize("en", "zh")}); err != nil {
 		return err

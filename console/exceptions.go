@@ -29,24 +29,24 @@ const (
 )
 
 type exceptionsView struct {
-	Rows          []exceptionRow
-	StoppingCount int  // exceptions that block a subject no longer listed
-	UnneededCount int  // exceptions that allow a subject no longer listed
-	Ended         int  // exceptions that no longer have any effect
-	More          bool // the list is truncated
-	Partly        bool // some exceptions were not compared with the listings
-	Next          string
-	New           []field
-	Fault         *errorView
+	Rows             []exceptionRow
+	StaleBlockCount  int // exceptions that block a subject no longer listed
+	StaleAllowCount  int // exceptions that allow a subject no longer listed
+	IneffectiveCount int
+	IsTruncated      bool
+	IsPartlyCompared bool // some exceptions were not compared with the listings
+	NextPageURL      string
+	AddForm          []field
+	Error            *errorView
 }
 
 // exceptionRow is one exception in the list. Its subject, such as a merchant, is known only by
 // keyed hashes called tokens.
 type exceptionRow struct {
-	Kind, Advice, Comment, Extend, End string
-	ExpiresMS                          int64
-	ClearedMS                          int64 // when the last listing was withdrawn; else 0
-	Ended                              bool  // has no effect, because the key for its tokens was retired
+	Kind, Advice, Comment, ExtendURL, EndURL string
+	ExpiresMS                                int64
+	ClearedMS                                int64 // when the last listing was withdrawn; else 0
+	IsIneffective                            bool  // the hashing key of its tokens was retired
 
 	override *apiv1.Override
 }
@@ -65,8 +65,8 @@ func (c *Console) readExceptions(pc *pageContext) (rows []exceptionRow, hasMore,
 	for _, exception := range exceptions {
 		query := url.Values{"subject": {exceptionSubject(exception)}}
 		rows = append(rows, exceptionRow{Kind: pc.subjectLabel("", exception.Kind), Advice: exception.Advice, Comment: exception.Comment, ExpiresMS: exception.ExpiresAtMs, override: exception,
-			Ended:  client.HasEndedWithEpoch(exception, network.Epochs),
-			Extend: pageURL("exceptions/extend", query), End: pageURL("exceptions/end", query)})
+			IsIneffective: client.HasEndedWithEpoch(exception, network.Epochs),
+			ExtendURL:     pageURL("exceptions/extend", query), EndURL: pageURL("exceptions/end", query)})
 	}
 	slices.SortStableFunc(rows, func(a, b exceptionRow) int { return cmp.Compare(a.ExpiresMS, b.ExpiresMS) })
 	isPartial, err = c.compareWithListings(pc, rows)
@@ -79,7 +79,7 @@ func (c *Console) readExceptions(pc *pageContext) (rows []exceptionRow, hasMore,
 // rank returns how urgently a row needs attention. Higher ranks are listed first.
 func (r *exceptionRow) rank() int {
 	switch {
-	case r.Ended:
+	case r.IsIneffective:
 		return 3
 	case r.ClearedMS > 0 && r.Advice != risk.Allow.String():
 		return 2
@@ -108,7 +108,7 @@ func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isP
 	group.SetLimit(8)
 	compared := 0
 	for i := range rows {
-		if rows[i].Ended || rows[i].Advice == risk.Observe.String() {
+		if rows[i].IsIneffective || rows[i].Advice == risk.Observe.String() {
 			continue
 		}
 		if compared++; compared > maxComparedExceptions || groupContext.Err() != nil {
@@ -136,36 +136,36 @@ func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isP
 func (c *Console) exceptionsPage(pc *pageContext) error { return c.showExceptions(pc, nil) }
 
 func (c *Console) showExceptions(pc *pageContext, formErr error) error {
-	page := &exceptionsView{New: pc.exceptionForm()}
-	for i, prefill := 0, c.subjectFromURL(pc.URL.Query()); i < len(page.New); i++ { // prefill the subject given in the URL
-		page.New[i].Value = cmp.Or(prefill.Get(page.New[i].Name), page.New[i].Value)
+	page := &exceptionsView{AddForm: pc.exceptionForm()}
+	for i, prefill := 0, c.subjectFromURL(pc.URL.Query()); i < len(page.AddForm); i++ { // prefill the subject given in the URL
+		page.AddForm[i].Value = cmp.Or(prefill.Get(page.AddForm[i].Name), page.AddForm[i].Value)
 	}
 	rows, hasMore, isPartial, err := c.readExceptions(pc)
 	if err != nil {
 		return err
 	}
-	page.More, page.Partly = hasMore, isPartial
+	page.IsTruncated, page.IsPartlyCompared = hasMore, isPartial
 	for _, r := range rows {
 		switch {
-		case r.Ended:
-			page.Ended++
+		case r.IsIneffective:
+			page.IneffectiveCount++
 		case r.ClearedMS > 0 && r.Advice == risk.Allow.String():
-			page.UnneededCount++
+			page.StaleAllowCount++
 		case r.ClearedMS > 0:
-			page.StoppingCount++
+			page.StaleBlockCount++
 		}
 	}
 	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
 	offset = max(0, min(offset, len(rows)))
 	page.Rows = rows[offset:min(offset+rowsPerPage, len(rows))]
 	if offset+rowsPerPage < len(rows) {
-		page.Next = "exceptions?from=" + strconv.Itoa(offset+rowsPerPage)
+		page.NextPageURL = "exceptions?from=" + strconv.Itoa(offset+rowsPerPage)
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
-		for i := range page.New {
-			page.New[i].Value = pc.PostForm.Get(page.New[i].Name)
+		status, page.Error = httpStatus(formErr), pc.explainError(formErr)
+		for i := range page.AddForm {
+			page.AddForm[i].Value = pc.PostForm.Get(page.AddForm[i].Name)
 		}
 	}
 	return pc.render(status, "exceptions.html", "Exceptions", pageURL("exceptions", pc.URL.Query()), page)
@@ -173,7 +173,7 @@ func (c *Console) showExceptions(pc *pageContext, formErr error) error {
 
 func (l locale) exceptionForm() []field {
 	return []field{{Name: "kind", Label: "Kind", Options: l.kindOptions()[1:], Value: risk.KindMerchant.String()}, {Name: "value", Label: "Identifier"},
-		{Name: "advice", Label: "Your own nodes answer", Words: adviceNames()},
+		{Name: "advice", Label: "Your own nodes answer", Terms: adviceNames()},
 		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Why; it is shown with the answer"}}
 }
 
@@ -225,8 +225,8 @@ func (c *Console) showExtendException(pc *pageContext, formErr error) error {
 	}
 	return pc.showConfirm(&confirmView{Title: "Extend an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
 		pc.translate("It ends on %s. If you extend it, all nodes of your institution give this answer until the day that you choose, whatever is listed.", formatTime(exception.ExpiresAtMs))},
-		Fields: []field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
-		Action: pc.translate("Extend it"), Back: "exceptions"}, formErr)
+		Fields:     []field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
+		ButtonText: pc.translate("Extend it"), BackURL: "exceptions"}, formErr)
 }
 
 func (c *Console) extendException(pc *pageContext) error {
@@ -258,7 +258,7 @@ func (c *Console) endExceptionPage(pc *pageContext) error {
 	}
 	return pc.showConfirm(&confirmView{Title: "Take back an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
 		pc.translate("The nodes of your institution then answer by the listings again, as they do for all other subjects.")},
-		Action: pc.translate("Take it back"), Back: "exceptions"}, nil)
+		ButtonText: pc.translate("Take it back"), BackURL: "exceptions"}, nil)
 }
 
 func (c *Console) endException(pc *pageContext) error {
@@ -280,7 +280,7 @@ func (c *Console) exceptionsCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Kind"), pc.translate("Advice"), pc.translate("Ends"), pc.translate("Why"), pc.translate("Listing taken back"), pc.translate("Without effect")}}
 	for _, r := range rows {
 		ended := ""
-		if r.Ended {
+		if r.IsIneffective {
 			ended = pc.translate("yes")
 		}
 		table = append(table, []string{r.Kind, r.Advice, formatTime(r.ExpiresMS), r.Comment, formatTime(r.ClearedMS), ended})

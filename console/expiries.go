@@ -13,9 +13,9 @@ const maxExpiries = 8
 // expiry is the expiration of a certificate or a key. IsSoon is true if it is less than
 // renewalPeriod away.
 type expiry struct {
-	Text string
-	AtMS int64
-	Soon bool
+	Text   string
+	AtMS   int64
+	IsSoon bool
 }
 
 // findExpiries returns the upcoming expirations of node certificates and institution signing keys,
@@ -23,7 +23,7 @@ type expiry struct {
 func (c *Console) findExpiries(pc *pageContext, nodes []nodeView) (expiries []expiry, err error) {
 	for _, n := range nodes {
 		if n.CertificateExpiresAtMs != 0 {
-			expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Certificate of %s (%s)", "节点 %s（%s）的证书"), n.Name, n.Institution), n.CertificateExpiresAtMs, n.Ending})
+			expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Certificate of %s (%s)", "节点 %s（%s）的证书"), n.Name, n.Institution), n.CertificateExpiresAtMs, n.CertExpiresSoon})
 		}
 	}
 	institutions, err := c.node.Institutions(pc.Context())

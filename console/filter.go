@@ -26,9 +26,9 @@ func decisionFilterForm() []field {
 		{Name: "transaction", Label: "Transaction id"},
 		{Name: "from", Label: "From", Type: "datetime-local"},
 		{Name: "to", Label: "Until", Type: "datetime-local"},
-		{Name: "advice", Label: "This advice or a stricter one", Words: adviceNames},
-		{Name: "outcome", Label: "Outcome", Words: append([]string{"none"}, client.PaymentResults...)},
-		{Name: "phase", Label: "Phase", Words: phases},
+		{Name: "advice", Label: "This advice or a stricter one", Terms: adviceNames},
+		{Name: "outcome", Label: "Outcome", Terms: append([]string{"none"}, client.PaymentResults...)},
+		{Name: "phase", Label: "Phase", Terms: phases},
 		{Name: "rule", Label: "Rule among the reasons"},
 		{Name: "listing", Label: "Listing among the reasons", Example: "41.7"},
 	}

@@ -28,31 +28,31 @@ func amountCell(minor int64, currency string) string {
 // other end is called the partner.
 type holdView struct {
 	holdRow
-	Asked  string // the requested amount
-	Record string // the partner's track record
-	Waits  string // why the latest message is still undelivered
-	Steps  []partnerStep
-	Forms  []holdForm
-	Notice bool   // a notice for the merchant is available
-	Again  string // URL of a form that repeats the request, or empty
-	Fault  *errorView
+	RequestedAmount string
+	TrackRecord     string // the partner's track record
+	DeliveryProblem string // why the latest message is still undelivered
+	Steps           []partnerStep
+	Forms           []holdForm
+	HasNotice       bool   // a notice for the merchant is available
+	RepeatURL       string // URL of a form that repeats the request, or empty
+	Error           *errorView
 
-	Root     string // secret prefix of all links
-	Sentence string // the request in one sentence
-	OpenForm string // the submitted form, which stays expanded
-	Payment  string // URL of the payment; empty if it was not found
-	Merchant string // URL of the merchant's page
-	Number   string // the merchant's raw identifier, if still in memory
-	Listed   bool   // the merchant was listed when the payment was checked
+	Root           string // secret prefix of all links
+	Summary        string // the request in one sentence
+	ExpandedForm   string // action of the form that was just submitted
+	PaymentURL     string // empty if the payment was not found
+	MerchantURL    string
+	MerchantNumber string // empty unless entered in this session
+	WasListed      bool   // the merchant was listed when the payment was checked
 
-	GroupPage string // URL of the group of holds requested together with this one, or empty
+	GroupURL string // empty unless requested together with other holds
 }
 
 // partnerStep is one message exchanged about a hold or a warning.
 type partnerStep struct {
-	AtMS, TakenMS int64
-	Who, Text     string
-	Words         string // the sender's note
+	SentMS, ReceivedMS int64
+	Sender, Text       string
+	Note               string
 }
 
 var messageLabels = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
@@ -78,10 +78,10 @@ func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep,
 		case m.What == partner.Allow:
 			sender = m.By
 		}
-		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: stored.GetReceipt().GetAtMs(), Who: sender, Text: pc.lookupLabel(messageLabels, m.What), Words: m.Words})
+		steps = append(steps, partnerStep{SentMS: m.AtMs, ReceivedMS: stored.GetReceipt().GetAtMs(), Sender: sender, Text: pc.lookupLabel(messageLabels, m.What), Note: m.Words})
 		return nil
 	})
-	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.AtMS, b.AtMS) })
+	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.SentMS, b.SentMS) })
 	return steps, err
 }
 
@@ -112,37 +112,37 @@ func (c *Console) showHold(pc *pageContext, values url.Values, formErr error) er
 	}
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
+		status, page.Error = httpStatus(formErr), pc.explainError(formErr)
 	}
 	return pc.render(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
 
 func (c *Console) newHoldView(pc *pageContext, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
-	page = &holdView{holdRow: pc.newHoldRow(hold), Asked: pc.formatMoney(hold.Amount, hold.Currency), Waits: pc.undeliveredReason(hold), Notice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, OpenForm: values.Get("act")}
-	page.Sentence = fmt.Sprintf(pc.localize("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
+	page = &holdView{holdRow: pc.newHoldRow(hold), RequestedAmount: pc.formatMoney(hold.Amount, hold.Currency), DeliveryProblem: pc.undeliveredReason(hold), HasNotice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, ExpandedForm: values.Get("act")}
+	page.Summary = fmt.Sprintf(pc.localize("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
 	if hold.Received {
-		page.Sentence = fmt.Sprintf(pc.localize("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
+		page.Summary = fmt.Sprintf(pc.localize("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
 	}
 	if page.Steps, err = c.partnerSteps(pc, hold.Id); err != nil {
 		return nil, err
 	}
 	if fields.WaitsForPerson(hold) {
-		if page.Record, err = c.describeTrackRecord(pc, hold.Partner); err != nil {
+		if page.TrackRecord, err = c.describeTrackRecord(pc, hold.Partner); err != nil {
 			return nil, err
 		}
 	}
 	if c.canWrite() {
 		page.Forms = pc.holdForms(hold, pc.now().UnixMilli(), values)
 		if !hold.Received && (hold.State == partner.Lapsed || hold.State == partner.Expired) {
-			page.Again = pageURL("holds/ask", repeatRequestValues(hold))
+			page.RepeatURL = pageURL("holds/ask", repeatRequestValues(hold))
 		}
 	}
 	if hold.Group != "" {
-		page.GroupPage = holdGroupURL(hold.Group)
+		page.GroupURL = holdGroupURL(hold.Group)
 	}
 	if len(hold.MerchantTokens) > 0 {
 		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
-		page.Merchant, page.Number = subjectURL(merchant), c.identifiers.lookup(merchant)
+		page.MerchantURL, page.MerchantNumber = subjectURL(merchant), c.identifiers.lookup(merchant)
 	}
 	c.addPaymentLink(pc, page)
 	return page, nil
@@ -155,11 +155,11 @@ func (c *Console) addPaymentLink(pc *pageContext, page *holdView) {
 	if err != nil || len(decisions) == 0 {
 		return
 	}
-	page.Payment = "decisions/" + decisions[0].Id
+	page.PaymentURL = "decisions/" + decisions[0].Id
 	for i, s := range decisions[0].Subjects {
 		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 && (len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
-			page.Merchant, page.Number = subjectURL(s), c.identifiers.lookup(s)
-			page.Listed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
+			page.MerchantURL, page.MerchantNumber = subjectURL(s), c.identifiers.lookup(s)
+			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
 			return
 		}
 	}
@@ -178,9 +178,9 @@ func (c *Console) describeTrackRecord(pc *pageContext, institution string) (stri
 
 type holdNoticeView struct {
 	Language, Title, Text string
-	Other                 string // URL of this page in the other language
+	OtherLanguageURL      string
 	ID, Contact           string
-	Fault                 *errorView
+	Error                 *errorView
 }
 
 // holdNotice shows a printable notice for the merchant, in the language that the user selects.
@@ -195,10 +195,10 @@ func (c *Console) holdNotice(pc *pageContext) error {
 		request.Language = "zh"
 	}
 	text, err := c.node.HoldNotice(pc.Context(), request)
-	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Fault: pc.explainError(err)}
+	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Error: pc.explainError(err)}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
-	page.Other = pageURL(noticeURL, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
+	page.OtherLanguageURL = pageURL(noticeURL, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)

@@ -17,8 +17,8 @@ import (
 // holdForm is a form for answering or changing a hold, which is a request to withhold the money of
 // an order. A page has several of these forms, so the field names are prefixed with Action.
 type holdForm struct {
-	Act, Title, Explanation, Button string
-	Fields                          []field
+	Action, Title, Explanation, Button string
+	Fields                             []field
 }
 
 // holdForms returns a form for each action that package partner currently allows.
@@ -41,22 +41,22 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 	}
 	switch {
 	case hold.State == partner.Asked, hold.State == partner.Refused && hold.ToDo == partner.ToHold:
-		forms = append(forms, holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Explanation: l.translate("Nothing is held, and the partner reads the reason."), Button: l.translate("Refuse"),
+		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse"), Explanation: l.translate("Nothing is held, and the partner reads the reason."), Button: l.translate("Refuse"),
 			Fields: l.prefixFields(partner.Refused, values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})})
 	case isExtensionRequested || hold.ToDo == partner.ToExtend:
-		forms = append(forms, holdForm{Act: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
+		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
 			Fields: l.prefixFields(partner.Refused, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	if partner.WentToMerchant(hold) {
-		forms = append(forms, holdForm{Act: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
+		forms = append(forms, holdForm{Action: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
 			Explanation: l.translate("The hold has ended. Press this only if the whole amount has gone back to the payer since."),
 			Fields:      l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms,
-			holdForm{Act: partner.Released, Title: l.translate("Release the money"), Explanation: l.translate("Press this when the merchant can have the money."), Button: l.translate("It is released"),
+			holdForm{Action: partner.Released, Title: l.translate("Release the money"), Explanation: l.translate("Press this when the merchant can have the money."), Button: l.translate("It is released"),
 				Fields: l.prefixFields(partner.Released, values, l.reasonField(fields.ReleaseReasons), field{Name: "words", Label: "Words for the partner"})},
-			holdForm{Act: partner.Returned, Title: l.translate("Return the money to the payer"), Explanation: l.translate("Press this when the money is on its way back. That ends the hold."), Button: l.translate("It is returned"),
+			holdForm{Action: partner.Returned, Title: l.translate("Return the money to the payer"), Explanation: l.translate("Press this when the money is on its way back. That ends the hold."), Button: l.translate("It is returned"),
 				Fields: l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	return forms
@@ -67,7 +67,7 @@ func (l locale) allowForm(hold *apiv1.Hold) holdForm {
 	if hold.WantedUntilMs != 0 {
 		durationText = l.localize("until ", "止付至 ") + formatTime(hold.WantedUntilMs)
 	}
-	f := holdForm{Act: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow it"),
+	f := holdForm{Action: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow it"),
 		Explanation: l.translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
 			partner.Amount(hold.Amount, hold.Currency), hold.Order, durationText)}
 	if fields.IsHeld(hold) {
@@ -76,10 +76,10 @@ func (l locale) allowForm(hold *apiv1.Hold) holdForm {
 	return f
 }
 
-// confirmHeldForm returns the form for confirming that the money is held. An acquirer needs this
-// form if its settlement system does not send the confirmation automatically.
+// confirmHeldForm returns the form for confirming that the money is held. It is needed only if the
+// settlement system does not confirm automatically.
 func (l locale) confirmHeldForm(h *apiv1.Hold, values url.Values) holdForm {
-	return holdForm{Act: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
+	return holdForm{Action: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
 		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first, because only money that a customer of %s has paid may be held.", h.Partner),
 		Fields: l.prefixFields(partner.Held, values,
 			field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
@@ -94,12 +94,12 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 		return nil
 	}
 	if fields.IsHeld(hold) {
-		forms = append(forms, holdForm{Act: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
+		forms = append(forms, holdForm{Action: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
 			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHours, hold.Partner),
 			Fields: l.prefixFields(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
 				field{Name: "until", Label: "The last day that it names", Type: "date"})})
 	}
-	return append(forms, holdForm{Act: partner.Withdraw, Title: l.translate("Take the request back"), Button: l.translate("It is not needed any more"),
+	return append(forms, holdForm{Action: partner.Withdraw, Title: l.translate("Take the request back"), Button: l.translate("It is not needed any more"),
 		Explanation: l.translate("Do this as soon as the suspicion is gone. The money is then released.")})
 }
 

@@ -17,9 +17,9 @@ import (
 type holdRequestView struct {
 	Fields  []field
 	Summary []string // empty while the form is being edited
-	Fault   *errorView
-	// Departure warns that the selected partner is suspended or has left the network.
-	Departure string
+	Error   *errorView
+	// PartnerWarning warns that the selected partner is suspended or has left the network.
+	PartnerWarning string
 }
 
 func (c *Console) askHoldPage(pc *pageContext) error {
@@ -32,8 +32,8 @@ func (c *Console) showAskHold(pc *pageContext, values url.Values, summary []stri
 	if err != nil {
 		return err
 	}
-	page := &holdRequestView{Summary: summary, Fault: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.HoldRequestForm, values, partners)}
-	if page.Departure, err = pc.unavailablePartnerText(values.Get("partner")); err != nil {
+	page := &holdRequestView{Summary: summary, Error: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.HoldRequestForm, values, partners)}
+	if page.PartnerWarning, err = pc.unavailablePartnerText(values.Get("partner")); err != nil {
 		return err
 	}
 	status := http.StatusOK

@@ -64,7 +64,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 			t.Run(tc.name+" at the "+institution, func(t *testing.T) {
 				var offered, allowed []string
 				for _, f := range (locale{}).holdForms(partner.HoldOf(tc.steps, now).ViewFor(institution), now, url.Values{}) {
-					offered = append(offered, f.Act)
+					offered = append(offered, f.Action)
 				}
 				for _, message := range []*apiv1.PartnerMessage{allowMessage(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
 					h := partner.HoldOf(tc.steps, now)

@@ -19,9 +19,9 @@ type holdGroupNode interface {
 
 // holdGroupView shows a group of holds that were requested together, on orders of one merchant.
 type holdGroupView struct {
-	ID, Sentence, Type, Words string
-	Record                    string // how the partner's earlier requests ended
-	Forms                     []holdGroupForm
+	ID, Summary, RiskType, Note string
+	TrackRecord                 string // how the partner's earlier requests ended
+	Forms                       []holdGroupForm
 }
 
 // holdGroupForm is the form that answers all waiting holds of a group. Count and Amount are the
@@ -52,10 +52,10 @@ func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values
 		return nil, errNoPartnerRecord
 	}
 	first := group[0]
-	page := &holdGroupView{ID: id, Type: pc.riskTypeName(first.Code), Words: first.Words,
-		Sentence: pc.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
+	page := &holdGroupView{ID: id, RiskType: pc.riskTypeName(first.Code), Note: first.Words,
+		Summary: pc.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
 	if first.Received {
-		page.Sentence = pc.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
+		page.Summary = pc.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
 	}
 	if _, canAnswer := c.node.(holdGroupNode); !canAnswer || !c.canWrite() {
 		return page, nil
@@ -63,7 +63,7 @@ func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values
 	page.Forms = pc.holdGroupForms(group, values)
 	var err error
 	if len(page.Forms) > 0 {
-		page.Record, err = c.describeTrackRecord(pc, first.Partner)
+		page.TrackRecord, err = c.describeTrackRecord(pc, first.Partner)
 	}
 	return page, err
 }
@@ -71,13 +71,13 @@ func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values
 func (l locale) holdGroupForms(group []*apiv1.Hold, values url.Values) (forms []holdGroupForm) {
 	if pending := partner.Answerable(group, partner.Allow); len(pending) > 0 {
 		sum, currency := partner.Sum(pending)
-		forms = append(forms, holdGroupForm{holdForm{Act: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow all %d", len(pending)),
+		forms = append(forms, holdGroupForm{holdForm{Action: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow all %d", len(pending)),
 			Explanation: l.translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
 				partner.Amount(sum, currency), pending[0].Hours)}, len(pending), sum})
 	}
 	if pending := partner.Answerable(group, partner.Refused); len(pending) > 0 {
 		sum, _ := partner.Sum(pending)
-		forms = append(forms, holdGroupForm{holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(pending)),
+		forms = append(forms, holdGroupForm{holdForm{Action: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(pending)),
 			Explanation: l.translate("Nothing is held, and the partner reads the reason."),
 			Fields:      l.prefixFields("all", values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(pending), sum})
 	}

@@ -22,40 +22,40 @@ const maxHoldsToRead = 5_000
 // withhold the money of an order.
 type holdRow struct {
 	*apiv1.Hold
-	StateText, Why, Type, DirectionText string
-	Money                               string // the amount held or, if none, the amount requested
-	Next                                string // the next step; empty once the hold has ended
-	NextMS                              int64  // deadline of the next step, in Unix ms
-	Ours                                bool   // it is this institution's turn
+	StateText, ReasonText, RiskType, DirectionText string
+	AmountText                                     string // the amount held or, if none, the amount requested
+	NextStep                                       string // empty once the hold has ended
+	DeadlineMS                                     int64  // of the next step
+	IsOurTurn                                      bool
 }
 
 func (l locale) newHoldRow(h *apiv1.Hold) holdRow {
 	text := func(name string) string { return l.format(fields.Hold.Text(h, name)) }
-	row := holdRow{Hold: h, StateText: text("state"), Why: text("reason"), Type: text("code"), DirectionText: text("direction"), Money: l.formatMoney(cmp.Or(h.Held, h.Amount), h.Currency), Next: text("next"), Ours: holdRank(h) < 2}
-	_, row.NextMS = fields.NextStep(h)
+	row := holdRow{Hold: h, StateText: text("state"), ReasonText: text("reason"), RiskType: text("code"), DirectionText: text("direction"), AmountText: l.formatMoney(cmp.Or(h.Held, h.Amount), h.Currency), NextStep: text("next"), IsOurTurn: holdRank(h) < 2}
+	_, row.DeadlineMS = fields.NextStep(h)
 	return row
 }
 
 // selectableHoldRow is a row that the user can select to show its details beside the list.
 type selectableHoldRow struct {
 	holdRow
-	Link string
-	Open bool
+	Link       string
+	IsSelected bool
 }
 
 type holdsView struct {
-	Filter  []field
-	Choices []filterLink
-	Rows    []selectableHoldRow
-	Open    *holdView      // the selected hold
-	Group   *holdGroupView // nil unless the URL selects a group
-	Waiting int            // number of holds awaiting our decision
-	Partly  bool           // the list is truncated
-	CanAsk  bool           // the user may request holds
-	Sheet   string
-	Fault   *errorView
-	// Filtered is set if the URL contains a filter.
-	Filtered bool
+	Filter       []field
+	QuickFilters []filterLink
+	Rows         []selectableHoldRow
+	Selected     *holdView      // the hold shown beside the list
+	Group        *holdGroupView // nil unless the URL selects a group
+	PendingCount int            // number of holds awaiting our decision
+	IsTruncated  bool
+	CanRequest   bool // the user may request holds
+	ExportURL    string
+	Error        *errorView
+	// HasFilter is set if the URL contains a filter.
+	HasFilter bool
 	pager
 }
 
@@ -156,9 +156,9 @@ var holdFilters = []struct {
 
 // filterLink is a link to a filtered list, with the number of matching rows.
 type filterLink struct {
-	Text, Address string
-	Count         string
-	Chosen        bool
+	Text, URL  string
+	Count      string
+	IsSelected bool
 }
 
 // filterHolds returns the quick filter links and the holds that match the selected filter. When the
@@ -200,7 +200,7 @@ func (c *Console) holdsPage(pc *pageContext) error { return c.showHolds(pc, url.
 // the user's input.
 func (c *Console) showHolds(pc *pageContext, values url.Values, groupErr error) error {
 	query := pc.URL.Query()
-	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
+	page := &holdsView{CanRequest: c.canWrite(), HasFilter: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), ExportURL: pageURL("holds.csv", query)}
 	var err error
 	if page.Filter, err = c.partnerFilter(pc, fields.HoldStates); err != nil {
 		return err
@@ -208,12 +208,12 @@ func (c *Console) showHolds(pc *pageContext, values url.Values, groupErr error) 
 	holds, isPartial, err := c.findHolds(pc)
 	for _, hold := range holds {
 		if fields.WaitsForPerson(hold) {
-			page.Waiting++
+			page.PendingCount++
 		}
 	}
 	if err == nil {
-		page.Partly = isPartial
-		page.Choices, holds, err = pc.filterHolds(holds)
+		page.IsTruncated = isPartial
+		page.QuickFilters, holds, err = pc.filterHolds(holds)
 	}
 	if err == nil {
 		page.pager, err = pc.newPager("holds", len(holds), rowsPerPage)
@@ -222,20 +222,20 @@ func (c *Console) showHolds(pc *pageContext, values url.Values, groupErr error) 
 		holds = holds[page.from:page.to]
 	}
 	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // with a group selected, show a hold only on request
-		page.Open, err = c.selectedHoldView(pc, query.Get("open"), holds)
+		page.Selected, err = c.selectedHoldView(pc, query.Get("open"), holds)
 	}
 	if err == nil {
 		page.Group, err = c.newHoldGroupView(pc, query.Get("group"), values)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault, holds = httpStatus(err), pc.explainError(err), nil
+		status, page.Error, holds = httpStatus(err), pc.explainError(err), nil
 	} else if groupErr != nil {
-		status, page.Fault = httpStatus(groupErr), pc.explainError(groupErr)
+		status, page.Error = httpStatus(groupErr), pc.explainError(groupErr)
 	}
 	for _, h := range holds {
 		query.Set("open", h.Id)
-		page.Rows = append(page.Rows, selectableHoldRow{pc.newHoldRow(h), pageURL("holds", query), page.Open != nil && page.Open.Id == h.Id})
+		page.Rows = append(page.Rows, selectableHoldRow{pc.newHoldRow(h), pageURL("holds", query), page.Selected != nil && page.Selected.Id == h.Id})
 	}
 	return pc.render(status, "holds.html", "Hold requests", pageURL("holds", pc.URL.Query()), page)
 }

@@ -53,7 +53,7 @@ func (pc *pageContext) largeReportParts(lastDay *newestEntries) []headlinePart {
 func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *headline {
 	now := pc.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
-	if page.NodesAt == 0 { // no node status yet; it is slow to arrive when a node is down
+	if page.StatusAtMS == 0 { // no node status yet; it is slow to arrive when a node is down
 		page.isLoading = page.isLoading || pc.console.nodeStatus.isRefreshing()
 		return nil
 	}
@@ -61,14 +61,14 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		page.isLoading = true
 		return nil
 	}
-	if page.Since > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Problem != nil {
+	if page.SinceMS > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Error != nil {
 		return nil
 	}
 	entries, err := pc.console.inboxEntries(pc.Context(), false)
 	if err != nil {
 		return nil
 	}
-	entryKindCounts, suspectImportCount, counts := &entryCounts{}, 0, pc.console.todayCounter.waitForCounts(page.Since, 0)
+	entryKindCounts, suspectImportCount, counts := &entryCounts{}, 0, pc.console.todayCounter.waitForCounts(page.SinceMS, 0)
 	for _, events := range [][]ledgerEvent{counts.refused, counts.undone, counts.rules} {
 		for _, e := range events {
 			if e.atMs >= since {

@@ -79,7 +79,7 @@ type hubTodos struct {
 func (t *hubTodos) count() int { return len(t.downNodes) + t.draftCount }
 
 func downNodes(nodes []nodeView) []nodeView {
-	return slices.DeleteFunc(slices.Clone(nodes), func(n nodeView) bool { return !n.Down })
+	return slices.DeleteFunc(slices.Clone(nodes), func(n nodeView) bool { return !n.IsDown })
 }
 
 // startReadingNodes starts fetching the status of all nodes in the background, unless the cached
@@ -92,7 +92,7 @@ func (c *Console) startReadingNodes(maxAge time.Duration) func(time.Duration) (*
 	})
 }
 
-// addPendingDrafts adds the drafts awaiting a signature to tasks. A profile without a signing key
+// addPendingDrafts adds the drafts awaiting a signature to todos. A profile without a signing key
 // has none.
 func (c *Console) addPendingDrafts(pc *pageContext, todos *hubTodos) {
 	if drafts, page, err := c.readDrafts(pc, maxDraftRows); err == nil {
@@ -103,11 +103,11 @@ func (c *Console) addPendingDrafts(pc *pageContext, todos *hubTodos) {
 // restartPeriod is how long an unresponsive node is assumed to be restarting.
 const restartPeriod = 2 * time.Minute
 
-// hubTodoRows returns the start page rows for tasks.
+// hubTodoRows returns the start page rows for todos.
 func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
 	if down := todos.downNodes; len(down) > 0 {
-		row := todo{Kind: pc.localize("Node", "节点"), Due: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), Do: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Call its operator", "请联系其运维")}}
-		if since := down[0].SilentMS; since == 0 || pc.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
+		row := todo{Kind: pc.localize("Node", "节点"), DueText: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), ButtonText: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Call its operator", "请联系其运维")}}
+		if since := down[0].DownSinceMS; since == 0 || pc.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
 			row.Details[1] = pc.localize("It may be restarting", "可能正在重启")
 		}
 		if since := pc.downSinceText(&down[0]); since != "" {
@@ -118,17 +118,17 @@ func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
 		}
 		rows = append(rows, todoRow{todo: row})
 	}
-	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), Do: pc.localize("Read it", "审阅")}
+	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), ButtonText: pc.localize("Read it", "审阅")}
 	for _, d := range todos.drafts {
 		row := draftTodo
-		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Head), pc.localize("A command that cannot be read", "无法读取的指令")), d.Ends, pc.absoluteURL("drafts/"+d.ID)
+		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.localize("A command that cannot be read", "无法读取的指令")), d.ExpiresMS, pc.absoluteURL("drafts/"+d.ID)
 		if d.Author != "" {
 			row.Details = []string{fmt.Sprintf(pc.localize("in the name of %s", "以%s名义"), d.Author)}
 		}
-		rows = append(rows, todoRow{row, d.Ends, 0})
+		rows = append(rows, todoRow{row, d.ExpiresMS, 0})
 	}
 	if otherDrafts := todos.draftCount - len(todos.drafts); otherDrafts > 0 {
-		draftTodo.Text, draftTodo.DueMS, draftTodo.Do = pc.withCount(phrase{"Others: %d commands wait for a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].Ends, pc.localize("All", "全部")
+		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.withCount(phrase{"Others: %d commands wait for a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.localize("All", "全部")
 		rows = append(rows, todoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
@@ -153,10 +153,10 @@ func (pc *pageContext) hubFigures(page *todayView, yesterday *dayTotals) []stat 
 		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), pc.reportingSummary(yesterday.institutions, page.nodes)
 		payments.Link = pc.absoluteURL(yesterdaysMonthURL(pc.now()))
 	}
-	since := fmt.Sprintf(pc.localize("since %s", "%s以来"), pc.formatDay(time.UnixMilli(page.Since), pc.now()))
+	since := fmt.Sprintf(pc.localize("since %s", "%s以来"), pc.formatDay(time.UnixMilli(page.SinceMS), pc.now()))
 	stats := []stat{payments, {Label: pc.localize("New listings", "新增名单"), Number: explain.FormatNumber(page.Created), Note: since},
 		{Label: pc.localize("Listings that ended", "解除名单"), Number: explain.FormatNumber(page.Lifted), Note: since},
-		{Label: pc.localize("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.Refusals), Note: since}}
+		{Label: pc.localize("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.RefusedCount), Note: since}}
 	if page.isPartial() {
 		for i := range stats[1:] {
 			stats[i+1].Number, stats[i+1].Note = "–", pc.localize("the ledger is being read", "正在读取账本")
@@ -222,7 +222,7 @@ func (pc *pageContext) reportBars(rows []countRow) (reporters, types []bar) {
 	byName, byType, ids := map[string]uint64{}, map[string]uint64{}, map[string]string{}
 	for _, row := range rows {
 		byName[row.Name] += row.Created
-		byType[cmp.Or(row.Type, row.Code)] += row.Created
+		byType[cmp.Or(row.RiskType, row.Code)] += row.Created
 		ids[row.Name] = row.Reporter
 	}
 	reporters, types = topBars(byName, "main"), topBars(byType, "all")
@@ -247,11 +247,11 @@ func topBars(counts map[string]uint64, class string) (bars []bar) {
 
 // timeline merges the page's ledger events into one list, newest first.
 func (t *todayView) timeline() (events []timelineEvent) {
-	for _, rows := range [][]eventRow{t.Refused, t.Undone, t.Decided, t.Rules, t.Products, t.Moves} {
+	for _, rows := range [][]eventRow{t.Refused, t.Undone, t.ComplaintDecisions, t.Rules, t.Products, t.StageChanges} {
 		for _, r := range rows {
-			event := timelineEvent{AtMS: r.At, Text: r.Text, By: r.Who}
-			if r.Why != "" {
-				event.Tone, event.Text = "bad", r.Text+" – "+r.Why
+			event := timelineEvent{AtMS: r.AtMS, Text: r.Text, Actor: r.Actor}
+			if r.RefusalReason != "" {
+				event.Tone, event.Text = "bad", r.Text+" – "+r.RefusalReason
 			}
 			events = append(events, event)
 		}
@@ -260,6 +260,11 @@ func (t *todayView) timeline() (events []timelineEvent) {
 	return events[:min(len(events), maxEventRows)]
 }
 
-// FirstNodes returns the node problems that fit on the page. MoreNodes counts the rest.
-func (t *todayView) FirstNodes() []string { return t.Nodes[:min(len(t.Nodes), maxBarRows)] }
-func (t *todayView) MoreNodes() int       { return len(t.Nodes) - len(t.FirstNodes()) }
+// ShownNodeProblems returns the node problems that fit on the page. OmittedNodeProblems counts the
+// rest.
+func (t *todayView) ShownNodeProblems() []string {
+	return t.NodeProblems[:min(len(t.NodeProblems), maxBarRows)]
+}
+func (t *todayView) OmittedNodeProblems() int {
+	return len(t.NodeProblems) - len(t.ShownNodeProblems())
+}

@@ -47,40 +47,40 @@ func (k *knownIdentifiers) add(identifiers client.IdentifiersByToken) {
 }
 
 type inboxView struct {
-	Others        []todo       // hub tasks that are not inbox entries
-	otherCount    int          // number of those tasks
-	Choices       []filterLink // filter links
-	ChosenKind    string       // description of the selected kind, if there is one
-	Entries       []inboxEntry
-	All           bool
-	OtherViewLink string // URL that toggles showing closed entries
-	Query         string // the current query, which the forms post back
+	HubTodos        []todo // hub tasks that are not inbox entries
+	otherCount      int    // number of those tasks
+	QuickFilters    []filterLink
+	SelectedKind    string // description of the selected kind, if there is one
+	Entries         []inboxEntry
+	ShowsClosed     bool
+	ToggleClosedURL string
+	Query           string // the current query, which the forms post back
 	pager
-	Results     []option
-	Actions     []string
-	Kinds       []string
-	Done        string
-	Fault       *errorView
-	Again       url.Values // resubmitting it overrides a colleague's change
-	EntryToTake string     // entry to claim once the user has given a name
-	TakeForm    url.Values // form to resubmit with that name
-	Person      string     // the user's name
-	Named       url.Values // the submitted customer list, if it had errors
+	Results      []option
+	Actions      []string
+	Kinds        []string
+	Confirmation string
+	Error        *errorView
+	OverrideForm url.Values // resubmitting it overrides a colleague's change
+	EntryToClaim string     // entry to claim once the user has given a name
+	ClaimForm    url.Values // form to resubmit with that name
+	UserName     string
+	CustomerForm url.Values // the submitted customer list, if it had errors
 }
 
 // inboxEntry is an entry with its display texts.
 type inboxEntry struct {
 	*apiv1.InboxEntry
-	Title, Name, Type, Link string
-	About                   string // the partner, the order and the amount
-	Due                     string // when the hold must be answered, or when it ends
-	Ended                   string // how the complaint, request, hold or warning ended
-	TellsOthers             bool   // other institutions learn which action was taken
-	CanTakeOver             bool   // a colleague has claimed the entry
-	Waits                   bool   // the entry closes only after an answer or a decision
-	Words                   []string
-	LinkChoices             []option // buttons for linking a merchant to a fraud case
-	Undo                    string   // shell command that withdraws the listings
+	Title, Identifier, RiskType, Link string
+	Summary                           string // the partner, the order and the amount
+	DueText                           string // when the hold must be answered, or when it ends
+	OutcomeText                       string // how the complaint, request, hold or warning ended
+	IsActionShared                    bool   // other institutions learn which action was taken
+	CanTakeOver                       bool   // a colleague has claimed the entry
+	NeedsDecision                     bool   // the entry closes only after an answer or a decision
+	Details                           []string
+	LinkChoices                       []option // buttons for linking a merchant to a fraud case
+	UndoCommand                       string   // shell command that withdraws the listings
 }
 
 // resultOptions returns the results that the user can record when closing an entry.
@@ -102,36 +102,36 @@ func (c *Console) inboxPage(pc *pageContext) error {
 }
 
 func (c *Console) showInboxError(pc *pageContext, status int, err error) error {
-	return c.showInbox(pc, status, &inboxView{Fault: pc.explainError(err)})
+	return c.showInbox(pc, status, &inboxView{Error: pc.explainError(err)})
 }
 
 // showInbox fills in the rest of page and renders it.
 func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error {
 	query := pc.URL.Query()
-	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", pc.resultOptions(), allSubjectOptions.Kinds, c.resolveUserName("")
+	page.ShowsClosed, page.Results, page.Kinds, page.UserName = query.Get("all") == "yes", pc.resultOptions(), allSubjectOptions.Kinds, c.resolveUserName("")
 	for a := risk.Allow; a.Valid(); a++ {
 		page.Actions = append(page.Actions, a.String())
 	}
-	entries, err := c.inboxEntries(pc.Context(), page.All)
+	entries, err := c.inboxEntries(pc.Context(), page.ShowsClosed)
 	if err != nil {
 		return err
 	}
 	switch {
 	case c.role == roleHub:
-		page.Others, page.otherCount = c.hubTodosOutsideInbox(pc)
+		page.HubTodos, page.otherCount = c.hubTodosOutsideInbox(pc)
 		if query.Has("what") || cmp.Or(query.Get("page"), "1") != "1" {
-			page.Others = nil
+			page.HubTodos = nil
 		}
-	case c.role != roleHub && !page.All:
+	case c.role != roleHub && !page.ShowsClosed:
 		c.countTasks(entries, 0)
 	}
-	page.Choices, entries = pc.filterEntries(page, entries, query)
+	page.QuickFilters, entries = pc.filterEntries(page, entries, query)
 	sortByDeadline(entries, pc.now())
 	if page.pager, err = pc.newPager("inbox", len(entries), inboxPageSize); err != nil {
-		if number, _ := strconv.Atoi(query.Get("page")); number <= page.Pages {
+		if number, _ := strconv.Atoi(query.Get("page")); number <= page.PageCount {
 			return err
 		}
-		query.Set("page", strconv.Itoa(page.Pages)) // the last page has just become empty
+		query.Set("page", strconv.Itoa(page.PageCount)) // the last page has just become empty
 		return pc.redirect(pageURL("inbox", query))
 	}
 	if len(query) > 0 {
@@ -139,19 +139,19 @@ func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error 
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: pc.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: pc.riskTypeName(e.Code), Link: entryURL(e), TellsOthers: client.IsSharedEntry(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+		row := inboxEntry{InboxEntry: e, Title: pc.entryTitle(e), Identifier: c.identifiers.lookupEntry(e), RiskType: pc.riskTypeName(e.Code), Link: entryURL(e), IsActionShared: client.IsSharedEntry(e), NeedsDecision: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
 		switch {
 		case e.Partner != "":
 			pc.fillPartnerTexts(&row)
 		case explain.IsAboutComplaintHolds(e): // row.Details will state the outcome
 		case e.Product != "":
-			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.termLabel(e.Outcome))
+			row.OutcomeText = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.termLabel(e.Outcome))
 		case e.Outcome != "":
-			row.Ended = pc.lookupLabel(stateLabels, e.Outcome)
+			row.OutcomeText = pc.lookupLabel(stateLabels, e.Outcome)
 		}
-		row.LinkChoices, row.Waits = pc.linkChoices(e.MerchantLink), row.Waits || e.MerchantLink.WaitsForDecision()
-		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.Person)
-		row.Words, row.Undo = pc.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
+		row.LinkChoices, row.NeedsDecision = pc.linkChoices(e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
+		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.UserName)
+		row.Details, row.UndoCommand = pc.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
 		page.Entries = append(page.Entries, row)
 	}
 	return pc.render(status, "inbox.html", "Inbox", pageURL("inbox", pc.URL.Query()), page)
@@ -218,7 +218,7 @@ func (c *Console) handleEntry(pc *pageContext) error {
 		Result: pc.PostForm.Get("result"), Anyway: pc.PostForm.Get("anyway") != ""}
 	if request.State == "taken" {
 		if request.By = c.resolveUserName(request.By); request.By == "" {
-			return c.showInbox(pc, http.StatusOK, &inboxView{EntryToTake: request.Id, TakeForm: pc.PostForm})
+			return c.showInbox(pc, http.StatusOK, &inboxView{EntryToClaim: request.Id, ClaimForm: pc.PostForm})
 		}
 		if pc.PostForm.Has("from") && c.isStillTakenBy(pc.Context(), request.Id, pc.PostForm.Get("from")) {
 			request.Anyway = true
@@ -234,7 +234,7 @@ func (c *Console) handleEntry(pc *pageContext) error {
 	entry, err := client.CloseEntry(pc.Context(), c.node, request, actionTaken)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
 		resubmitForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {pc.PostForm.Get("action")}}
-		return c.showInbox(pc, http.StatusConflict, &inboxView{Fault: pc.explainError(err), Again: resubmitForm})
+		return c.showInbox(pc, http.StatusConflict, &inboxView{Error: pc.explainError(err), OverrideForm: resubmitForm})
 	}
 	if err != nil {
 		return c.showInboxError(pc, httpStatus(err), err)
@@ -265,7 +265,7 @@ func (c *Console) watchCustomers(pc *pageContext) error {
 	var tokens []*apiv1.AskedToken
 	if pc.PostForm.Get("none") == "" {
 		if identifiers, tokens, err = c.readCustomers(pc, kind); err != nil {
-			return c.showInbox(pc, http.StatusBadRequest, &inboxView{Fault: pc.explainError(err), Named: pc.PostForm})
+			return c.showInbox(pc, http.StatusBadRequest, &inboxView{Error: pc.explainError(err), CustomerForm: pc.PostForm})
 		}
 	}
 	n, err := c.node.WatchSubjects(pc.Context(), kind, tokens)
@@ -273,7 +273,7 @@ func (c *Console) watchCustomers(pc *pageContext) error {
 		return c.showInboxError(pc, httpStatus(err), err)
 	}
 	c.identifiers.add(identifiers)
-	page := &inboxView{Done: pc.translate("Customers of this kind that the inbox watches now: %d.", n)}
+	page := &inboxView{Confirmation: pc.translate("Customers of this kind that the inbox watches now: %d.", n)}
 	if kind == risk.KindMerchant {
 		return c.watchCreditCodes(pc, page)
 	}

@@ -15,7 +15,7 @@ import (
 // as "holds".
 func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, query url.Values) (choices []filterLink, selected []*apiv1.InboxEntry) {
 	filter, showAll := query.Get("what"), "no"
-	if page.All {
+	if page.ShowsClosed {
 		showAll = "yes"
 	}
 	link := func(showAll, filter string) string {
@@ -25,12 +25,12 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 		}
 		return pageURL("inbox", query)
 	}
-	if page.OtherViewLink = link("yes", filter); page.All {
-		page.OtherViewLink = link("no", filter)
+	if page.ToggleClosedURL = link("yes", filter); page.ShowsClosed {
+		page.ToggleClosedURL = link("no", filter)
 	}
 	counts, noticeCount := map[string]int{}, 0
 	for _, entry := range entries {
-		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.All && pc.console.isNotice(entry)
+		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.ShowsClosed && pc.console.isNotice(entry)
 		if isNotice {
 			noticeCount++
 		} else {
@@ -51,10 +51,10 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 		choices = append(choices, filterLink{pc.localize("Good to know", "进展通知"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
 	}
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
-		page.ChosenKind = pc.withCount(k.plural, len(selected))
+		page.SelectedKind = pc.withCount(k.plural, len(selected))
 	}
 	if filter == "payments_passed" && len(selected) > 0 { // count payees, not entries: one payee can have several
-		page.ChosenKind = pc.passedPaymentsText(selected)
+		page.SelectedKind = pc.passedPaymentsText(selected)
 	}
 	return choices, selected
 }

@@ -57,26 +57,26 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	case entry.Warning == "" && entry.Group == "" && entry.Count != 0:
 		about = append(about, l.translate("requests: %d", entry.Count))
 	}
-	entry.About = strings.Join(about, l.localize(", ", "，"))
+	entry.Summary = strings.Join(about, l.localize(", ", "，"))
 	switch {
 	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
-		if entry.Ended = l.format(fields.HoldStates.Text(entry.Outcome)); canLapse(entry.InboxEntry) && entry.What == "hold_allowed" {
-			entry.Ended = l.format(fields.AllowedHoldState)
+		if entry.OutcomeText = l.format(fields.HoldStates.Text(entry.Outcome)); canLapse(entry.InboxEntry) && entry.What == "hold_allowed" {
+			entry.OutcomeText = l.format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
-			entry.Ended += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			entry.OutcomeText += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted {
-			entry.Ended += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
+			entry.OutcomeText += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":
-		entry.Ended = l.format(fields.WarningStates.Text(entry.Outcome))
+		entry.OutcomeText = l.format(fields.WarningStates.Text(entry.Outcome))
 	}
 	switch {
 	case entry.DueMs == 0:
 	case canLapse(entry.InboxEntry):
-		entry.Due = l.translate("answer by %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
+		entry.DueText = l.translate("answer by %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	case entry.Hold != "", entry.Group != "":
-		entry.Due = l.translate("held until %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
+		entry.DueText = l.translate("held until %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	}
 }

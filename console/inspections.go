@@ -25,11 +25,11 @@ const maxInspectionRejects = 100
 // inspectionsView is the form for reporting merchant inspections, and the result of submitting it.
 type inspectionsView struct {
 	client.Inspection
-	Table []field // options for reading a spreadsheet
-	Sent  *importResult
-	Notes []string
-	More  int // number of rejected lines not shown
-	Fault *errorView
+	TableOptions   []field // options for reading a spreadsheet
+	Imported       *importResult
+	Notes          []string
+	OmittedRejects int // number of rejected lines not shown
+	Error          *errorView
 }
 
 func (c *Console) inspectionsPage(pc *pageContext) error {
@@ -39,21 +39,21 @@ func (c *Console) inspectionsPage(pc *pageContext) error {
 func (pc *pageContext) showInspections(page *inspectionsView, formErr error) error {
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Fault = httpStatus(formErr), pc.explainError(formErr)
+		status, page.Error = httpStatus(formErr), pc.explainError(formErr)
 	}
-	page.Table = []field{columnsField, sheetField}
-	for i := range page.Table {
-		page.Table[i].Value = pc.PostForm.Get(page.Table[i].Name)
+	page.TableOptions = []field{columnsField, sheetField}
+	for i := range page.TableOptions {
+		page.TableOptions[i].Value = pc.PostForm.Get(page.TableOptions[i].Name)
 	}
-	if sent := page.Sent; sent != nil {
+	if sent := page.Imported; sent != nil {
 		shownResult := *sent
 		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes would describe these as withdrawn listings
 		page.Notes = pc.importNotes(&shownResult)
-		if len(sent.First) > 0 && sent.Undated > 0 {
+		if len(sent.Preview) > 0 && sent.Undated > 0 {
 			page.Notes = append(page.Notes, pc.translate("Results without a date: %d. They count from now on. So send files in the order in which they were written, or add a column with the day of each inspection.", sent.Undated))
 		}
-		page.More = max(0, len(sent.Rejects)-maxInspectionRejects)
-		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.More]
+		page.OmittedRejects = max(0, len(sent.Rejects)-maxInspectionRejects)
+		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.OmittedRejects]
 		for i := range sent.Rejects {
 			sent.Rejects[i].Reason = pc.rejectReason(&sent.Rejects[i])
 		}
@@ -120,14 +120,14 @@ func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file [
 		return err
 	}
 	if len(file) > 0 {
-		result.First = client.PreviewRows(rows, previewRowCount)
+		result.Preview = client.PreviewRows(rows, previewRowCount)
 	}
 	result.ImportResult, err = importer.Run(pc.Context(), rows)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	result.recordFormat(rows)
-	page.Sent = result
+	page.Imported = result
 	if len(file) == 0 && len(result.Rejects) == 0 {
 		page.Inspection = client.Inspection{} // clear the form for the next inspection
 	}

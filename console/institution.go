@@ -24,18 +24,18 @@ import (
 // the stages it can move to.
 type institutionView struct {
 	institutionRow
-	Title           string // name of the current stage
-	Steps           []stageStep
-	Moves           []stageChangeView
-	NeedsTest       bool   // the node must pass the conformance test next
-	PrecisionText   string // explains the accuracy; empty without false reports
-	Report          string // path of the saved conformance report, if any
-	TestFault       string // why the conformance report is not sufficient
-	AllowedPurposes string // permitted uses of the network's data
-	CanChange       bool   // the hub can change AllowedPurposes
-	Weeks           *chart // reports per week; nil if the ledger is unreadable
-	Whole           bool   // the chart is complete
-	Fault           *errorView
+	Title             string // name of the current stage
+	Steps             []stageStep
+	StageChanges      []stageChangeView
+	NeedsTest         bool   // the node must pass the conformance test next
+	PrecisionText     string // explains the accuracy; empty without false reports
+	ReportPath        string // path of the saved conformance report, if any
+	ReportProblem     string // why the conformance report is not sufficient
+	AllowedPurposes   string // permitted uses of the network's data
+	CanChangePurposes bool
+	WeeklyChart       *chart // reports per week; nil if the ledger is unreadable
+	IsChartComplete   bool
+	Error             *errorView
 }
 
 // stageChangeView is a stage to which the institution can be moved.
@@ -58,7 +58,7 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
-	page := &institutionView{institutionRow: rows[index], Title: pc.stageTitle(stage), Steps: pc.admissionSteps(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Fault: pc.explainError(formErr)}
+	page := &institutionView{institutionRow: rows[index], Title: pc.stageTitle(stage), Steps: pc.admissionSteps(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Error: pc.explainError(formErr)}
 	if page.Errors > 0 {
 		if page.PrecisionText, err = c.precisionText(pc, page.Institution); err != nil {
 			return err
@@ -69,9 +69,9 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 			page.AllowedPurposes += pc.termLabel(name) + " "
 		}
 	}
-	page.CanChange = stage.CanChangePurposes() && !page.IsHub()
+	page.CanChangePurposes = stage.CanChangePurposes() && !page.IsHub()
 	if page.IsHub() {
-		page.Missing, page.Steps = "", nil
+		page.Requirements, page.Steps = "", nil
 	}
 	nextStages := stage.Next()
 	if stage == risk.StageSuspended { // either may be the stage before the suspension
@@ -81,18 +81,18 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 		if !hasNode && (to == risk.StageShadow || to == risk.StageSigned) {
 			continue // these stages require a node
 		}
-		page.Moves = append(page.Moves, stageChangeView{to.String(), pc.stageTitle(to), to == stage+1 && to <= risk.StageLive})
+		page.StageChanges = append(page.StageChanges, stageChangeView{to.String(), pc.stageTitle(to), to == stage+1 && to <= risk.StageLive})
 	}
 	if page.NeedsTest {
 		if _, err := os.Stat(c.conformanceReportPath(reporter)); err == nil {
-			page.Report = c.conformanceReportPath(reporter)
+			page.ReportPath = c.conformanceReportPath(reporter)
 			if _, err := c.conformanceProof(pc, reporter); err != nil {
-				page.TestFault = err.Error()
+				page.ReportProblem = err.Error()
 			}
 		}
 	}
 	if id, err := risk.ParseID(reporter); err == nil {
-		page.Weeks, page.Whole = c.reportsByWeek(pc, id)
+		page.WeeklyChart, page.IsChartComplete = c.reportsByWeek(pc, id)
 	}
 	status := http.StatusOK
 	if formErr != nil {

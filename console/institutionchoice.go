@@ -18,20 +18,20 @@ const maxDropdownSize = 20
 
 // institutionChoice is an institution that the user can select in a form.
 type institutionChoice struct {
-	Value string // the form value: a name or a reporter id
-	Name  string
-	Other string // aliases: codes and names in other languages
+	Value   string // the form value: a name or a reporter id
+	Name    string
+	Aliases string // codes and names in other languages
 }
 
 // nameSeparator separates the aliases in institutionChoice.Aliases.
 const nameSeparator = " · "
 
-// IsTyped reports whether the field is a text input rather than a drop-down list.
-func (f field) IsTyped() bool { return len(f.Institutions) > maxDropdownSize }
+// IsTextInput reports whether the field is a text input rather than a drop-down list.
+func (f field) IsTextInput() bool { return len(f.Institutions) > maxDropdownSize }
 
-// Typed returns the text for the input: the name of the selected institution, or what the user
+// InputText returns the text for the input: the name of the selected institution, or what the user
 // typed if that matches none.
-func (f field) Typed() string {
+func (f field) InputText() string {
 	if index := slices.IndexFunc(f.Institutions, func(i institutionChoice) bool { return i.Value == f.Value }); index >= 0 {
 		return f.Institutions[index].Name
 	}
@@ -55,10 +55,10 @@ func (pc *pageContext) addAliases(choices []institutionChoice) {
 	aliasesByName := client.OtherInstitutionNames(directory, names)
 	for i := range choices {
 		aliases := aliasesByName[choices[i].Name]
-		if choices[i].Other != "" {
-			aliases = append(aliases, choices[i].Other)
+		if choices[i].Aliases != "" {
+			aliases = append(aliases, choices[i].Aliases)
 		}
-		choices[i].Other = strings.Join(aliases, nameSeparator)
+		choices[i].Aliases = strings.Join(aliases, nameSeparator)
 	}
 }
 
@@ -74,7 +74,7 @@ func resolveInstitution(fieldName string, choices []institutionChoice, input str
 	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) } // Chinese input methods produce full-width letters
 	var fullMatches, partialMatches []institutionChoice
 	for _, institution := range choices {
-		names := append(strings.Split(normalize(institution.Other), nameSeparator), normalize(institution.Name))
+		names := append(strings.Split(normalize(institution.Aliases), nameSeparator), normalize(institution.Name))
 		switch {
 		case institution.Value == input:
 			return input, nil
@@ -157,7 +157,7 @@ func (pc *pageContext) reporterChoices(reporterNames nameMap) ([]institutionChoi
 	for reporter, name := range reporterNames {
 		institution := institutionChoice{Value: reporter, Name: name}
 		if otherName := otherLanguageNames.displayName(reporter); otherName != name {
-			institution.Other = otherName
+			institution.Aliases = otherName
 		}
 		choices = append(choices, institution)
 	}

@@ -18,9 +18,9 @@ const institutionsPerPage = 50
 
 // institutionsView lists the institutions, grouped by admission stage.
 type institutionsView struct {
-	Stages []stageView
-	Chosen string // stage filter; empty shows all stages
-	Sheet  string
+	Stages      []stageView
+	StageFilter string // empty shows all stages
+	ExportURL   string
 	pager
 }
 
@@ -35,10 +35,10 @@ type stageView struct {
 // pseudonymous reporter ids to names.
 type institutionRow struct {
 	*apiv1.Institution
-	Name    string
-	Missing string // what the institution needs for its next stage
-	Correct string // reporting accuracy in percent; "–" without reports
-	Nodes   []nodeView
+	Name         string
+	Requirements string // what the institution needs for its next stage
+	Accuracy     string // reporting accuracy in percent; "–" without reports
+	Nodes        []nodeView
 }
 
 // stagesInOrder lists the admission stages in order, followed by the stages that can come after
@@ -76,7 +76,7 @@ func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasN
 		nodeProblem = l.translate("Its name is not in openings.txt, so its node is not known.")
 	case len(nodes) == 0:
 		nodeProblem = l.translate("It has no node yet. Have one invited (risknet node invite).")
-	case nodes[0].Down:
+	case nodes[0].IsDown:
 		nodeProblem = l.translate("Its node %s does not answer.", nodes[0].Name)
 	case nodes[0].ReporterMissing:
 		nodeProblem = l.translate("Its node %s has no reporting id. Have the id written into node.yaml.", nodes[0].Name)
@@ -134,14 +134,14 @@ func (c *Console) readAllInstitutions(pc *pageContext) ([]institutionRow, error)
 	var rows []institutionRow
 	for _, institution := range institutions {
 		name := client.InstitutionName(openings, institution)
-		row := institutionRow{Institution: institution, Name: names.displayName(institution.Reporter), Correct: "–"}
+		row := institutionRow{Institution: institution, Name: names.displayName(institution.Reporter), Accuracy: "–"}
 		if institution.Reported > 0 {
-			row.Correct = formatPerMille(institution.Precision)
+			row.Accuracy = formatPerMille(institution.Precision)
 		}
 		if name != "" {
 			row.Nodes = newNodeViews(nodesByInstitution[name], pc.now())
 		}
-		row.Missing = pc.describeMissingRequirements(institution, name != "", row.Nodes)
+		row.Requirements = pc.describeMissingRequirements(institution, name != "", row.Nodes)
 		rows = append(rows, row)
 	}
 	stageIndex := func(r institutionRow) int {
@@ -163,13 +163,13 @@ func (c *Console) institutionsPage(pc *pageContext) error {
 		return err
 	}
 	query := pc.URL.Query()
-	page := &institutionsView{Chosen: query.Get("stage")}
+	page := &institutionsView{StageFilter: query.Get("stage")}
 	counts := map[string]int{}
 	for _, row := range rows {
 		counts[row.Stage]++
 	}
-	if page.Chosen != "" {
-		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.Chosen })
+	if page.StageFilter != "" {
+		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.StageFilter })
 	}
 	if page.pager, err = pc.newPager("institutions", len(rows), institutionsPerPage); err != nil {
 		return err
@@ -186,7 +186,7 @@ func (c *Console) institutionsPage(pc *pageContext) error {
 		}
 	}
 	query.Del("page")
-	page.Sheet = pageURL("institutions.csv", query)
+	page.ExportURL = pageURL("institutions.csv", query)
 	return pc.render(http.StatusOK, "institutions.html", "Institutions", pageURL("institutions", pc.URL.Query()), page)
 }
 
@@ -199,7 +199,7 @@ func (c *Console) institutionsCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Institution"), pc.translate("Reporting id"), pc.translate("Institution's role"), pc.translate("Stage"), pc.translate("Missing for the next stage"), pc.translate("Reports"), pc.translate("Lifted as an error"), pc.translate("Weight of its reports")}}
 	for _, r := range rows {
 		if stageFilter == "" || r.Stage == stageFilter {
-			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Missing, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Correct})
+			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Requirements, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Accuracy})
 		}
 	}
 	return pc.sendCSV("institutions", table)

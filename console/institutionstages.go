@@ -4,8 +4,8 @@ import "github.com/risknet/risknet/risk"
 
 // stageStep is one step of an institution's admission, from applying to going live.
 type stageStep struct {
-	Title     string
-	Now, Next bool // whether it is the current stage, or a later one
+	Title               string
+	IsCurrent, IsFuture bool
 }
 
 // admissionSteps returns the admission steps and marks the current one. It returns nil for stages

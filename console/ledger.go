@@ -23,25 +23,25 @@ const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
 type ledgerView struct {
-	Form           []field
-	Who            field // institution filter
-	What           []commandGroup
-	Fault          *errorView
-	Rows           []ledgerRow
-	Size           uint64
-	New            uint64 // number of entries not verified yet
-	Days           *chart
-	Whole          bool   // the chart is complete
-	OldestSearched uint64 // where the scan stopped, if older entries remain
-	Next           string // URL of the next page, or empty
-	Sheet          string // URL of the CSV export
+	Form              []field
+	InstitutionFilter field
+	CommandFilter     []commandGroup
+	Error             *errorView
+	Rows              []ledgerRow
+	Size              uint64
+	UnverifiedCount   uint64
+	DailyChart        *chart
+	IsChartComplete   bool
+	OldestSearched    uint64 // where the scan stopped, if older entries remain
+	NextPageURL       string // empty on the last page
+	ExportURL         string
 }
 
 // entryRow describes one ledger entry in plain words.
 type entryRow struct {
-	Entry                     uint64
-	AtMS                      int64
-	What, Author, Result, Why string
+	Entry                               uint64
+	AtMS                                int64
+	Description, Author, Result, Reason string
 }
 
 // HasFilter reports whether any field of p.Form is set. If none is, the page collapses the form.
@@ -52,8 +52,8 @@ func (p *ledgerView) HasFilter() bool {
 // ledgerRow is an entry in the table.
 type ledgerRow struct {
 	entryRow
-	Refused  bool
-	Verified int64 // in Unix ms; set only in the newest verified row
+	IsRefused    bool
+	VerifiedAtMS int64 // set only in the newest verified row
 }
 
 func ledgerSearchForm() []field {
@@ -61,7 +61,7 @@ func ledgerSearchForm() []field {
 		{Name: "from", Label: "From", Type: "datetime-local"},
 		{Name: "to", Label: "Until", Type: "datetime-local"},
 		{Name: "listing", Label: "Listing", Example: "41.7"},
-		{Name: "result", Label: "Result", Words: []string{"accepted", "refused"}},
+		{Name: "result", Label: "Result", Terms: []string{"accepted", "refused"}},
 	}
 }
 
@@ -176,21 +176,21 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	page := &ledgerView{Who: field{Name: "institution", Value: query.Get("institution"), Example: pc.localize("All institutions", "全部机构")}, What: pc.commandChoices(query.Get("kind"))}
-	if page.Who.Institutions, err = pc.reporterChoices(reporterNames); err != nil {
+	page := &ledgerView{InstitutionFilter: field{Name: "institution", Value: query.Get("institution"), Example: pc.localize("All institutions", "全部机构")}, CommandFilter: pc.commandChoices(query.Get("kind"))}
+	if page.InstitutionFilter.Institutions, err = pc.reporterChoices(reporterNames); err != nil {
 		return err
 	}
-	reporter, resolveErr := resolveInstitution("institution", page.Who.Institutions, page.Who.Value)
+	reporter, resolveErr := resolveInstitution("institution", page.InstitutionFilter.Institutions, page.InstitutionFilter.Value)
 	if resolveErr != nil {
 		query.Del("institution")
-	} else if reporter != page.Who.Value {
+	} else if reporter != page.InstitutionFilter.Value {
 		query.Set("institution", reporter)
 		return pc.redirect(pageURL("ledger", query))
 	}
 	search, form, err := parseLedgerSearch(query)
 	page.Form = form
 	if err = errors.Join(resolveErr, err); err != nil {
-		page.Fault = pc.explainError(err)
+		page.Error = pc.explainError(err)
 		return pc.render(http.StatusBadRequest, "ledger.html", "Ledger", "", page)
 	}
 	ledger, err := h.openLedger()
@@ -208,17 +208,17 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 		return err
 	}
 	for _, line := range lines {
-		page.Rows = append(page.Rows, ledgerRow{entryRow: pc.newEntryRow(line, reporterNames), Refused: line.Refusal != ""})
+		page.Rows = append(page.Rows, ledgerRow{entryRow: pc.newEntryRow(line, reporterNames), IsRefused: line.Refusal != ""})
 	}
-	page.New = h.markVerified(page.Rows, checkpoint.Size)
-	page.Days, page.Whole = h.entriesByDayChart(pc, since, checkpoint.Size)
+	page.UnverifiedCount = h.markVerified(page.Rows, checkpoint.Size)
+	page.DailyChart, page.IsChartComplete = h.entriesByDayChart(pc, since, checkpoint.Size)
 	sharedURL := pageURL("ledger", query)
 	query.Del("before")
-	page.Size, page.Sheet = checkpoint.Size, pageURL("ledger.csv", query)
+	page.Size, page.ExportURL = checkpoint.Size, pageURL("ledger.csv", query)
 	if unreadSpan.From < unreadSpan.Until {
 		page.OldestSearched = unreadSpan.Until
 		query.Set("before", strconv.FormatUint(unreadSpan.Until, 10))
-		page.Next = pageURL("ledger", query)
+		page.NextPageURL = pageURL("ledger", query)
 	}
 	return pc.render(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
 }
@@ -237,7 +237,7 @@ func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified 
 		return unverified
 	}
 	if index := slices.IndexFunc(rows, func(r ledgerRow) bool { return r.Entry < lastReport.Size }); index >= 0 {
-		rows[index].Verified = lastReport.EndedMS
+		rows[index].VerifiedAtMS = lastReport.EndedMS
 	}
 	return unverified
 }
@@ -258,7 +258,7 @@ func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSi
 	if counts.reachedOldest || ledgerSize <= 2*leavesPerBundle {
 		counts = h.dailyCounter.waitForCounts(since, pageWait)
 	}
-	result = &chart{Label: pc.localize("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
+	result = &chart{Label: pc.localize("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, HasScale: true}
 	for i := range activityDays {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayCount := counts.days[day.UnixMilli()]
@@ -266,7 +266,7 @@ func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSi
 		if i%7 == 0 {
 			label = day.Format(pc.localize("2 Jan", "1/2"))
 		}
-		result.Columns = append(result.Columns, column{Below: label, Title: fmt.Sprintf(pc.localize("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), pc.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
+		result.Columns = append(result.Columns, column{AxisLabel: label, Tooltip: fmt.Sprintf(pc.localize("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), pc.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
 			Parts: []columnPart{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
 	}
 	return result, counts.reachedOldest && counts.reachedNewest || counts.err != nil
@@ -290,8 +290,8 @@ func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 	if line.Sealed {
 		reason = strings.TrimPrefix(reason+"; "+l.termLabel("sealed"), "; ")
 	}
-	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), What: description, Author: reporterNames.displayName(line.Author.String()),
-		Result: l.resultText(line), Why: reason}
+	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), Description: description, Author: reporterNames.displayName(line.Author.String()),
+		Result: l.resultText(line), Reason: reason}
 }
 
 // formatPhrase formats p in the page's language, replacing reporter ids with institution names.
@@ -357,7 +357,7 @@ func (h *auditHandlers) ledgerCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Entry"), pc.translate("Time"), pc.translate("Institution"), pc.translate("Command"), pc.translate("Result"), pc.translate("Why"), pc.translate("Command id")}}
 	for _, line := range lines {
 		r := pc.newEntryRow(line, reporterNames)
-		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.What, r.Result, r.Why, line.Command.String()})
+		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.Description, r.Result, r.Reason, line.Command.String()})
 	}
 	name := "ledger"
 	if unreadSpan.From < unreadSpan.Until { // flag the truncation in the file name

@@ -12,7 +12,7 @@ import (
 // selectChoice is an option of a drop-down list.
 type selectChoice struct {
 	Value, Text string
-	Chosen      bool
+	IsSelected  bool
 }
 
 // commandGroup is a set of related command kinds. The user can filter the ledger by one kind or by

@@ -91,8 +91,8 @@ func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	if err == nil {
 		_, _, err = node.WatchCreditCodes(pc.Context(), list)
 	}
-	if page.Fault = pc.explainError(err); err == nil && list.Unread > 0 {
-		page.Done += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
+	if page.Error = pc.explainError(err); err == nil && list.Unread > 0 {
+		page.Confirmation += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
 	}
 	return c.showInbox(pc, http.StatusOK, page)
 }

@@ -21,17 +21,17 @@ import (
 // about one subject, such as a merchant.
 type listingView struct {
 	listingRow
-	Why           string  // reason for the last change of state
-	Said          []field // texts of the report, such as the note
-	Current       bool
-	Taken         []string // actions that institutions took because of the listing
-	Exits         []appealView
-	Done          string // confirmation after a withdrawal
-	Undo          string // shell command that undoes the withdrawal
-	Extend        string // URL of the form that extends the listing
-	About         string // URL of the subject's page
-	Entry         string // ledger entry number, if the role may read the ledger
-	ObjectionForm string // URL of the objection form, or empty
+	StateReason  string  // reason for the last change of state
+	ReportTexts  []field // such as the note
+	IsCurrent    bool
+	ActionsTaken []string // actions that institutions took because of the listing
+	Appeals      []appealView
+	Confirmation string // shown after a withdrawal
+	UndoCommand  string // shell command that undoes the withdrawal
+	ExtendURL    string
+	SubjectURL   string
+	LedgerEntry  string // ledger entry number, if the role may read the ledger
+	ObjectionURL string // empty if no objection is possible
 }
 
 // listingFromURL returns the listing identified by the request URL.
@@ -64,29 +64,29 @@ func (c *Console) listingPage(pc *pageContext) error {
 		return err
 	}
 	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
-	page := &listingView{listingRow: c.newListingRow(pc, listing, reporterNames), Why: listing.Why, Current: slices.Contains(currentListingStates, listing.State),
-		Extend: pageURL("listings/"+listing.Id+"/extend", subjectQuery), About: pageURL("about", subjectQuery),
-		ObjectionForm: c.objectionLink([]*apiv1.Listing{listing})}
+	page := &listingView{listingRow: c.newListingRow(pc, listing, reporterNames), StateReason: listing.Why, IsCurrent: slices.Contains(currentListingStates, listing.State),
+		ExtendURL: pageURL("listings/"+listing.Id+"/extend", subjectQuery), SubjectURL: pageURL("about", subjectQuery),
+		ObjectionURL: c.objectionLink([]*apiv1.Listing{listing})}
 	if _, tab := c.findMenuEntry("ledger"); tab != "" {
-		page.Entry, _, _ = strings.Cut(listing.Id, ".")
+		page.LedgerEntry, _, _ = strings.Cut(listing.Id, ".")
 	}
 	for _, f := range []field{{Label: "Note", Value: pc.listingNote(listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
 		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: pc.otherIdentifiers(listing)}} {
 		if f.Value != "" {
-			page.Said = append(page.Said, f)
+			page.ReportTexts = append(page.ReportTexts, f)
 		}
 	}
 	if leaf, err := strconv.ParseUint(pc.URL.Query().Get("lifted"), 10, 64); err == nil {
-		page.Done = c.withdrawalMessage(pc, listing)
+		page.Confirmation = c.withdrawalMessage(pc, listing)
 		if listing.State == risk.Withdrawn.String() && c.canUndo(pc) {
-			page.Undo = client.UndoCommand(leaf, leaf+1)
+			page.UndoCommand = client.UndoCommand(leaf, leaf+1)
 		}
 	}
 	for _, t := range listing.Taken {
-		page.Taken = append(page.Taken, pc.translate("%s: %d institutions", pc.termLabel(t.Action), t.Institutions))
+		page.ActionsTaken = append(page.ActionsTaken, pc.translate("%s: %d institutions", pc.termLabel(t.Action), t.Institutions))
 	}
 	if exit := apiv1.ExitOf(listing.Exit); exit != nil {
-		page.Exits = []appealView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
+		page.Appeals = []appealView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
 	}
 	return pc.render(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
 }
@@ -164,14 +164,14 @@ func (l locale) otherIdentifiers(listing *apiv1.Listing) string {
 
 // confirmView is a page that explains an action and asks for confirmation.
 type confirmView struct {
-	Title  string
-	Texts  []string
-	Fields []field
-	Post   string   // URL that the form posts to
-	Action string   // text of the button
-	Choice []option // one button per reason, replacing Action
-	Back   string   // URL of the previous page
-	Fault  *errorView
+	Title         string
+	Texts         []string
+	Fields        []field
+	PostURL       string
+	ButtonText    string
+	ReasonButtons []option // if set, they replace the single button
+	BackURL       string
+	Error         *errorView
 }
 
 func (pc *pageContext) showConfirm(page *confirmView, err error) error {
@@ -182,8 +182,8 @@ func (pc *pageContext) showConfirm(page *confirmView, err error) error {
 			page.Fields[i].Value = cmp.Or(pc.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
 		}
 	}
-	page.Post = pageURL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
-	page.Fault = pc.explainError(err)
+	page.PostURL = pageURL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
+	page.Error = pc.explainError(err)
 	return pc.render(status, "confirm.html", page.Title, "", page)
 }
 
@@ -199,7 +199,7 @@ func (c *Console) showExtend(pc *pageContext, formErr error) error {
 		pc.translate("%s, listing %s: %s.", pc.subjectLabel("", listing.Kind), listing.Id, pc.riskTypeName(listing.Code)),
 		pc.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
 	}, Fields: []field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
-		Action: pc.translate("Extend it"), Back: c.newListingRow(pc, listing, nil).Address}, formErr)
+		ButtonText: pc.translate("Extend it"), BackURL: c.newListingRow(pc, listing, nil).URL}, formErr)
 }
 
 func (c *Console) extendListing(pc *pageContext) error {
@@ -236,7 +236,7 @@ func (c *Console) showLift(pc *pageContext, formErr error) error {
 		return err
 	}
 	row := c.newListingRow(pc, listing, nil)
-	texts := []string{pc.translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Number), listing.Id, row.Type)}
+	texts := []string{pc.translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Identifier), listing.Id, row.RiskType)}
 	if c.canUndo(pc) {
 		texts = append(texts, pc.translate("The listing is then not in force any more at any institution. If you say that the case is over, you can bring it back for 7 days; the next page says how. If you say that it was a mistake, you cannot bring it back."))
 	} else {
@@ -254,7 +254,7 @@ func (c *Console) showLift(pc *pageContext, formErr error) error {
 		texts = append(texts, pc.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
 	return pc.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; numbers of persons are masked"}},
-		Choice: []option{{"error", pc.translate("Take it back: it was a mistake")}, {"withdrawn", pc.translate("Take it back: the case is over")}}, Back: row.Address}, formErr)
+		ReasonButtons: []option{{"error", pc.translate("Take it back: it was a mistake")}, {"withdrawn", pc.translate("Take it back: the case is over")}}, BackURL: row.URL}, formErr)
 }
 
 // canUndo reports whether the network's protocol supports undoing a withdrawal.
@@ -283,8 +283,8 @@ func (c *Console) liftListing(pc *pageContext) error {
 	return pc.redirect(pageURL("listings/"+pc.PathValue("id"), pageQuery))
 }
 
-// withListing calls act with the listing identified by the request URL and a sender that signs with
-// the user's profile.
+// withListing calls action with the listing identified by the request URL and a sender that signs
+// with the user's profile.
 func (c *Console) withListing(pc *pageContext, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
 	listing, err := c.listingFromURL(pc)
 	if err != nil {

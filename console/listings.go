@@ -29,52 +29,52 @@ const (
 // listingsView is the page of the listings that an institution has reported. A listing is an entry
 // on the shared blacklist.
 type listingsView struct {
-	Views        []viewLink
-	Filter       []field
-	View         string
-	Subject      subjectRow // the identifier in the search form
-	Choice       subjectOptions
-	Named        string // identifier kind, when searching by identifier
-	Fault        *errorView
-	Rows         []listingRow
-	Read         int    // records scanned so far, if the scan is incomplete
-	Next         string // URL of the next page
-	CurrentCount string // number of current listings, if none ends soon
-	All          string // URL of the view of all current listings
-	Search       string // URL of the full background search
-	Sheet        string // URL of the CSV export
-	Hub          bool   // the listings are the hub's own
-	Other        string // the reporter's name, if it is another institution
-	OtherID      string // the reporter's id
+	Views          []viewLink
+	Filter         []field
+	View           string
+	Subject        subjectRow // the identifier in the search form
+	SubjectOptions subjectOptions
+	SearchedKind   string // identifier kind, when searching by identifier
+	Error          *errorView
+	Rows           []listingRow
+	ScannedCount   int // records scanned so far, if the scan is incomplete
+	NextPageURL    string
+	CurrentCount   string // number of current listings, if none ends soon
+	AllURL         string // URL of the view of all current listings
+	FullSearchURL  string // URL of the full background search
+	ExportURL      string
+	IsHub          bool   // the listings are the hub's own
+	OtherName      string // the reporter's name, if it is another institution
+	OtherID        string // the reporter's id
 
 	IsNewestFirst bool   // sorted by report time rather than storage order
-	Older         string // URL of the next page when IsNewestFirst is set
+	OlderURL      string // URL of the next page when IsNewestFirst is set
 }
 
 // viewLink links to a filtered view, such as the suspended listings.
 type viewLink struct {
-	Title, Address string
-	IsOpen         bool
+	Title, URL string
+	IsSelected bool
 }
 
 type listingRow struct {
-	Number                                                        string // the raw identifier, if still in memory
+	Identifier                                                    string // the raw identifier, if still in memory
 	Case                                                          string // number and note of the case
-	Lift                                                          string // URL to withdraw the listing, if the user may
-	ID, Kind, Type, Level, List, Advice, State, Reporter, Address string
+	LiftURL                                                       string // URL to withdraw the listing, if the user may
+	ID, Kind, RiskType, Level, List, Advice, State, Reporter, URL string
 	ReportedMS, ExpiresMS                                         int64
-	Own                                                           bool
+	IsOwn                                                         bool
 }
 
 func (c *Console) newListingRow(pc *pageContext, listing *apiv1.Listing, reporterNames nameMap) listingRow {
-	row := listingRow{Number: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.subjectLabel("", listing.Kind), Type: cmp.Or(pc.riskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
+	row := listingRow{Identifier: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.subjectLabel("", listing.Kind), RiskType: cmp.Or(pc.riskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
 		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.displayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
-		Own: listing.Reporter == c.node.Profile().Reporter, Address: listingURL(listing), Case: pc.joinWords(listing.Reference, pc.listingNote(listing))}
+		IsOwn: listing.Reporter == c.node.Profile().Reporter, URL: listingURL(listing), Case: pc.joinWords(listing.Reference, pc.listingNote(listing))}
 	if listingHasEnded(listing) {
 		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)
 	}
-	if row.Own && !listingHasEnded(listing) {
-		row.Lift = pageURL("listings/"+listing.Id+"/lift", url.Values{"subject": {listingSubject(listing)}})
+	if row.IsOwn && !listingHasEnded(listing) {
+		row.LiftURL = pageURL("listings/"+listing.Id+"/lift", url.Values{"subject": {listingSubject(listing)}})
 	}
 	return row
 }
@@ -183,7 +183,7 @@ func (c *Console) listingsPage(pc *pageContext) error {
 	request, form, err := c.listingFilter(pc)
 	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: subjectRow{Kind: risk.KindPhone.String()}}
 	if err == nil {
-		if page.Other = c.otherReporterName(pc, request); page.Other != "" || page.View == "newest" {
+		if page.OtherName = c.otherReporterName(pc, request); page.OtherName != "" || page.View == "newest" {
 			return c.showNewestListings(pc, request, page)
 		}
 		start := time.Now()
@@ -193,24 +193,24 @@ func (c *Console) listingsPage(pc *pageContext) error {
 		request.Limit = rowsPerPage
 		var listings []*apiv1.Listing
 		var next string
-		listings, next, page.Read, err = c.findListings(pc, request, pageWait-time.Since(start))
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait-time.Since(start))
 		for _, l := range listings {
 			page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 		}
 		if next != "" {
 			query.Set("after", next)
-			page.Next = pageURL("listings", query)
+			page.NextPageURL = pageURL("listings", query)
 		} else if err == nil && len(page.Rows) == 0 && page.View == "ending" {
 			allQuery := maps.Clone(query)
 			allQuery.Set("view", "all")
-			page.CurrentCount, page.All = c.currentCountLabel(pc, request), pageURL("listings", allQuery)
+			page.CurrentCount, page.AllURL = c.currentCountLabel(pc, request), pageURL("listings", allQuery)
 			if page.CurrentCount != "" && !query.Has("view") {
-				return pc.redirect(page.All)
+				return pc.redirect(page.AllURL)
 			}
 		}
 	}
 	query.Del("after")
-	page.Sheet, page.Search = pageURL("listings.csv", query), pageURL("found", query)
+	page.ExportURL, page.FullSearchURL = pageURL("listings.csv", query), pageURL("found", query)
 	return pc.showListings(page, err)
 }
 
@@ -248,13 +248,13 @@ func (pc *pageContext) showListings(page *listingsView, err error) error {
 	if err != nil {
 		status = httpStatus(err)
 	}
-	page.Fault, page.Choice, page.Views = pc.explainError(err), allSubjectOptions, pc.listingViews(page.View)
+	page.Error, page.SubjectOptions, page.Views = pc.explainError(err), allSubjectOptions, pc.listingViews(page.View)
 	title := "Our listings"
 	if c.role == roleHub {
-		title, page.Hub = hubListingsTab.Title, page.Other == ""
+		title, page.IsHub = hubListingsTab.Title, page.OtherName == ""
 	}
-	if page.Other != "" {
-		title = pc.localize("Reports of ", "报送机构：") + page.Other
+	if page.OtherName != "" {
+		title = pc.localize("Reports of ", "报送机构：") + page.OtherName
 	}
 	return pc.render(status, "listings.html", title, pageURL("listings", pc.URL.Query()), page)
 }
@@ -267,8 +267,8 @@ func (c *Console) showSubjectListings(pc *pageContext) error {
 	if err != nil {
 		return pc.showListings(page, err)
 	}
-	page.Named, page.Subject.Kind = pc.subjectLabel("", s.Kind), s.Kind
-	page.Sheet = pageURL("listings.csv", pc.URL.Query())
+	page.SearchedKind, page.Subject.Kind = pc.subjectLabel("", s.Kind), s.Kind
+	page.ExportURL = pageURL("listings.csv", pc.URL.Query())
 	page.Rows, err = c.subjectListingRows(pc, s)
 	return pc.showListings(page, err)
 }
@@ -345,7 +345,7 @@ func (c *Console) sendListingsCSV(pc *pageContext, name string, listings []*apiv
 	table := [][]string{{pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("Risk level"), pc.translate("List"), pc.translate("Advice"), pc.translate("State"), pc.translate("Reported by"), pc.translate("Reported"), pc.translate("Ends")}}
 	for _, l := range listings {
 		r := c.newListingRow(pc, l, reporterNames)
-		table = append(table, []string{idCell(r.ID), r.Kind, r.Type, r.Level, r.List, r.Advice, r.State, r.Reporter, formatTime(r.ReportedMS), formatTime(r.ExpiresMS)})
+		table = append(table, []string{idCell(r.ID), r.Kind, r.RiskType, r.Level, r.List, r.Advice, r.State, r.Reporter, formatTime(r.ReportedMS), formatTime(r.ExpiresMS)})
 	}
 	return pc.sendCSV(name, table)
 }

@@ -43,11 +43,11 @@ func (c *Console) startListingSearch(pc *pageContext) error {
 }
 
 type listingSearchView struct {
-	Rows  []listingRow
-	Count int
-	More  bool
-	Next  string // URL of the next page
-	Sheet string // URL of the CSV export
+	Rows        []listingRow
+	Count       int
+	HasMore     bool
+	NextPageURL string
+	ExportURL   string
 }
 
 // searchResult returns the result and the task of the search identified by the request URL. The
@@ -81,12 +81,12 @@ func (c *Console) searchResultPage(pc *pageContext) error {
 	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
 	offset = max(0, min(offset, len(result.listings)))
 	searchURL := "found/" + pc.PathValue("number")
-	page := &listingSearchView{Count: len(result.listings), More: result.hasMore, Sheet: searchURL + "/listings.csv"}
+	page := &listingSearchView{Count: len(result.listings), HasMore: result.hasMore, ExportURL: searchURL + "/listings.csv"}
 	for _, l := range result.listings[offset:min(offset+rowsPerPage, len(result.listings))] {
 		page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 	}
 	if offset+rowsPerPage < len(result.listings) {
-		page.Next = searchURL + "?from=" + strconv.Itoa(offset+rowsPerPage)
+		page.NextPageURL = searchURL + "?from=" + strconv.Itoa(offset+rowsPerPage)
 	}
 	return pc.render(http.StatusOK, "found.html", "Our listings", "", page)
 }

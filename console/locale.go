@@ -122,7 +122,7 @@ func (l locale) template(name string) *template.Template {
 }
 
 func (l locale) parseTemplate(name string) *template.Template {
-	functions := template.FuncMap{"t": l.translate, "word": l.termLabel, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.localize, "ago": l.relativeTimeHTML, "agoOf": l.relativeTimeHTMLFromRFC3339, "due": l.timeLeftHTML, "until": l.formatDeadlineMillis, "short": l.formatShortTime, "numbers": l.formatEntryRange, "silent": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.formatMoney, "hasIt": l.takenByText,
-		"shape": func(icon string) string { return icons[icon] }}
+	functions := template.FuncMap{"t": l.translate, "word": l.termLabel, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "localize": l.localize, "ago": l.relativeTimeHTML, "agoRFC3339": l.relativeTimeHTMLFromRFC3339, "due": l.timeLeftHTML, "until": l.formatDeadlineMillis, "short": l.formatShortTime, "entryRange": l.formatEntryRange, "downSince": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.formatMoney, "takenBy": l.takenByText,
+		"iconPath": func(icon string) string { return icons[icon] }}
 	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(embeddedFiles, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
 }

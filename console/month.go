@@ -27,14 +27,14 @@ var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无�
 var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: its days are sealed, and your keys open none of them; name older keys in the profile, or ask the institutions to seal the days again with the command `risknet report close --correct`")
 
 type monthView struct {
-	Month   string
-	Months  []string
-	Empty   bool
-	Charts  []figures.Chart
-	Tables  []figures.Table
-	Remarks *figures.Table
-	Reading bool // some counts are still loading
-	Fault   *errorView
+	Month     string
+	Months    []string
+	IsEmpty   bool
+	Charts    []figures.Chart
+	Tables    []figures.Table
+	Remarks   *figures.Table
+	IsLoading bool // some counts are still loading
+	Error     *errorView
 }
 
 // readSelectedMonth returns the figures of the month in the URL. The default is the latest month
@@ -136,7 +136,7 @@ func (c *Console) monthPage(pc *pageContext) error {
 	page := &monthView{Month: pc.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
 	status := http.StatusOK
 	if m, err := c.readSelectedMonth(pc); err != nil {
-		status, page.Fault = httpStatus(err), pc.explainError(err)
+		status, page.Error = httpStatus(err), pc.explainError(err)
 	} else {
 		if page.Month = m.Name; !slices.Contains(page.Months, page.Month) {
 			page.Months = append(page.Months, page.Month)
@@ -144,12 +144,12 @@ func (c *Console) monthPage(pc *pageContext) error {
 		lang := pc.figuresLanguage()
 		if m.Closed > 0 {
 			counts, countedMS := c.startNetworkCounts(m.Name)(briefWait)
-			m.Known, page.Reading = counts, countedMS == 0
+			m.Known, page.IsLoading = counts, countedMS == 0
 		}
 		if m.IsUnreadable() {
-			page.Fault = pc.explainError(errSealedForOthers)
+			page.Error = pc.explainError(errSealedForOthers)
 		}
-		page.Empty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Fault == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
+		page.IsEmpty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Error == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
 	}
 	return pc.render(status, "month.html", "Month", pageURL("month", pc.URL.Query()), page)
 }

@@ -23,23 +23,23 @@ const (
 
 // networkView is the page that shows the health of the nodes.
 type networkView struct {
-	Notices  []string // reasons to doubt the answers of some nodes
-	Hub      []string // problems that the hub has to solve
-	Nodes    []nodeView
-	Silences []string // past outages
-	RulesOff []string // rules that the hub has turned off
-	Ends     []expiry // certificates and keys, earliest expiry first
+	Notices       []string // reasons to doubt the answers of some nodes
+	HubProblems   []string // problems that the hub has to solve
+	Nodes         []nodeView
+	PastOutages   []string
+	DisabledRules []string // rules that the hub has turned off
+	Expiries      []expiry // earliest first
 }
 
 type nodeView struct {
 	*apiv1.StatusRow
-	Down, Stale   bool
-	Ending        bool // its certificate expires soon
-	Root, Age     string
-	InForce       string // listings in force, or an upper bound such as "≤ 41"
-	SilentMS      int64  // when the outage began; 0 if unknown
-	Earlier       bool   // the outage may have begun before SilentMS
-	HasLastAnswer bool   // the node is down, and the row shows its last known status
+	IsDown, IsStale bool
+	CertExpiresSoon bool
+	Root, Age       string
+	ListingsInForce string // a number, or an upper bound such as "≤ 41"
+	DownSinceMS     int64  // 0 if unknown
+	MayBeDownLonger bool   // the outage may have begun before DownSinceMS
+	ShowsLastStatus bool   // the node is down, and the row shows its last known status
 }
 
 func newNodeViews(rows []*apiv1.StatusRow, now time.Time) (nodes []nodeView) {
@@ -51,12 +51,12 @@ func newNodeViews(rows []*apiv1.StatusRow, now time.Time) (nodes []nodeView) {
 
 func newNodeView(r *apiv1.StatusRow, now time.Time) nodeView {
 	age := time.Duration(min(r.AgeMs, int64(1<<62/time.Millisecond))) * time.Millisecond
-	n := nodeView{StatusRow: r, Down: r.Role == "down", Root: hex.EncodeToString(r.Root), Age: formatAge(age)}
-	n.Stale = !n.Down && age > staleAfter
-	if n.InForce = "≤ " + strconv.FormatUint(r.Listings, 10); r.InForce != nil {
-		n.InForce = strconv.FormatUint(*r.InForce, 10)
+	n := nodeView{StatusRow: r, IsDown: r.Role == "down", Root: hex.EncodeToString(r.Root), Age: formatAge(age)}
+	n.IsStale = !n.IsDown && age > staleAfter
+	if n.ListingsInForce = "≤ " + strconv.FormatUint(r.Listings, 10); r.InForce != nil {
+		n.ListingsInForce = strconv.FormatUint(*r.InForce, 10)
 	}
-	n.Ending = r.CertificateExpiresAtMs != 0 && time.UnixMilli(r.CertificateExpiresAtMs).Sub(now) < renewalPeriod
+	n.CertExpiresSoon = r.CertificateExpiresAtMs != 0 && time.UnixMilli(r.CertificateExpiresAtMs).Sub(now) < renewalPeriod
 	return n
 }
 
@@ -80,13 +80,13 @@ func (c *Console) networkPage(pc *pageContext) error {
 	c.outages.record(status.Rows, wallclock.Now())
 	page := &networkView{Nodes: newNodeViews(status.Rows, wallclock.Now())}
 	c.outages.annotate(page.Nodes)
-	page.Silences, page.RulesOff = c.outages.describePastOutages(pc.locale, page.Nodes), pc.describeRulesOff(page.Nodes)
-	if page.Ends, err = c.findExpiries(pc, page.Nodes); err != nil {
+	page.PastOutages, page.DisabledRules = c.outages.describePastOutages(pc.locale, page.Nodes), pc.describeRulesOff(page.Nodes)
+	if page.Expiries, err = c.findExpiries(pc, page.Nodes); err != nil {
 		return err
 	}
 	reporterNames, _ := c.loadNames(pc) // on error, the ids are shown
 	for _, warning := range status.Warnings {
-		page.Hub = append(page.Hub, pc.alarmText(reporterNames.replaceIDs(warning)))
+		page.HubProblems = append(page.HubProblems, pc.alarmText(reporterNames.replaceIDs(warning)))
 	}
 	if reporter := c.node.Profile().Reporter; reporter != "" {
 		institution, err := c.node.FindInstitution(pc.Context(), reporter)
@@ -107,17 +107,17 @@ func (c *Console) networkPage(pc *pageContext) error {
 
 // nodeNotices describes the problems of a node.
 func (l locale) nodeNotices(n *nodeView) (notices []string) {
-	if n.Down {
+	if n.IsDown {
 		text := l.translate("%s (%s) does not answer.", n.Name, n.Institution)
 		if since := l.downSinceText(n); since != "" {
 			text = strings.TrimRight(text, ".。") + l.localize(", "+since+".", "（"+since+"）。")
 		}
 		return []string{text}
 	}
-	if n.Stale {
+	if n.IsStale {
 		notices = append(notices, l.translate("%s (%s) has lost contact with the other nodes, so its answers may be out of date.", n.Name, n.Institution))
 	}
-	if n.Ending {
+	if n.CertExpiresSoon {
 		notices = append(notices, l.translate("The certificate of %s (%s) ends at %s. Have it renewed before that.", n.Name, n.Institution, formatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
@@ -137,8 +137,8 @@ func (c *Console) networkCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Node"), pc.translate("Institution"), pc.translate("Role"), pc.translate("Ledger size"), pc.translate("Root"), pc.translate("Lag"), pc.translate("Age"), pc.translate("Listings in force"), pc.translate("Rule set"), pc.translate("Certificate ends")}}
 	for _, n := range newNodeViews(status.Rows, wallclock.Now()) {
 		row := []string{n.Name, n.Institution, n.Role}
-		if !n.Down {
-			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.InForce, formatUint(uint64(n.RulesVersion)), apiv1.FormatMillis(n.CertificateExpiresAtMs))
+		if !n.IsDown {
+			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.ListingsInForce, formatUint(uint64(n.RulesVersion)), apiv1.FormatMillis(n.CertificateExpiresAtMs))
 		}
 		table = append(table, append(row, make([]string, len(table[0])-len(row))...))
 	}

@@ -12,11 +12,11 @@ import (
 
 // admissionView holds the forms for admitting an institution.
 type admissionView struct {
-	Name    string
-	Role    field
-	Missing int // further signatures needed to admit an institution directly
-	Keys    []cosignerChoice
-	Fault   *errorView
+	Name              string
+	Role              field
+	MissingSignatures int // further signatures needed to admit an institution directly
+	Cosigners         []cosignerChoice
+	Error             *errorView
 }
 
 func (c *Console) admissionPage(pc *pageContext) error { return c.showAdmission(pc, nil) }
@@ -27,8 +27,8 @@ func (c *Console) showAdmission(pc *pageContext, formErr error) error {
 		return err
 	}
 	cosignerKeys, _ := c.findCosignerSet(pc, author) // submitHubCommand reports this error if it matters
-	page := &admissionView{Name: pc.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: pc.explainError(formErr),
-		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Words: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
+	page := &admissionView{Name: pc.PostForm.Get("name"), MissingSignatures: max(0, cosignerKeys.missingCount), Cosigners: cosignerKeys.choices(), Error: pc.explainError(formErr),
+		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)

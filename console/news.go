@@ -8,30 +8,30 @@ import (
 
 // headline is the headline of a start page. It states whether a period was normal.
 type headline struct {
-	Head  string
-	Odd   bool // something was unusual
-	Parts []headlinePart
+	Text      string
+	IsUnusual bool
+	Parts     []headlinePart
 }
 
 // headlinePart is a fragment of a headline about one kind of event. Separator is the punctuation
 // that precedes it.
-type headlinePart struct{ Before, Text, Link string }
+type headlinePart struct{ Separator, Text, Link string }
 
 // newHeadline joins the parts into a headline. It starts with unusualHead if there are unusual
 // parts, and with usualHead otherwise.
 func (l locale) newHeadline(usualHead, unusualHead string, unusualParts, usualParts []headlinePart) *headline {
-	line := &headline{Head: usualHead}
+	line := &headline{Text: usualHead}
 	if len(unusualParts) > 0 {
-		line.Head, line.Odd = unusualHead, true
+		line.Text, line.IsUnusual = unusualHead, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
-		switch p.Before = l.localize(", ", "，"); {
-		case i == len(unusualParts) && line.Odd:
-			p.Before = l.localize(". Other news: ", "。其他情况：")
+		switch p.Separator = l.localize(", ", "，"); {
+		case i == len(unusualParts) && line.IsUnusual:
+			p.Separator = l.localize(". Other news: ", "。其他情况：")
 		case i == len(unusualParts):
-			p.Before = l.localize("; ", "；")
+			p.Separator = l.localize("; ", "；")
 		case i == 0:
-			p.Before = l.localize(": ", "：")
+			p.Separator = l.localize(": ", "：")
 		}
 		line.Parts = append(line.Parts, p)
 	}

@@ -77,23 +77,23 @@ var errFieldsChanged = errors.New("fields: were changed, so nothing is signed ye
 
 // effectView describes the effects of a command.
 type effectView struct {
-	Head     string
-	Details  []string
-	Warnings []string
-	Set      uint32 // rule set being activated for the first time, or 0
-	Trial    string
-	CanTry   bool      // the command can be tried on past payments
-	Change   *diffView // rule changes; nil if none or if a set is unreadable
+	Summary    string
+	Details    []string
+	Warnings   []string
+	NewRuleSet uint32 // version of a rule set activated for the first time, or 0
+	Trial      string
+	CanTry     bool      // the command can be tried on past payments
+	RuleDiff   *diffView // nil if no rule changes or a set is unreadable
 }
 
 func (l locale) newEffectView(effect *explain.Effect) effectView {
-	out := effectView{Set: effect.Set, Trial: effect.Trial, CanTry: effect.Trial != ""}
+	out := effectView{NewRuleSet: effect.Set, Trial: effect.Trial, CanTry: effect.Trial != ""}
 	if effect.Trial == explain.NotTried {
 		out.Trial = ""
 	}
 	for i, text := range effect.Does {
 		if i == 0 {
-			out.Head = l.format(text)
+			out.Summary = l.format(text)
 		} else {
 			out.Details = append(out.Details, l.format(text))
 		}
@@ -123,21 +123,21 @@ func (c *Console) newExplainer(pc *pageContext, subjects ...*explain.Subject) (*
 }
 
 type hubCommandView struct {
-	Deed   effectView // the command's effects; Head is empty until Fields are filled in
-	Action string
-	Read   string  // see valuesHash
-	Fields []field // editable fields
-	Fixed  []field // read-only fields
-	// Missing is the number of further signatures needed. Cosigners lists the keys that the user
-	// can choose from, and is empty if every key must sign.
-	Missing int
-	Keys    []cosignerChoice
-	Fault   *errorView
+	Effect      effectView // its Summary is empty until Fields are filled in
+	FormURL     string
+	ValuesHash  string  // see [hubCommand.valuesHash]
+	Fields      []field // editable fields
+	FixedFields []field
+	// MissingSignatures is the number of further signatures needed. Cosigners lists the keys that
+	// the user can choose from, and is empty if every key must sign.
+	MissingSignatures int
+	Cosigners         []cosignerChoice
+	Error             *errorView
 }
 
 func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 	c := pc.console
-	page := hubCommandView{Action: cmd.formURL, Read: cmd.valuesHash(), Fields: cmd.editableFields, Fault: pc.explainError(cmd.err)}
+	page := hubCommandView{FormURL: cmd.formURL, ValuesHash: cmd.valuesHash(), Fields: cmd.editableFields, Error: pc.explainError(cmd.err)}
 	if cmd.params != nil {
 		explainer, err := c.newExplainer(pc)
 		if err != nil {
@@ -147,17 +147,17 @@ func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 		if err != nil {
 			return err
 		}
-		page.Deed = pc.newEffectView(&effect)
-		page.Deed.Warnings = append(page.Deed.Warnings, cmd.extraWarnings...)
-		page.Deed.Change = c.ruleChanges(pc, cmd.params)
+		page.Effect = pc.newEffectView(&effect)
+		page.Effect.Warnings = append(page.Effect.Warnings, cmd.extraWarnings...)
+		page.Effect.RuleDiff = c.ruleChanges(pc, cmd.params)
 	}
 	for _, f := range cmd.hiddenFields {
 		if !slices.ContainsFunc(cmd.editableFields, func(editable field) bool { return editable.Name == f.Name }) {
-			page.Fixed = append(page.Fixed, f)
+			page.FixedFields = append(page.FixedFields, f)
 		}
 	}
 	if cmd.trial != nil {
-		page.Deed.Trial = cmd.trial.Text
+		page.Effect.Trial = cmd.trial.Text
 	}
 	if cmd.needsQuorum {
 		author, err := c.node.Author(pc.Context())
@@ -166,9 +166,9 @@ func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 		}
 		cosignerKeys, err := c.findCosignerSet(pc, author)
 		if err != nil && cmd.err == nil {
-			cmd.err, page.Fault = err, pc.explainError(err)
+			cmd.err, page.Error = err, pc.explainError(err)
 		}
-		page.Missing, page.Keys = max(0, cosignerKeys.missingCount), cosignerKeys.choices()
+		page.MissingSignatures, page.Cosigners = max(0, cosignerKeys.missingCount), cosignerKeys.choices()
 	}
 	status := http.StatusOK
 	if cmd.err != nil {
@@ -215,8 +215,8 @@ type cosignerSet struct {
 
 // cosignerChoice is a key that the user can select as a cosigner.
 type cosignerChoice struct {
-	ID    string
-	Usual bool
+	ID        string
+	IsDefault bool
 }
 
 // choices returns the keys that the user can select as cosigners. It returns nil if there is no
@@ -226,7 +226,7 @@ func (set cosignerSet) choices() (signers []cosignerChoice) {
 		return nil
 	}
 	for _, id := range set.eligibleKeys {
-		signers = append(signers, cosignerChoice{ID: id.String(), Usual: len(set.defaultKeys) == set.missingCount && slices.Contains(set.defaultKeys, id)})
+		signers = append(signers, cosignerChoice{ID: id.String(), IsDefault: len(set.defaultKeys) == set.missingCount && slices.Contains(set.defaultKeys, id)})
 	}
 	return signers
 }

@@ -26,7 +26,7 @@ func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListing
 	next := query.Get("after")
 	if next == "" {
 		request.Limit = maxFoundListings
-		listings, next, page.Read, err = c.findListings(pc, request, pageWait)
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait)
 	}
 	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
@@ -36,15 +36,15 @@ func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListing
 		offset = max(0, min(offset, len(listings)))
 		if offset+rowsPerPage < len(listings) {
 			query.Set("from", strconv.Itoa(offset+rowsPerPage))
-			page.Older = pageURL("listings", query)
+			page.OlderURL = pageURL("listings", query)
 		}
 		listings = listings[offset:min(offset+rowsPerPage, len(listings))]
 	} else if err == nil {
 		request.Limit = rowsPerPage
-		listings, next, page.Read, err = c.findListings(pc, request, pageWait)
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait)
 		if next != "" {
 			query.Set("after", next)
-			page.Next = pageURL("listings", query)
+			page.NextPageURL = pageURL("listings", query)
 		}
 	}
 	for _, l := range listings {
@@ -52,6 +52,6 @@ func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListing
 	}
 	query.Del("after")
 	query.Del("from")
-	page.Sheet, page.Search = pageURL("listings.csv", query), pageURL("found", query)
+	page.ExportURL, page.FullSearchURL = pageURL("listings.csv", query), pageURL("found", query)
 	return pc.showListings(page, err)
 }

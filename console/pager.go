@@ -10,11 +10,11 @@ import (
 
 // pager splits a long table into pages.
 type pager struct {
-	Page, Pages int
-	Older       string // URL of the next page, or empty
-	Newer       string // URL of the previous page, or empty
-	from, to    int    // slice bounds of the rows on this page
-	totalRows   int
+	Page, PageCount int
+	NextPageURL     string // empty on the last page
+	PreviousPageURL string // empty on the first page
+	from, to        int    // slice bounds of the rows on this page
+	totalRows       int
 }
 
 // newPager returns a pager for the page number in the request URL.
@@ -24,23 +24,23 @@ func (pc *pageContext) newPager(path string, totalRows, pageSize int) (pager, er
 		query[name] = values
 	}
 	query.Del("open") // the expanded row exists only on this page
-	p := pager{Page: 1, Pages: max(1, (totalRows+pageSize-1)/pageSize), totalRows: totalRows}
+	p := pager{Page: 1, PageCount: max(1, (totalRows+pageSize-1)/pageSize), totalRows: totalRows}
 	if text := query.Get("page"); text != "" {
 		number, err := strconv.Atoi(text)
-		if err != nil || number < 1 || number > p.Pages {
-			return p, errors.New(pc.translate("page: there are pages 1 to %d", p.Pages))
+		if err != nil || number < 1 || number > p.PageCount {
+			return p, errors.New(pc.translate("page: there are pages 1 to %d", p.PageCount))
 		}
 		p.Page = number
 	}
 	p.from, p.to = (p.Page-1)*pageSize, min(p.Page*pageSize, totalRows)
 	link := func(page int) string {
-		if page < 1 || page > p.Pages {
+		if page < 1 || page > p.PageCount {
 			return ""
 		}
 		query.Set("page", strconv.Itoa(page))
 		return pageURL(path, query)
 	}
-	p.Newer, p.Older = link(p.Page-1), link(p.Page+1)
+	p.PreviousPageURL, p.NextPageURL = link(p.Page-1), link(p.Page+1)
 	return p, nil
 }
 

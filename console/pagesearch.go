@@ -28,7 +28,7 @@ func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits 
 	}
 	add := func(keywords, text, page string) {
 		if len(hits) < maxHits && strings.Contains(strings.ToLower(keywords), query) {
-			hits = append(hits, searchHit{Badge: pc.localize("page", "页面"), Colour: "badge", Text: text, Address: page})
+			hits = append(hits, searchHit{Badge: pc.localize("page", "页面"), BadgeClass: "badge", Text: text, URL: page})
 		}
 	}
 	for _, entry := range h.menu {
@@ -58,7 +58,7 @@ func (h *searchHandlers) findRules(pc *pageContext, s *client.SearchText) (hits 
 	query := strings.ToLower(s.Text)
 	for _, rule := range set.Rules {
 		if len(hits) < maxHits && strings.Contains(strings.ToLower(rule.ID+" "+rule.ReasonEN+" "+rule.ReasonZH), query) {
-			hits = append(hits, searchHit{Badge: pc.localize("rule", "规则"), Colour: "badge", Text: rule.ID, More: pc.localize(rule.ReasonEN, rule.ReasonZH), Address: "rules#rule-" + rule.ID})
+			hits = append(hits, searchHit{Badge: pc.localize("rule", "规则"), BadgeClass: "badge", Text: rule.ID, Details: pc.localize(rule.ReasonEN, rule.ReasonZH), URL: "rules#rule-" + rule.ID})
 		}
 	}
 	return hits, nil

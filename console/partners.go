@@ -66,10 +66,10 @@ func (c *Console) canWrite() bool { return c.node.Profile().Role() != roleOperat
 // partnersView shows each partner's track record. It also shows which partners have their hold
 // requests approved automatically.
 type partnersView struct {
-	Tables      []partnerTable
-	Acceptances []acceptanceRow
-	Form        []field // empty for read-only users
-	Fault       *errorView
+	Tables        []partnerTable
+	AutoApprovals []acceptanceRow
+	Form          []field // empty for read-only users
+	Error         *errorView
 }
 
 // partnerTable holds the track records for one direction, sent or received.
@@ -99,10 +99,10 @@ func (c *Console) showPartners(pc *pageContext, values url.Values, formErr error
 	if err != nil {
 		return err
 	}
-	page := &partnersView{Tables: pc.partnerTables(list), Fault: pc.explainError(formErr)}
+	page := &partnersView{Tables: pc.partnerTables(list), Error: pc.explainError(formErr)}
 	for _, p := range list {
 		for _, a := range p.Acceptances {
-			page.Acceptances = append(page.Acceptances, acceptanceRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
+			page.AutoApprovals = append(page.AutoApprovals, acceptanceRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
 		}
 	}
 	if c.canWrite() {

@@ -7,15 +7,15 @@ import "unicode/utf8"
 
 // todo is one row in the user's task list.
 type todo struct {
-	Kind    string
-	Text    string   // a sentence
-	Details []string // short texts in the second line of the row
-	Money   string
-	DueMS   int64
-	Due     string // text in place of a deadline, such as "today"
-	Taken   string // name of the colleague it is assigned to
-	Link    string // see [pageContext.absoluteURL]
-	Do      string // text of the button, a verb
+	Kind       string
+	Text       string   // a sentence
+	Details    []string // short texts in the second line of the row
+	Amount     string
+	DueMS      int64
+	DueText    string // shown instead of a deadline, such as "today"
+	Assignee   string // empty if nobody has claimed the task
+	Link       string // see [pageContext.absoluteURL]
+	ButtonText string
 }
 
 // stat is a key figure on a page. Note explains it, for example by giving the period covered.
@@ -23,7 +23,7 @@ type stat struct {
 	Label, Number, Unit string
 	Note                string
 	Link                string // target of the note; see [pageContext.absoluteURL]
-	Bad                 bool   // the note describes a problem
+	IsProblem           bool   // the note describes a problem
 }
 
 // bar is a row of a horizontal bar chart.
@@ -36,11 +36,11 @@ type bar struct {
 
 // verdict is a page's one-sentence conclusion.
 type verdict struct {
-	Advice string // name of the advice; empty if there is a Badge instead
-	Badge  string
-	Tone   string // colour of the badge: good, info, warn or bad
-	Text   string
-	Why    string
+	Advice      string // name of the advice; empty if there is a Badge instead
+	Badge       string
+	Tone        string // colour of the badge: good, info, warn or bad
+	Text        string
+	Explanation string
 }
 
 // timelineEvent is an entry in a timeline.
@@ -48,8 +48,8 @@ type timelineEvent struct {
 	AtMS  int64
 	Tone  string // colour: bad, warn, good or empty
 	Text  string
-	By    string
-	Words string // a note written by a user
+	Actor string
+	Note  string // written by a user
 }
 
 // absoluteURL returns the absolute path of a page, including the console's secret path prefix. The

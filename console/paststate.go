@@ -116,12 +116,12 @@ type pastCheckView struct {
 
 // pastAnswerTexts holds the texts above the answer. They are empty until a check has run.
 type pastAnswerTexts struct {
-	AnswerTitle string   // states the time and ledger size
-	NotKnown    []string // why the original answer cannot be reconstructed
+	AnswerTitle    string   // states the time and ledger size
+	UnknownReasons []string // why the original answer cannot be reconstructed
 }
 
 func (pc *pageContext) showPastCheck(status int, form *checkForm, moment []field, texts pastAnswerTexts, answer *answerView, err error) error {
-	page := pastCheckView{checkView: checkView{Form: form, Fault: pc.explainAuditError(err), Answer: answer}, Moment: moment, pastAnswerTexts: texts}
+	page := pastCheckView{checkView: checkView{Form: form, Error: pc.explainAuditError(err), Answer: answer}, Moment: moment, pastAnswerTexts: texts}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, allSubjectOptions})
 	}

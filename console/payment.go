@@ -20,40 +20,40 @@ import (
 // paymentView is the page of a checked payment. It shows the answer and its reasons, the outcomes,
 // and what staff may tell a customer who calls.
 type paymentView struct {
-	ID, Transaction string
-	AtMS            int64
-	Money           string
-	Channel         string
-	Verdict         verdict
-	OpposingReasons []reasonRow // the reasons to stop the payment
-	Parties         []paymentParty
-	Payment         []field // further details, such as the phase and the country
-	Program, Node   string
-	Answer          *answerView
-	Facts           []factsView
-	CallerInfo      *callerInfo // nil if the payment was not stopped
-	Hold            string      // URL to request a hold; empty if the user may not
-	Events          []timelineEvent
-	Results         []string
-	Note            string
-	Fault           *errorView
-	Identified      bool   // an identity check was just recorded
-	Refusals        string // outcomes of similar refusals; empty if unknown
+	ID, Transaction  string
+	AtMS             int64
+	Amount           string
+	Channel          string
+	Verdict          verdict
+	OpposingReasons  []reasonRow // the reasons to stop the payment
+	Parties          []paymentParty
+	Details          []field // such as the phase and the country
+	Program, Node    string
+	Answer           *answerView
+	Facts            []factsView
+	CallerInfo       *callerInfo // nil if the payment was not stopped
+	HoldRequestURL   string      // empty if the user may not request a hold
+	Events           []timelineEvent
+	Results          []string
+	Note             string
+	Error            *errorView
+	IdentityRecorded bool   // an identity check was just recorded
+	SimilarRefusals  string // how they turned out, if known
 }
 
 // paymentParty is a subject of the payment, such as the payer's phone.
 type paymentParty struct {
-	Name, Listed string
-	Number       string // the raw identifier, if still in memory
-	Page, Report string
+	Name, ListingsText string
+	Identifier         string // the raw identifier, if still in memory
+	PageURL, ReportURL string
 }
 
 // callerInfo is what staff may tell a customer whose payment was stopped.
 type callerInfo struct {
-	Forbidden bool // the law forbids any explanation
-	Text      string
-	Exit      *apiv1.AnswerExit
-	Objects   bool // the customer can object to a listing
+	IsForbidden bool // the law forbids any explanation
+	Text        string
+	Appeal      *apiv1.AnswerExit
+	CanObject   bool // the customer can object to a listing
 }
 
 // reasonRow is one reason for the answer: a listing or a rule. Rules whose advice is no stricter
@@ -62,13 +62,13 @@ type reasonRow struct {
 	Advice      string
 	SharedRules int // number of rules in a shared row; otherwise zero
 	Text        string
-	Type        string // the risk type of a listing
+	RiskType    string // set only for a listing
 	Note        string // the listing's note
-	By          string
+	Reporter    string
 	AtMS        int64
-	EndsMS      int64
-	Page        string // URL of the listing or rule set
-	Name        string // id of the listing or rules
+	ExpiresMS   int64
+	URL         string // of the listing or rule set
+	SourceID    string // id of the listing or rules
 }
 
 func (c *Console) showDecision(pc *pageContext, note string, formErr error) error {
@@ -80,15 +80,15 @@ func (c *Console) showDecision(pc *pageContext, note string, formErr error) erro
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Fault: pc.explainError(formErr),
-		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, Identified: pc.URL.Query().Has("identified")}
+	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Error: pc.explainError(formErr),
+		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, IdentityRecorded: pc.URL.Query().Has("identified")}
 	if p.GetAmount() != 0 {
-		page.Money = pc.formatMoney(p.Amount, p.Currency)
+		page.Amount = pc.formatMoney(p.Amount, p.Currency)
 	}
 	for _, f := range []field{{Label: "Scene", Value: p.GetScene()}, {Label: "Phase", Value: p.GetPhase()}, {Label: "Merchant category code", Value: p.GetMcc()},
 		{Label: "Country of acceptance", Value: p.GetCountry()}, {Label: "Country of the payer's account", Value: p.GetPayerCountry()}, {Label: "Purpose", Value: p.GetPurpose()}} {
 		if f.Value != "" {
-			page.Payment = append(page.Payment, f)
+			page.Details = append(page.Details, f)
 		}
 	}
 	var names []string
@@ -99,8 +99,8 @@ func (c *Console) showDecision(pc *pageContext, note string, formErr error) erro
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
 	page.Answer = c.newAnswerView(pc, answer, names)
-	page.Answer.Device = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
-	page.Answer.AtPlace = !page.Answer.Device && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
+	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
+	page.Answer.IsOnSite = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})
@@ -110,7 +110,7 @@ func (c *Console) showDecision(pc *pageContext, note string, formErr error) erro
 	}
 	page.Parties, page.OpposingReasons = c.paymentParties(pc, decision, names), pc.reasonRows(page.Answer, reporterNames)
 	if page.Transaction != "" && c.role == roleMember && c.canWrite() {
-		page.Hold = pageURL("holds/ask", holdRequestValues(decision))
+		page.HoldRequestURL = pageURL("holds/ask", holdRequestValues(decision))
 	}
 	page.Verdict, page.CallerInfo = pc.verdictSentence(decision, page.Answer), c.newCallerInfo(pc, decision, page.Answer)
 	sameOrderDecisions, err := c.decisionsWithTransactionID(pc.Context(), page.Transaction)
@@ -118,7 +118,7 @@ func (c *Console) showDecision(pc *pageContext, note string, formErr error) erro
 		return err
 	}
 	page.Events = pc.paymentTimeline(decision, sameOrderDecisions)
-	page.Refusals = pc.similarRefusals(decision.Id)
+	page.SimilarRefusals = pc.similarRefusals(decision.Id)
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
@@ -135,15 +135,15 @@ func (c *Console) paymentParties(pc *pageContext, decision *apiv1.Decision, name
 				listings++
 			}
 		}
-		row := paymentParty{Name: names[i], Number: c.identifiers.lookup(s)}
+		row := paymentParty{Name: names[i], Identifier: c.identifiers.lookup(s)}
 		if len(s.Tokens) > 0 {
-			row.Page = subjectURL(s)
+			row.PageURL = subjectURL(s)
 			if s.Role == risk.RolePayee.String() && c.canWrite() {
-				row.Report = pageURL("report", url.Values{"subject": {encodeSubject(s)}})
+				row.ReportURL = pageURL("report", url.Values{"subject": {encodeSubject(s)}})
 			}
 		}
 		if listings > 0 {
-			row.Listed = fmt.Sprintf(pc.localize("listings: %d", "名单记录 %d 条"), listings)
+			row.ListingsText = fmt.Sprintf(pc.localize("listings: %d", "名单记录 %d 条"), listings)
 		}
 		parties = append(parties, row)
 	}
@@ -176,26 +176,26 @@ func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonR
 			continue
 		}
 		strictest = max(strictest, advice)
-		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.About, r.Listing), Type: r.Type, Note: r.Text, AtMS: parseMillis(r.ReportedAt), EndsMS: parseMillis(r.ExpiresAt), Name: r.Listing}
-		if row.By = r.Reporter; r.Reporter != "" {
-			row.By = reporterNames.displayName(r.Reporter)
+		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.SubjectName, r.Listing), RiskType: r.RiskType, Note: r.Text, AtMS: parseMillis(r.ReportedAt), ExpiresMS: parseMillis(r.ExpiresAt), SourceID: r.Listing}
+		if row.Reporter = r.Reporter; r.Reporter != "" {
+			row.Reporter = reporterNames.displayName(r.Reporter)
 		}
 		rows = append(rows, row)
 	}
-	sharedRow := reasonRow{Page: fmt.Sprintf("rules?version=%d", a.RulesVersion)}
+	sharedRow := reasonRow{URL: fmt.Sprintf("rules?version=%d", a.RulesVersion)}
 	var texts, ids []string
 	for _, r := range a.Reasons {
 		if r.Listing != "" {
 			continue
 		}
 		if advice, _ := risk.ParseAdvice(r.Advice); len(rows) == 0 || advice > strictest {
-			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, Page: sharedRow.Page, Name: r.Rule})
+			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, URL: sharedRow.URL, SourceID: r.Rule})
 			continue
 		}
 		texts, ids = append(texts, strings.TrimRight(r.Text, ".。")), append(ids, r.Rule)
 	}
 	if sharedRow.SharedRules = len(ids); sharedRow.SharedRules > 0 {
-		sharedRow.Text, sharedRow.Name = strings.Join(texts, " · "), strings.Join(ids, ", ")
+		sharedRow.Text, sharedRow.SourceID = strings.Join(texts, " · "), strings.Join(ids, ", ")
 		rows = append(rows, sharedRow)
 	}
 	return rows
@@ -224,7 +224,7 @@ func (l locale) subjectInSentence(s *apiv1.Subject) string {
 // verdictSentence summarizes the answer by its main reason, and adds any advice on settlement.
 func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict {
 	result := l.mainReasonSentence(decision, a)
-	result.Why = strings.TrimSpace(result.Why + " " + a.Money)
+	result.Explanation = strings.TrimSpace(result.Explanation + " " + a.SettlementText)
 	return result
 }
 
@@ -262,15 +262,15 @@ func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verd
 		if !slices.Contains(reporters, r.Reporter) {
 			reporters = append(reporters, r.Reporter)
 		}
-		if r.Type != "" && !slices.Contains(types, r.Type) {
-			types = append(types, r.Type)
+		if r.RiskType != "" && !slices.Contains(types, r.RiskType) {
+			types = append(types, r.RiskType)
 		}
 	}
 	subjectName := l.subjectInSentence(decision.Subjects[*mainReason.Subject])
 	result.Text = l.reportersText(len(reporters), subjectName, types)
 	for _, w := range a.Weights {
 		if w.Subject == *mainReason.Subject {
-			result.Why = l.weightText(&w.AnswerWeight)
+			result.Explanation = l.weightText(&w.AnswerWeight)
 		}
 	}
 	return result
@@ -315,22 +315,22 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *answerView) *callerInfo {
 	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, pc.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
-		return &callerInfo{Forbidden: true}
+		return &callerInfo{IsForbidden: true}
 	}
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &callerInfo{Text: pc.localize("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), Objects: len(a.Exits) > 0}
-	if !info.Objects {
+	info := &callerInfo{Text: pc.localize("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
+	if !info.CanObject {
 		return info
 	}
-	exit := a.Exits[0]
-	info.Exit = &exit.EN
+	exit := a.Appeals[0]
+	info.Appeal = &exit.EN
 	if pc.chinese {
-		info.Exit = &exit.ZH
+		info.Appeal = &exit.ZH
 	}
 	info.Text = fmt.Sprintf(pc.localize("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
-		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Exit.Days)
+		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Appeal.Days)
 	return info
 }
 
@@ -338,10 +338,10 @@ func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *an
 func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decision) (events []timelineEvent) {
 	tones := map[string]string{"confirmed_fraud": "bad", "charged_back": "bad", "confirmed_good": "good", "approved": "good"}
 	for _, outcome := range decision.Outcomes {
-		events = append(events, timelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.termLabel(outcome.Result), Words: outcome.Note})
+		events = append(events, timelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.termLabel(outcome.Result), Note: outcome.Note})
 	}
 	addAnswer := func(answer *apiv1.Decision, text string) {
-		e := timelineEvent{AtMS: answer.AtMs, Text: text + l.termLabel(answer.Answer.GetAdvice()), By: answer.Node}
+		e := timelineEvent{AtMS: answer.AtMs, Text: text + l.termLabel(answer.Answer.GetAdvice()), Actor: answer.Node}
 		if answer.Answer.GetAdvice() == risk.Deny.String() {
 			e.Tone = "bad"
 		}

@@ -26,22 +26,22 @@ type permitNode interface {
 // permitsView is the page that shows which acquirer may use which product. It also lists the
 // requests for permits that the hub has not answered yet.
 type permitsView struct {
-	Hub          bool
-	CanAsk       bool   // the user may request a product from the hub
-	Own          string // this institution's code, if the list is filtered by it
-	All          bool   // the user asked to see all acquirers
-	Waiting      []waitingPermit
-	WaitingFault *errorView // set if Waiting could not be read
-	Products     []productPermits
-	Choice       []field // fields for a product and an acquirer
-	Asked        string  // name of the node that accepted the user's request
-	Fault        *errorView
+	IsHub         bool
+	CanRequest    bool   // the user may request a product from the hub
+	OwnCode       string // this institution's code, if the list is filtered by it
+	ShowsAll      bool   // the user asked to see all acquirers
+	Pending       []waitingPermit
+	PendingError  *errorView // set if Pending could not be read
+	Products      []productPermits
+	RequestForm   []field // fields for a product and an acquirer
+	ReceivingNode string  // name of the node that accepted the user's request
+	Error         *errorView
 }
 
 type waitingPermit struct {
 	client.WaitingPermit
 	Title string // title of the product
-	Fault *errorView
+	Error *errorView
 }
 
 type productPermits struct {
@@ -51,23 +51,23 @@ type productPermits struct {
 
 type permitRow struct {
 	*apiv1.Permit
-	Named     string // the acquirer's code and aliases
-	StateText string // the state, in words
-	NextStep  string // what the acquirer can do after a refusal
-	Open      bool
+	AcquirerText string // the acquirer's code and aliases
+	StateText    string // the state, in words
+	NextStep     string // what the acquirer can do after a refusal
+	IsGranted    bool
 }
 
 func (c *Console) permitsPage(pc *pageContext) error { return c.showPermits(pc, pc.URL.Query(), nil) }
 
 func (c *Console) showPermits(pc *pageContext, values url.Values, formErr error) error {
 	role := c.node.Profile().Role()
-	page := &permitsView{Hub: role == roleHub, CanAsk: role != roleHub && role != roleAuditor, Asked: values.Get("asked"), Fault: pc.explainError(formErr)}
+	page := &permitsView{IsHub: role == roleHub, CanRequest: role != roleHub && role != roleAuditor, ReceivingNode: values.Get("asked"), Error: pc.explainError(formErr)}
 	if ownCode := c.ownInstitutionCode(pc); ownCode != "" {
-		if page.All = values.Get("all") != ""; !page.All {
-			page.Own = ownCode
+		if page.ShowsAll = values.Get("all") != ""; !page.ShowsAll {
+			page.OwnCode = ownCode
 		}
 	}
-	response, err := c.node.Permits(pc.Context(), "", page.Own)
+	response, err := c.node.Permits(pc.Context(), "", page.OwnCode)
 	if err != nil {
 		return err
 	}
@@ -81,16 +81,16 @@ func (c *Console) showPermits(pc *pageContext, values url.Values, formErr error)
 		products.Options = append(products.Options, option{p.Id, title})
 		page.Products = append(page.Products, productPermits{ID: p.Id, Title: title, Rows: pc.permitRows(response.Permits, p.Id)})
 	}
-	page.Choice = []field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.Own, Example: "0102"}}
-	if page.Hub || page.CanAsk {
+	page.RequestForm = []field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.OwnCode, Example: "0102"}}
+	if page.IsHub || page.CanRequest {
 		readRequests := c.node.AskedPermits
-		if page.Hub {
+		if page.IsHub {
 			readRequests = func(ctx context.Context) ([]client.WaitingPermit, error) { return c.node.WaitingPermits(ctx) }
 		}
 		requests, err := readRequests(pc.Context())
-		page.WaitingFault = pc.explainError(err)
+		page.PendingError = pc.explainError(err)
 		for _, request := range requests {
-			page.Waiting = append(page.Waiting, waitingPermit{request, titles[request.Product], pc.explainError(request.Err)})
+			page.Pending = append(page.Pending, waitingPermit{request, titles[request.Product], pc.explainError(request.Err)})
 		}
 	}
 	status := http.StatusOK
@@ -120,7 +120,7 @@ func (pc *pageContext) permitRows(permits []*apiv1.Permit, product string) (rows
 		if permit.Product != product {
 			continue
 		}
-		row := permitRow{Permit: permit, Named: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "), Open: permit.State == risk.PermitGranted.String(), NextStep: permit.WayOut}
+		row := permitRow{Permit: permit, AcquirerText: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "), IsGranted: permit.State == risk.PermitGranted.String(), NextStep: permit.WayOut}
 		if pc.chinese {
 			row.NextStep = permit.WayOutZh
 		}
@@ -158,7 +158,7 @@ func (c *Console) permitsCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("Product"), pc.translate("Acquirer"), pc.translate("State"), pc.translate("Last day"), pc.translate("What the acquirer has to do")}}
 	for _, p := range response.Products {
 		for _, row := range pc.permitRows(response.Permits, p.Id) {
-			table = append(table, []string{p.Id, row.Named, row.StateText, formatLastDay(row.UntilMs), row.NextStep})
+			table = append(table, []string{p.Id, row.AcquirerText, row.StateText, formatLastDay(row.UntilMs), row.NextStep})
 		}
 	}
 	return pc.sendCSV("permits", table)

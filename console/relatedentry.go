@@ -11,9 +11,9 @@ import (
 // lets the user claim the entry without going to the inbox.
 type relatedEntry struct {
 	*apiv1.InboxEntry
-	Text   string // the entry in a sentence
-	Mine   bool   // claimed by this console's user
-	Person string // the user's name; empty if unknown
+	Text            string // the entry in a sentence
+	IsClaimedByUser bool
+	UserName        string // empty if unknown
 }
 
 // entryPages lists the first path segments of the pages that inbox entries link to; see [entryURL].
@@ -36,7 +36,7 @@ func (c *Console) findRelatedEntry(pc *pageContext, page string) *relatedEntry {
 		return nil
 	}
 	sortByDeadline(entries, pc.now())
-	entry := &relatedEntry{InboxEntry: entries[0], Text: pc.describeEntry(entries[0]), Person: c.resolveUserName("")}
-	entry.Mine = isTakenBy(entry.InboxEntry, entry.Person)
+	entry := &relatedEntry{InboxEntry: entries[0], Text: pc.describeEntry(entries[0]), UserName: c.resolveUserName("")}
+	entry.IsClaimedByUser = isTakenBy(entry.InboxEntry, entry.UserName)
 	return entry
 }

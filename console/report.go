@@ -66,27 +66,27 @@ func (s *reportStore) closeFiles() {
 
 // reportView is the report form, with an optional error.
 type reportView struct {
-	Usual, Others []field
-	Value         string // the identifier that the user typed
-	File, Again   string // file and number of the previous report
-	Unknown       bool   // only the subject's hash is known, not its identifier
-	Fault         *errorView
-	MostMiB       int
+	MainFields, OtherFields  []field
+	Value                    string // the identifier that the user typed
+	FileName, PreviousNumber string // file and number of the previous report
+	HasOnlyHash              bool   // only the subject's hash is known, not its identifier
+	Error                    *errorView
+	MaxMiB                   int
 }
 
 func (pc *pageContext) showReportForm(values url.Values, file *upload, previousNumber string, err error) error {
-	page := reportView{Value: values.Get("value"), Fault: pc.explainError(err), MostMiB: maxUploadBytes >> 20}
+	page := reportView{Value: values.Get("value"), Error: pc.explainError(err), MaxMiB: maxUploadBytes >> 20}
 	if file != nil {
-		page.File, page.Again = file.Name, previousNumber
+		page.FileName, page.PreviousNumber = file.Name, previousNumber
 	}
-	page.Usual, page.Others = pc.reportForm(wallclock.Now())
+	page.MainFields, page.OtherFields = pc.reportForm(wallclock.Now())
 	if pc.URL.Query().Has("subject") {
-		page.Unknown = page.Value == ""
+		page.HasOnlyHash = page.Value == ""
 		if values.Get("kind") == risk.KindMerchant.String() {
-			page.Usual = pc.withoutPersonTypes(page.Usual)
+			page.MainFields = pc.withoutPersonTypes(page.MainFields)
 		}
 	}
-	for _, form := range [][]field{page.Usual, page.Others} {
+	for _, form := range [][]field{page.MainFields, page.OtherFields} {
 		for i := range form {
 			if values.Has(form[i].Name) {
 				form[i].Value = values.Get(form[i].Name)
@@ -94,8 +94,8 @@ func (pc *pageContext) showReportForm(values url.Values, file *upload, previousN
 		}
 	}
 	isAboutPerson := !values.Has("kind") || slices.Contains(personKinds, values.Get("kind")) // the default kind is phone
-	for i := range page.Usual {
-		page.Usual[i].isAboutPerson = isAboutPerson
+	for i := range page.MainFields {
+		page.MainFields[i].isAboutPerson = isAboutPerson
 	}
 	status := http.StatusOK
 	if err != nil {
@@ -181,15 +181,15 @@ func (c *Console) newestTask(r *report) (t *task, isSent bool) {
 // reportResultView is the result of a dry run or an import.
 type reportResultView struct {
 	*importResult
-	About        string // the subject, if no file was uploaded
-	Sent         bool
-	Number       string
-	Listed       int // listings accepted, or that would be accepted
-	Shown        []client.Reject
-	More         int // number of rejected lines not shown
-	Fault        *errorView
-	Notes        []string
-	CommonValues string // form values that apply to all records
+	Subject        string // set if no file was uploaded
+	IsSent         bool
+	Number         string
+	AcceptedCount  int // listings accepted, or that would be accepted
+	ShownRejects   []client.Reject
+	OmittedRejects int // number of rejected lines not shown
+	Error          *errorView
+	Notes          []string
+	CommonValues   string // form values that apply to all records
 }
 
 // maxShownRejects limits the rejected lines on the page. The CSV export contains up to maxRejects.
@@ -217,14 +217,14 @@ func (c *Console) reportResultPage(pc *pageContext) error {
 	if !isSent && reportErr != nil {
 		return pc.showReportForm(r.values, r.file, number, reportErr)
 	}
-	page := &reportResultView{importResult: result, Sent: isSent, Number: number, Fault: pc.explainError(t.err), Notes: pc.importNotes(result), CommonValues: pc.describeCommonValues(result),
-		Listed: result.Accepted, Shown: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
+	page := &reportResultView{importResult: result, IsSent: isSent, Number: number, Error: pc.explainError(t.err), Notes: pc.importNotes(result), CommonValues: pc.describeCommonValues(result),
+		AcceptedCount: result.Accepted, ShownRejects: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
 	if r.file == nil {
-		page.About = pc.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
+		page.Subject = pc.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
 	}
-	page.More = result.Rejected - len(page.Shown)
-	for i := range page.Shown {
-		page.Shown[i].Reason = pc.rejectReason(&page.Shown[i])
+	page.OmittedRejects = result.Rejected - len(page.ShownRejects)
+	for i := range page.ShownRejects {
+		page.ShownRejects[i].Reason = pc.rejectReason(&page.ShownRejects[i])
 	}
 	return pc.render(http.StatusOK, "reported.html", title, "", page)
 }

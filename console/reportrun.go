@@ -24,16 +24,16 @@ const maxRejects = 100_000
 // importResult is the result of an import or of its dry run.
 type importResult struct {
 	client.ImportResult
-	Rejects []client.Reject // the first maxRejects, sorted by line
-	Form    string          // the detected file format
-	Unused  []string        // columns that were not used
-	LeftOut map[string]int  // skipped rows of a published list, by reason
-	Item    risk.Item       // default values from the form
-	Tier    risk.Tier       // default strength of evidence
-	Columns []client.Column // mapping of the file's columns to fields
-	Sheets  []string        // worksheets that were not read
-	States  []string        // unrecognized values in the state column
-	First   []string        // preview of the first parsed rows
+	Rejects         []client.Reject // the first maxRejects, sorted by line
+	FileFormat      string          // as detected
+	UnusedColumns   []string
+	SkippedByReason map[string]int  // skipped rows of a published list
+	Item            risk.Item       // default values from the form
+	Tier            risk.Tier       // default strength of evidence
+	Columns         []client.Column // mapping of the file's columns to fields
+	SkippedSheets   []string
+	UnknownStates   []string // unrecognized values in the state column
+	Preview         []string // the first parsed rows
 }
 
 // previewRowCount is the number of rows that a dry run shows.
@@ -67,7 +67,7 @@ func (c *Console) importTask(r *report, l locale, isDryRun bool) func(context.Co
 			}
 		}
 		if isDryRun && r.file != nil && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-			result.First = client.PreviewRows(rows, previewRowCount)
+			result.Preview = client.PreviewRows(rows, previewRowCount)
 		}
 		result.ImportResult, err = importer.Run(ctx, rows)
 		result.Item, result.Tier = importer.Template.Item, importer.Template.Body.Tier
@@ -89,8 +89,8 @@ func (c *Console) rememberReportedIdentifier(ctx context.Context, kind risk.Kind
 
 // recordFormat records how the file was interpreted. Call it after the file has been read.
 func (r *importResult) recordFormat(rows *client.RowReader) {
-	r.Sheets, r.States = rows.OtherSheets, rows.UnknownStates
-	r.Form, r.Unused, r.LeftOut, r.Columns = rows.DescribeLayout(), rows.Unused, rows.SkippedByReason(), rows.Columns
+	r.SkippedSheets, r.UnknownStates = rows.OtherSheets, rows.UnknownStates
+	r.FileFormat, r.UnusedColumns, r.SkippedByReason, r.Columns = rows.DescribeLayout(), rows.Unused, rows.SkippedByReason(), rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
 
@@ -168,20 +168,20 @@ func (l locale) describeCommonValues(r *importResult) string {
 
 // importNotes returns remarks on an import, such as which columns were ignored.
 func (l locale) importNotes(result *importResult) (notes []string) {
-	if result.Form != "" {
-		notes = append(notes, l.translate("Read as: %s.", l.describeFormat(result.Form)))
+	if result.FileFormat != "" {
+		notes = append(notes, l.translate("Read as: %s.", l.describeFormat(result.FileFormat)))
 	}
-	if len(result.Unused) > 0 {
-		notes = append(notes, l.translate("Columns that are not used: %s. To use one, name its field under “Columns”, such as %s=note.", strings.Join(result.Unused, ", "), result.Unused[0]))
+	if len(result.UnusedColumns) > 0 {
+		notes = append(notes, l.translate("Columns that are not used: %s. To use one, name its field under “Columns”, such as %s=note.", strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
 	}
-	if len(result.Sheets) > 0 {
-		notes = append(notes, l.translate("Sheets that are not read: %s. Name one under “Sheet of the workbook” to read it.", strings.Join(result.Sheets, ", ")))
+	if len(result.SkippedSheets) > 0 {
+		notes = append(notes, l.translate("Sheets that are not read: %s. Name one under “Sheet of the workbook” to read it.", strings.Join(result.SkippedSheets, ", ")))
 	}
-	if len(result.States) > 0 {
-		notes = append(notes, l.translate("These words are not known as states, so their rows are not left out: %s.", strings.Join(result.States, ", ")))
+	if len(result.UnknownStates) > 0 {
+		notes = append(notes, l.translate("These words are not known as states, so their rows are not left out: %s.", strings.Join(result.UnknownStates, ", ")))
 	}
-	if len(result.First) > 0 {
-		notes = append(notes, l.translate("The first rows are understood as: %s.", l.formatPreview(result.First)))
+	if len(result.Preview) > 0 {
+		notes = append(notes, l.translate("The first rows are understood as: %s.", l.formatPreview(result.Preview)))
 	}
 	if result.Zone != "" {
 		notes = append(notes, l.translate("Dates are days in %s.", result.Zone))
@@ -200,8 +200,8 @@ func (l locale) importNotes(result *importResult) (notes []string) {
 			notes = append(notes, l.translate("Code %d, of %d records, is no risk type; the nearest is %d.", code, result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
 		}
 	}
-	for _, reason := range slices.Sorted(maps.Keys(result.LeftOut)) {
-		notes = append(notes, l.translate("Left out: %d. %s", result.LeftOut[reason], reason))
+	for _, reason := range slices.Sorted(maps.Keys(result.SkippedByReason)) {
+		notes = append(notes, l.translate("Left out: %d. %s", result.SkippedByReason[reason], reason))
 	}
 	return notes
 }

@@ -46,16 +46,16 @@ func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *char
 	if counts.err != nil {
 		return nil, true
 	}
-	result = &chart{Height: 84, Scale: true}
+	result = &chart{Height: 84, HasScale: true}
 	reported, falseReports := uint64(0), uint64(0)
 	for i := range displayedWeeks {
 		weekStart := thisWeek.AddDate(0, 0, 7*(i-displayedWeeks+1))
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
 		reported, falseReports = reported+week.Reported, falseReports+week.Errors
 		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}},
-			Title: fmt.Sprintf(pc.localize("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
+			Tooltip: fmt.Sprintf(pc.localize("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
-			weekColumn.Below = weekStart.Format(pc.localize("2 Jan", "1/2"))
+			weekColumn.AxisLabel = weekStart.Format(pc.localize("2 Jan", "1/2"))
 		}
 		result.Columns = append(result.Columns, weekColumn)
 	}

@@ -27,27 +27,27 @@ const (
 // set.
 type rulesView struct {
 	Version        uint32
-	InForce        bool
+	IsActive       bool
 	WasActive      bool  // active earlier, but not now
-	Since          int64 // activation time in Unix ms; 0 if unknown
+	ActiveSinceMS  int64 // 0 if unknown
 	Rules          []ruleRow
-	Counted        bool // the Rules field includes hit counts
+	HasHitCounts   bool
 	Notices        []string
 	History        []historyRow
-	Sheet          string // URL of the CSV export
-	CanCountHits   bool   // the page offers to count hits
-	CanAskMembers  bool   // the hub may ask the members for their hits
-	CanChangeRules bool   // the hub may change the active rules
-	Active         uint32
+	ExportURL      string
+	CanCountHits   bool // the page offers to count hits
+	CanAskMembers  bool // the hub may ask the members for their hits
+	CanChangeRules bool // the hub may change the active rules
+	ActiveVersion  uint32
 	pager
 }
 
 // historyRow is a published rule set.
 type historyRow struct {
 	*apiv1.RuleSet
-	WasInForce bool   // the set is or was active, so one signature can restore it
-	Stage      string // rollout stage, such as shadow; empty if not staged
-	Since      int64  // activation time in Unix ms; 0 if inactive or unknown
+	WasEverActive bool   // if so, one signature can restore it
+	Stage         string // rollout stage, such as shadow; empty if not staged
+	ActiveSinceMS int64  // 0 if inactive or unknown
 }
 
 // historyPageSize is the page size of the history.
@@ -60,12 +60,12 @@ func (pc *pageContext) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []hist
 	newestFirst := slices.Clone(sets.RuleSets)
 	slices.SortFunc(newestFirst, func(a, b *apiv1.RuleSet) int { return cmp.Compare(b.Version, a.Version) })
 	for _, set := range newestFirst[p.from:p.to] {
-		row := historyRow{RuleSet: set, WasInForce: set.State != risk.RulesPublished.String()}
+		row := historyRow{RuleSet: set, WasEverActive: set.State != risk.RulesPublished.String()}
 		if sets.Staged != nil && set.Version == sets.Staged.Version {
 			row.Stage = pc.format(explain.Stage(sets.Staged))
 		}
 		if set.Version == sets.Active {
-			row.Since = sets.ActiveSinceMs
+			row.ActiveSinceMS = sets.ActiveSinceMs
 		}
 		rows = append(rows, row)
 	}
@@ -74,7 +74,7 @@ func (pc *pageContext) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []hist
 
 type ruleRow struct {
 	*rules.Rule
-	Shadow         bool
+	IsShadow       bool
 	OffUntil, Hits int64
 	Refusals       string // outcomes of the payments that the rule refused
 }
@@ -94,7 +94,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 		return nil, err
 	}
 	role := c.node.Profile().Role()
-	page := &rulesView{Version: sets.Active, Active: sets.Active, CanChangeRules: role == roleHub}
+	page := &rulesView{Version: sets.Active, ActiveVersion: sets.Active, CanChangeRules: role == roleHub}
 	if page.History, page.pager, err = pc.ruleSetHistory(sets); err != nil {
 		return nil, err
 	}
@@ -105,8 +105,8 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 		}
 		page.Version = uint32(number)
 	}
-	page.InForce = page.Version == sets.Active && sets.Active != 0
-	page.WasActive = !page.InForce && slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool {
+	page.IsActive = page.Version == sets.Active && sets.Active != 0
+	page.WasActive = !page.IsActive && slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool {
 		return set.Version == page.Version && set.State != risk.RulesPublished.String()
 	})
 	if page.Version == 0 {
@@ -126,19 +126,19 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 		return nil, newPageError("该规则集需要更新版本的 risknet，请先升级程序", "version: this rule set is written for a newer program; update risknet")
 	}
 	offUntil := map[string]int64{}
-	if page.InForce {
-		page.Since = sets.ActiveSinceMs
+	if page.IsActive {
+		page.ActiveSinceMS = sets.ActiveSinceMs
 		for _, o := range sets.Off {
 			offUntil[o.Rule] = o.UntilMs
 		}
 	}
 	for _, r := range set.Rules {
-		page.Rules = append(page.Rules, ruleRow{Rule: r, Shadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
+		page.Rules = append(page.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
 	}
 	query := pc.URL.Query()
-	page.Sheet, page.CanCountHits = pageURL("rules.csv", query), page.InForce && !query.Has("hits") && role != roleAuditor
-	page.CanAskMembers = page.InForce && role == roleHub
-	if page.InForce && query.Has("hits") {
+	page.ExportURL, page.CanCountHits = pageURL("rules.csv", query), page.IsActive && !query.Has("hits") && role != roleAuditor
+	page.CanAskMembers = page.IsActive && role == roleHub
+	if page.IsActive && query.Has("hits") {
 		return page, c.countHits(pc, page)
 	}
 	return page, nil
@@ -158,7 +158,7 @@ func (c *Console) countHits(pc *pageContext, page *rulesView) error {
 	for i := range page.Rules {
 		page.Rules[i].Hits = hits[page.Rules[i].ID]
 	}
-	page.Counted = true
+	page.HasHitCounts = true
 	page.Notices = append(page.Notices, pc.translate("Hits are of your institution's payments since %s: %d were looked at.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
 		page.Notices = append(page.Notices, pc.translate("%s cannot be reached, so its answers are missing here.", m.Name))
@@ -177,7 +177,7 @@ func (c *Console) rulesCSV(pc *pageContext) error {
 		if r.OffUntil != 0 {
 			state = "off"
 		}
-		if page.Counted {
+		if page.HasHitCounts {
 			hits = strconv.FormatInt(r.Hits, 10)
 		}
 		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), pc.localize(r.ReasonEN, r.ReasonZH), r.When, state, hits})

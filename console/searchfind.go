@@ -36,7 +36,7 @@ func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isOrd
 	}
 	numbers, err := s.SplitNumbers()
 	if err != nil {
-		lineResults.Gaps = append(lineResults.Gaps, pc.explainError(err).Text)
+		lineResults.Failures = append(lineResults.Failures, pc.explainError(err).Text)
 	}
 	if len(numbers) == 0 {
 		return []resultGroup{lineResults}
@@ -65,10 +65,10 @@ func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isOrd
 		}
 		if part.Hits = append(part.Hits, results[i]...); errs[i] != nil && !isNotFound(errs[i]) {
 			errView := pc.explainError(errs[i])
-			part.Gaps = append(part.Gaps, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
+			part.Failures = append(part.Failures, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
 		}
 	}
-	part.Places = strings.Join(names, pc.localize(", ", "、"))
+	part.SearchedKinds = strings.Join(names, pc.localize(", ", "、"))
 	switch {
 	case len(part.Hits) > 0:
 	case s.Listing != "":
@@ -203,8 +203,8 @@ func (pc *pageContext) paymentHit(d *apiv1.Decision) searchHit {
 	default:
 		badgeClass = "badge warn"
 	}
-	return searchHit{Badge: pc.termLabel(r.Advice), Colour: badgeClass, Text: strings.TrimSpace(pc.localize("Payment ", "交易 ") + r.Transaction),
-		AtMS: r.AtMS, More: pc.paymentAmount(d), Address: "decisions/" + r.ID}
+	return searchHit{Badge: pc.termLabel(r.Advice), BadgeClass: badgeClass, Text: strings.TrimSpace(pc.localize("Payment ", "交易 ") + r.Transaction),
+		AtMS: r.AtMS, Details: pc.paymentAmount(d), URL: "decisions/" + r.ID}
 }
 
 // paymentAmount formats a payment's amount, or returns "" if it is unknown.
@@ -237,7 +237,7 @@ func (h *searchHandlers) holdHits(pc *pageContext, request *apiv1.ListHoldsReque
 			return errLimitReached
 		}
 		row := pc.newHoldRow(hold)
-		hits = append(hits, searchHit{Badge: pc.localize("hold", "止付"), Colour: "badge", Text: row.StateText, More: hold.Partner + pc.localize(", ", "，") + pc.formatMoney(hold.Amount, hold.Currency), Address: "holds/" + hold.Id})
+		hits = append(hits, searchHit{Badge: pc.localize("hold", "止付"), BadgeClass: "badge", Text: row.StateText, Details: hold.Partner + pc.localize(", ", "，") + pc.formatMoney(hold.Amount, hold.Currency), URL: "holds/" + hold.Id})
 		return nil
 	})
 	if errors.Is(err, errLimitReached) {
@@ -255,7 +255,7 @@ func (h *searchHandlers) findWarnings(pc *pageContext, s *client.SearchText) (hi
 		}
 		if slices.Contains(warning.Orders, s.Order) {
 			row := pc.newWarningRow(warning)
-			hits = append(hits, searchHit{Badge: pc.localize("warning", "提醒"), Colour: "badge", Text: row.StateText, More: warning.Partner + pc.localize(", ", "，") + row.Type, Address: "warnings/" + warning.Id})
+			hits = append(hits, searchHit{Badge: pc.localize("warning", "提醒"), BadgeClass: "badge", Text: row.StateText, Details: warning.Partner + pc.localize(", ", "，") + row.RiskType, URL: "warnings/" + warning.Id})
 		}
 		return nil
 	})
@@ -273,13 +273,13 @@ func (h *searchHandlers) findComplaint(pc *pageContext, s *client.SearchText) ([
 	}
 	if isNotFound(err) {
 		if e := h.findForwardedObjection(pc.Context(), s.Complaint); e != nil {
-			return []searchHit{{Badge: pc.localize("complaint", "申诉"), Colour: "badge", Text: pc.localize("With the hub, not opened yet", "待清算机构受理"), More: pc.translate("listing %s", e.Listing), Address: "complaints/" + e.Complaint}}, nil
+			return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.localize("With the hub, not opened yet", "待清算机构受理"), Details: pc.translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.localize("complaint", "申诉"), Colour: "badge", Text: pc.lookupLabel(stateLabels, complaint.State), More: pc.translate("listing %s", complaint.Listing), Address: "complaints/" + complaint.Id}}, nil
+	return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.lookupLabel(stateLabels, complaint.State), Details: pc.translate("listing %s", complaint.Listing), URL: "complaints/" + complaint.Id}}, nil
 }
 
 // findListing finds a listing by its id. Nodes index listings only by subject, so the subject is
@@ -289,7 +289,7 @@ func (h *searchHandlers) findListing(pc *pageContext, s *client.SearchText) ([]s
 	if err != nil || l == nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.localize("listing", "名单"), Colour: "badge", Text: pc.kindTitle(l.Kind) + pc.localize(": ", "：") + pc.riskTypeName(l.Code), More: pc.termLabel(l.State), Address: listingURL(l)}}, nil
+	return []searchHit{{Badge: pc.localize("listing", "名单"), BadgeClass: "badge", Text: pc.kindTitle(l.Kind) + pc.localize(": ", "：") + pc.riskTypeName(l.Code), Details: pc.termLabel(l.State), URL: listingURL(l)}}, nil
 }
 
 // listingByID returns the listing with the given id, or nil if there is none.
@@ -318,7 +318,7 @@ func (h *searchHandlers) findEntry(pc *pageContext, s *client.SearchText) ([]sea
 		return nil, err
 	}
 	entry := strconv.FormatUint(number, 10) // strips leading zeros
-	return []searchHit{{Badge: pc.localize("entry", "账本"), Colour: "badge", Text: pc.localize("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), Address: "ledger/" + entry}}, nil
+	return []searchHit{{Badge: pc.localize("entry", "账本"), BadgeClass: "badge", Text: pc.localize("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), URL: "ledger/" + entry}}, nil
 }
 
 // findSubject looks up text as an identifier of the given kind. An identifier without listings
@@ -340,9 +340,9 @@ func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kin
 		return nil, nil
 	}
 	h.rememberIdentifier(s, text)
-	result := searchHit{Badge: pc.localize("not listed", "未列入"), Colour: "badge", Text: pc.kindTitle(s.Kind), Address: subjectURL(s)}
+	result := searchHit{Badge: pc.localize("not listed", "未列入"), BadgeClass: "badge", Text: pc.kindTitle(s.Kind), URL: subjectURL(s)}
 	if current := slices.DeleteFunc(slices.Clone(listings), listingHasEnded); len(current) > 0 {
-		result.Badge, result.Colour = pc.localize("listed", "已列入"), "badge bad"
+		result.Badge, result.BadgeClass = pc.localize("listed", "已列入"), "badge bad"
 		result.Text += pc.localize(": ", "：") + pc.summarizeRiskTypes(current)
 	}
 	if stopped > 0 {
@@ -350,7 +350,7 @@ func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kin
 		if hasMore {
 			suffix = "+"
 		}
-		result.More = fmt.Sprintf(pc.localize("Payments stopped here in 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
+		result.Details = fmt.Sprintf(pc.localize("Payments stopped here in 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
 	}
 	return []searchHit{result}, nil
 }
@@ -419,7 +419,7 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
-				hits = append(hits, searchHit{Badge: badge, Colour: "badge", Text: p.Institution, More: pc.localize("hold requests from it and to it", "与该机构往来的止付请求"), Address: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
+				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.localize("hold requests from it and to it", "与该机构往来的止付请求"), URL: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
 			}
 		}
 		return hits[:min(len(hits), maxHits)], err
@@ -431,7 +431,7 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 			if !h.canSeePayments() {
 				page = pageURL("ledger", map[string][]string{"institution": {reporter}})
 			}
-			hits = append(hits, searchHit{Badge: badge, Colour: "badge", Text: name, Address: page})
+			hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: name, URL: page})
 		}
 	}
 	slices.SortFunc(hits, func(decision, b searchHit) int { return strings.Compare(decision.Text, b.Text) })

@@ -40,11 +40,11 @@ func (c *Console) searchPages() routeTable {
 
 // resultsView is the search page, including any results.
 type resultsView struct {
-	Typed       string // empty before a search
-	Parts       []resultGroup
-	IsLoading   bool // the search is still running
-	Fault       *errorView
-	HasPayments bool // false for auditors, who see no payments
+	Query          string // empty before a search
+	Groups         []resultGroup
+	IsLoading      bool // the search is still running
+	Error          *errorView
+	CanSeePayments bool // false for auditors
 }
 
 // resultGroup holds the results for one line of the query, or for one number within a line.
@@ -54,23 +54,23 @@ type resultGroup struct {
 	// AsksIfOrder makes the page ask whether the text is an order number. Orders are searched only
 	// after the user confirms.
 	AsksIfOrder   bool
-	Places        string   // the kinds of records that were searched
-	Gaps          []string // errors from the kinds of records that could not be searched
+	SearchedKinds string
+	Failures      []string // one for each kind that could not be searched
 	MissingReason string   // why no entry or listing has this number, if known
 }
 
 // searchHit is one search result.
 type searchHit struct {
-	Badge, Colour string
-	Text, More    string
-	AtMS          int64 // 0 if the hit has no time
-	Address       string
+	Badge, BadgeClass string
+	Text, Details     string
+	AtMS              int64 // 0 if the hit has no time
+	URL               string
 }
 
 func (h *searchHandlers) canSeePayments() bool { return h.node.Profile().Role() != roleAuditor }
 
 func (h *searchHandlers) searchPage(pc *pageContext) error {
-	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", &resultsView{HasPayments: h.canSeePayments()})
+	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", &resultsView{CanSeePayments: h.canSeePayments()})
 }
 
 // search stores the query and redirects to the results. The URL contains only a sequence number,
@@ -95,16 +95,16 @@ func (h *searchHandlers) resultsPage(pc *pageContext) error {
 	if query == nil {
 		return errSearchExpired
 	}
-	page := &resultsView{Typed: query.text, HasPayments: h.canSeePayments()}
+	page := &resultsView{Query: query.text, CanSeePayments: h.canSeePayments()}
 	lines, err := client.ParseSearch(query.text)
 	if err != nil {
-		page.Fault = pc.explainError(err)
+		page.Error = pc.explainError(err)
 		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
 	}
 	parts, foundMS := h.startSearch(pc, query, lines)(pageWait)
-	page.Parts, page.IsLoading = parts, foundMS == 0
-	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Gaps) == 0 {
-		return pc.redirect(parts[0].Hits[0].Address)
+	page.Groups, page.IsLoading = parts, foundMS == 0
+	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Failures) == 0 {
+		return pc.redirect(parts[0].Hits[0].URL)
 	}
 	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", page)
 }

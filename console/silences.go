@@ -60,7 +60,7 @@ func (t *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, n := range nodes {
-		if failedMs := t.latest[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.Down {
+		if failedMs := t.latest[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.IsDown {
 			recovered, lastMs = append(recovered, n), max(lastMs, failedMs)
 		}
 	}
@@ -73,29 +73,29 @@ func (t *outageTracker) annotate(nodes []nodeView) {
 	defer t.mu.Unlock()
 	for i := range nodes {
 		n := &nodes[i]
-		if !n.Down {
+		if !n.IsDown {
 			continue
 		}
 		latest := t.latest[n.Name]
-		n.SilentMS, n.Earlier = latest.firstFailureMs, latest.beganEarlier
+		n.DownSinceMS, n.MayBeDownLonger = latest.firstFailureMs, latest.beganEarlier
 		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
 			status := proto.CloneOf(lastStatus)
 			status.Role, status.Alarms = n.Role, nil
 			*n = newNodeView(status, time.UnixMilli(latest.firstFailureMs))
-			n.SilentMS, n.HasLastAnswer, n.Stale = latest.firstFailureMs, true, false
+			n.DownSinceMS, n.ShowsLastStatus, n.IsStale = latest.firstFailureMs, true, false
 		}
 	}
 }
 
 // downSinceText states since when a node has been down, or returns "" if that is unknown.
 func (l locale) downSinceText(n *nodeView) string {
-	if n.SilentMS == 0 {
+	if n.DownSinceMS == 0 {
 		return ""
 	}
-	if n.Earlier {
-		return l.localize("since "+l.formatShortTime(n.SilentMS)+" or earlier", "自 "+l.formatShortTime(n.SilentMS)+" 或更早")
+	if n.MayBeDownLonger {
+		return l.localize("since "+l.formatShortTime(n.DownSinceMS)+" or earlier", "自 "+l.formatShortTime(n.DownSinceMS)+" 或更早")
 	}
-	return l.localize("since ", "自 ") + l.formatShortTime(n.SilentMS)
+	return l.localize("since ", "自 ") + l.formatShortTime(n.DownSinceMS)
 }
 
 // describePastOutages returns a sentence about the latest outage of each node that has recovered.

@@ -25,35 +25,35 @@ const briefWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
-	Count   string // number of hold requests about to lapse; shown in the title
-	Day     string
-	Waiting []todo // items that need action
-	Notices []todo // items that need no action
-	Entries string // text of the link to the inbox
+	TitleBadge    string // number of hold requests about to lapse
+	Day           string
+	Tasks         []todo // items that need action
+	Notices       []todo // items that need no action
+	InboxLinkText string
 
-	HourNews *daySummary // nil if the node does not count payments
-	Figures  []stat
+	DaySummary *daySummary // nil if the node does not count payments
+	Figures    []stat
 
-	Stopped, All template.HTML // payments per hour
-	Reasons      []bar
-	Counted      string // caveat shown if only some payments were read
-	Refusals     []refusalRow
-	AllRefusals  string     // URL of the list of all refusals
-	Loading      bool       // stopped payments are still being read
-	Fault        *errorView // why some numbers are missing
+	StoppedChart, TotalChart template.HTML // payments per hour
+	Reasons                  []bar
+	SampleCaveat             string // shown if only some payments were read
+	Refusals                 []refusalRow
+	AllRefusalsURL           string
+	IsLoading                bool       // stopped payments are still being read
+	Error                    *errorView // why some numbers are missing
 }
 
 // daySummary reports whether the last 24 hours were normal.
 type daySummary struct {
-	Odd  []unusualHourRow // the unusual hours
-	Text string           // shown if no hour was unusual
+	UnusualHours []unusualHourRow
+	Text         string // shown if no hour was unusual
 }
 
-type unusualHourRow struct{ Text, Why, Usual, Link string }
+type unusualHourRow struct{ Text, Cause, Baseline, Link string }
 
 type refusalRow struct {
-	ID, Order, Amount, Why, Found string
-	AtMS                          int64
+	ID, Order, Amount, Reason, LatestOutcome string
+	AtMS                                     int64
 }
 
 var errCountingUnsupported = bilingual.Errorf("该节点不统计交易笔数", "node: does not count payments")
@@ -87,9 +87,9 @@ func (c *Console) startPage(pc *pageContext) error {
 	}
 	c.countTasks(entries, 0)
 	tasks, notices := c.splitNotices(entries)
-	page := &startView{Day: pc.formatDayAndTime(now), Waiting: mostUrgentRows(c.todoRows(pc, tasks, now)), Notices: mostUrgentRows(c.todoRows(pc, notices, now)), Entries: pc.allEntriesText(len(tasks))}
+	page := &startView{Day: pc.formatDayAndTime(now), Tasks: mostUrgentRows(c.todoRows(pc, tasks, now)), Notices: mostUrgentRows(c.todoRows(pc, notices, now)), InboxLinkText: pc.allEntriesText(len(tasks))}
 	if n := countLapsing(entries, now); n > 0 {
-		page.Count = fmt.Sprintf("(%s) ", formatBadgeCount(n))
+		page.TitleBadge = fmt.Sprintf("(%s) ", formatBadgeCount(n))
 	}
 	hours := newPastHours(counts, now)
 	unusualHours := hours.unusualHours()
@@ -99,25 +99,25 @@ func (c *Console) startPage(pc *pageContext) error {
 	}
 	summary, readAtMs := c.startReadingStopped(now, worstHour)(briefWait)
 	if readAtMs == 0 {
-		summary, page.Loading = &stoppedSummary{isComplete: true}, true
+		summary, page.IsLoading = &stoppedSummary{isComplete: true}, true
 	}
-	page.Fault = pc.explainError(summary.err)
+	page.Error = pc.explainError(summary.err)
 	if countErr != nil {
-		page.Fault = pc.explainError(countErr)
+		page.Error = pc.explainError(countErr)
 	} else {
-		page.HourNews = pc.newDaySummary(hours, unusualHours, summary)
+		page.DaySummary = pc.newDaySummary(hours, unusualHours, summary)
 	}
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.locale)
 		stoppedChart, allChart := hours.charts(pc.locale, unusualHours)
-		page.Stopped, page.All = stoppedChart.SVG(), allChart.SVG()
+		page.StoppedChart, page.TotalChart = stoppedChart.SVG(), allChart.SVG()
 	}
 	page.Figures = append(page.Figures, pc.passedPaymentsStat(entries))
-	if !page.Loading && summary.err == nil {
+	if !page.IsLoading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
 		missingReason := pc.missingAnswersReason(summary)
 		if page.Figures = append(page.Figures, summary.figures(pc.locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
-			page.Counted = fmt.Sprintf(pc.localize("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+			page.SampleCaveat = fmt.Sprintf(pc.localize("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	pc.addStoppedPayments(page, summary, now)
@@ -136,7 +136,7 @@ func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHou
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)
-		news.Odd = append(news.Odd, unusualHourRow{text, summary.describeDominantCause(pc.locale, hour.startMs), usual, pc.absoluteURL(hour.link())})
+		news.UnusualHours = append(news.UnusualHours, unusualHourRow{text, summary.describeDominantCause(pc.locale, hour.startMs), usual, pc.absoluteURL(hour.link())})
 	}
 	return news
 }
@@ -188,7 +188,7 @@ func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 // addStoppedPayments fills in the top reasons for stopped payments and the newest refusals.
 func (pc *pageContext) addStoppedPayments(page *startView, summary *stoppedSummary, now time.Time) {
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
-	page.AllRefusals = pc.absoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
+	page.AllRefusalsURL = pc.absoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
 	for _, r := range summary.reasons[:min(len(summary.reasons), maxReasonRows)] {
 		reasonBar := bar{Text: pc.reasonText(r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(summary.reasons[0].count))}
 		if r.Rule != "" {
@@ -197,7 +197,7 @@ func (pc *pageContext) addStoppedPayments(page *startView, summary *stoppedSumma
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
 	for _, decision := range summary.newestRefused {
-		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: pc.reasonText(strictestReason(decision)), Found: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
+		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Reason: pc.reasonText(strictestReason(decision)), LatestOutcome: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
 			row.Order = pc.localize("without a number", "无订单号")
 		}
@@ -224,9 +224,9 @@ func formatBadgeCount(n int) string {
 	return strconv.Itoa(n)
 }
 
-// Every returns the page's reload interval in seconds.
-func (p *startView) Every() string {
-	if p.Loading {
+// ReloadSeconds returns the page's reload interval in seconds.
+func (p *startView) ReloadSeconds() string {
+	if p.IsLoading {
 		return "1"
 	}
 	return strconv.Itoa(int(time.Minute / time.Second))

@@ -22,46 +22,46 @@ const maxEvents = 12
 
 // subjectPageView is the page about one subject, such as a merchant or a phone number.
 type subjectPageView struct {
-	Kind   string
-	Number string // the raw identifier, if still in memory
-	State  verdict
-	Rows   []subjectListing
+	Kind       string
+	Identifier string // the raw identifier, if still in memory
+	Verdict    verdict
+	Rows       []subjectListing
 	// ShowsLetters is set if reporters appear under anonymous letters instead of their names.
-	ShowsLetters bool
-	HasPast      bool // the user is an auditor and may query past answers
-	HasPayments  bool // false for auditors, who see no payments
+	ShowsLetters   bool
+	CanQueryPast   bool // true for auditors
+	CanSeePayments bool // false for auditors
 	// IsLoading makes the page reload while the stopped payments are being read.
-	IsLoading     bool
-	Figures       []stat
-	Days          *chart // stopped payments per day
-	Payments      []subjectPayment
-	All           string // URL of the list of all stopped payments
-	Sheet         string
-	Events        []subjectEvent
-	Also          []subjectNote // complaints, exceptions and related identifiers
-	Faults        []*errorView
-	ObjectionForm string // URL of the objection form, or empty
-	Subject       string // as returned by encodeSubject
+	IsLoading      bool
+	Figures        []stat
+	DailyChart     *chart // stopped payments
+	Payments       []subjectPayment
+	AllPaymentsURL string
+	ExportURL      string
+	Events         []subjectEvent
+	Related        []subjectNote // complaints, exceptions and related identifiers
+	Errors         []*errorView
+	ObjectionURL   string // empty if no objection is possible
+	EncodedSubject string // as returned by encodeSubject
 }
 
 type subjectListing struct {
 	listingRow
-	Tier  string
-	Ended bool
+	Tier     string
+	HasEnded bool
 }
 
 type subjectPayment struct {
 	decisionRow
-	Money string
+	AmountText string
 }
 
 // subjectEvent is one line of the history.
 type subjectEvent struct {
-	AtMS                 int64
-	Text, Address, Class string
+	AtMS             int64
+	Text, URL, Class string
 }
 
-type subjectNote struct{ Name, Text, Address string }
+type subjectNote struct{ Name, Text, URL string }
 
 func (h *searchHandlers) subjectPage(pc *pageContext) error {
 	subject, err := parseSubject(pc.URL.Query().Get("subject"))
@@ -76,12 +76,12 @@ func (h *searchHandlers) subjectPage(pc *pageContext) error {
 		}
 		title = article + title
 	}
-	page := &subjectPageView{Kind: title, Number: h.identifiers.lookup(subject), HasPayments: h.canSeePayments(), HasPast: h.role == roleAuditor, Subject: encodeSubject(subject)}
-	if page.Number != "" {
+	page := &subjectPageView{Kind: title, Identifier: h.identifiers.lookup(subject), CanSeePayments: h.canSeePayments(), CanQueryPast: h.role == roleAuditor, EncodedSubject: encodeSubject(subject)}
+	if page.Identifier != "" {
 		page.Kind = pc.kindTitle(subject.Kind)
 	}
 	waitForActivity := func(time.Duration) (*activity, int64) { return nil, 0 }
-	if page.HasPayments {
+	if page.CanSeePayments {
 		waitForActivity = h.startReadingActivity(subject) // runs while the listings are fetched
 	}
 	listings, err := h.node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
@@ -95,13 +95,13 @@ func (h *searchHandlers) subjectPage(pc *pageContext) error {
 	}
 	for _, listing := range listings {
 		row := subjectListing{h.newListingRow(pc, listing, reporterNames), pc.tierText(listing.Tier), listingHasEnded(listing)}
-		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.Own
+		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.IsOwn
 		page.Rows = append(page.Rows, row)
 	}
-	page.ObjectionForm = h.objectionLink(listings)
-	page.State, page.Events = pc.describeListings(listings, h.node.Profile().Reporter), pc.reportEvents(listings, reporterNames)
-	page.Also = pc.relatedNotes(listings)
-	if page.HasPayments {
+	page.ObjectionURL = h.objectionLink(listings)
+	page.Verdict, page.Events = pc.describeListings(listings, h.node.Profile().Reporter), pc.reportEvents(listings, reporterNames)
+	page.Related = pc.relatedNotes(listings)
+	if page.CanSeePayments {
 		subjectActivity, readAt := waitForActivity(pageWait)
 		if page.IsLoading = readAt == 0; !page.IsLoading {
 			if err := h.addActivity(pc, page, subjectActivity, listings); err != nil {
@@ -111,7 +111,7 @@ func (h *searchHandlers) subjectPage(pc *pageContext) error {
 	}
 	slices.SortStableFunc(page.Events, func(a, b subjectEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	page.Events = page.Events[:min(len(page.Events), maxEvents)]
-	return pc.render(http.StatusOK, "about.html", title, pageURL("about", url.Values{"subject": {page.Subject}}), page)
+	return pc.render(http.StatusOK, "about.html", title, pageURL("about", url.Values{"subject": {page.EncodedSubject}}), page)
 }
 
 // lookup returns a subject's raw identifier if the user has entered it in this session, and ""
@@ -165,11 +165,11 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Why: l.localize("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
+			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
 		case len(listings) > 0:
-			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Why: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
+			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Explanation: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
 		}
-		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Why: l.localize("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
+		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Explanation: l.localize("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
 	}
 	var reporters []string
 	lastExpiry := int64(0)
@@ -178,15 +178,15 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 			reporters = append(reporters, listing.Reporter)
 		}
 	}
-	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Why: l.localize("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
+	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Explanation: l.localize("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
 	if result.Text = l.localize("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(suspectListings); len(reporters) > 1 {
 		result.Text = fmt.Sprintf(l.localize("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(suspectListings)
-		result.Why = l.localize("Yours is not among them.", "本机构未报送。")
+		result.Explanation = l.localize("Yours is not among them.", "本机构未报送。")
 		if slices.Contains(reporters, ownReporter) {
-			result.Why = l.localize("Yours is among them.", "其中包括本机构。")
+			result.Explanation = l.localize("Yours is among them.", "其中包括本机构。")
 		}
 	}
-	result.Why += l.localize(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.localize(".", "到期。")
+	result.Explanation += l.localize(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.localize(".", "到期。")
 	return result
 }
 
@@ -194,7 +194,7 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (events []subjectEvent) {
 	secondReport := findSecondReporterListing(listings)
 	for _, listing := range listings {
-		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.localize("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), Address: listingURL(listing), Class: "t-warn"}
+		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.localize("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), URL: listingURL(listing), Class: "t-warn"}
 		if listing == secondReport {
 			event.Text, event.Class = l.localize("Second report. ", "第二份报送。")+event.Text, "t-bad"
 		}
@@ -225,14 +225,14 @@ func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, subjectActivity *activity, listings []*apiv1.Listing) error {
 	for _, err := range subjectActivity.errs {
 		if err != nil {
-			page.Faults = append(page.Faults, pc.explainError(err))
+			page.Errors = append(page.Errors, pc.explainError(err))
 		}
 	}
-	query := url.Values{"subject": {page.Subject}, "advice": {risk.StepUp.String()}}
+	query := url.Values{"subject": {page.EncodedSubject}, "advice": {risk.StepUp.String()}}
 	for _, decision := range subjectActivity.newestDecisions {
 		page.Payments = append(page.Payments, subjectPayment{newDecisionRow(decision), pc.paymentAmount(decision)})
 	}
-	page.All, page.Sheet = pageURL("decisions", query), pageURL("decisions.csv", query)
+	page.AllPaymentsURL, page.ExportURL = pageURL("decisions", query), pageURL("decisions.csv", query)
 	suffix := ""
 	if subjectActivity.hasMore {
 		suffix = "+"
@@ -244,14 +244,14 @@ func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, sub
 		page.Figures[1].Note = strings.Join(amounts[1:], pc.localize(", ", "，"))
 	}
 	if subjectActivity.fraudCount > 0 {
-		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(pc.formatSums(subjectActivity.fraudSums), pc.localize(", ", "，")), true
+		page.Figures[2].Note, page.Figures[2].IsProblem = strings.Join(pc.formatSums(subjectActivity.fraudSums), pc.localize(", ", "，")), true
 	}
-	page.Days = pc.stoppedDaysChart(subjectActivity, findSecondReporterListing(listings))
+	page.DailyChart = pc.stoppedDaysChart(subjectActivity, findSecondReporterListing(listings))
 	for _, hold := range subjectActivity.holds {
-		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(pc.localize("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), pc.formatMoney(hold.Amount, hold.Currency), hold.Partner, pc.format(fields.HoldStates.Text(hold.State))), Address: "holds/" + hold.Id})
+		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(pc.localize("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), pc.formatMoney(hold.Amount, hold.Currency), hold.Partner, pc.format(fields.HoldStates.Text(hold.State))), URL: "holds/" + hold.Id})
 	}
 	for _, exception := range subjectActivity.exceptions {
-		page.Also = append(page.Also, subjectNote{pc.localize("Exception", "例外"), pc.termLabel(exception.Advice) + pc.localize(": ", "：") + exception.Comment, "exceptions"})
+		page.Related = append(page.Related, subjectNote{pc.localize("Exception", "例外"), pc.termLabel(exception.Advice) + pc.localize(": ", "：") + exception.Comment, "exceptions"})
 	}
 	return h.addAlerts(pc, page, listings)
 }
@@ -265,7 +265,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 	}
 	for _, group := range groups {
 		alert := pc.newAlertView(group, 0)
-		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.Count), Address: "alerts/" + alert.ID, Class: "t-warn"})
+		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
 		passedGroup := *groups[0] // stopped payments are counted in another figure
@@ -277,7 +277,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 			return nil
 		}
 		alert := pc.newAlertView(&passedGroup, 0)
-		figure := stat{Label: pc.localize("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.Count), Link: pc.absoluteURL("alerts/" + alert.ID), Note: pc.localize("look-back alert", "回溯预警")}
+		figure := stat{Label: pc.localize("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.PaymentCount), Link: pc.absoluteURL("alerts/" + alert.ID), Note: pc.localize("look-back alert", "回溯预警")}
 		if len(alert.Amounts) > 0 {
 			figure.Note = alert.Amounts[0] + pc.localize(", ", "，") + figure.Note
 		}
@@ -289,17 +289,17 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 // stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
 // institution reported the subject.
 func (l locale) stoppedDaysChart(subjectActivity *activity, secondReport *apiv1.Listing) *chart {
-	result := &chart{Label: l.localize("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
+	result := &chart{Label: l.localize("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, HasScale: true}
 	today := startOfDay(wallclock.Now())
 	for i, counts := range subjectActivity.days {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayColumn := column{Parts: stoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
-		dayColumn.Title = fmt.Sprintf(l.localize("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
+		dayColumn.Tooltip = fmt.Sprintf(l.localize("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
 		if i%7 == 0 {
-			dayColumn.Below = day.Format(l.localize("2 Jan", "1/2"))
+			dayColumn.AxisLabel = day.Format(l.localize("2 Jan", "1/2"))
 		}
 		if secondReport != nil && startOfDay(time.UnixMilli(secondReport.ReportedAtMs)).Equal(day) {
-			dayColumn.Mark = l.localize("second report", "第二份报送")
+			dayColumn.Annotation = l.localize("second report", "第二份报送")
 			result.Label += fmt.Sprintf(l.localize("; the second report came on %s", "；第二份报送于 %s"), l.formatDay(day, today))
 		}
 		result.Columns = append(result.Columns, dayColumn)

@@ -96,7 +96,7 @@ func (l locale) relativeTimeHTML(millis int64) template.HTML {
 	return timeElement(t, l.formatRelativeTime(t, wallclock.Now()))
 }
 
-// relativeTimeHTMLFromRFC3339 is like ago for the RFC 3339 times of an [apiv1.Answer].
+// relativeTimeHTMLFromRFC3339 is like relativeTimeHTML for the RFC 3339 times of an [apiv1.Answer].
 func (l locale) relativeTimeHTMLFromRFC3339(text string) template.HTML {
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {

@@ -32,47 +32,47 @@ const (
 // todayView is the hub's start page. It shows the network's events since yesterday or since a
 // chosen day.
 type todayView struct {
-	Since          int64
-	Day            string // Since as a date, for the form
-	CountedFromMS  int64  // events before this are not counted yet; 0 if all are
-	CountedUntilMS int64  // events after this are not counted yet; 0 if all are
-	Leaves         uint64
-	More           uint64 // events dropped because a list was full
-	Listings       []countRow
-	Created        uint64
-	Lifted         uint64
-	Refusals       int // number of refused commands
-	Moves          []eventRow
-	Rules          []eventRow
-	Products       []eventRow
-	Decided        []eventRow // decisions on complaints
-	Refused        []eventRow
-	Undone         []eventRow // imports that were undone
-	Timeline       []timelineEvent
-	Nodes          []string // node problems
-	RulesOff       []string // rules that the hub has turned off
-	NodesAt        int64    // time of the nodes' status; 0 until it arrives
-	nodes          []nodeView
-	isLoading      bool // some background data is still loading
+	SinceMS            int64
+	SinceDate          string // for the form
+	CountedFromMS      int64  // events before this are not counted yet; 0 if all are
+	CountedUntilMS     int64  // events after this are not counted yet; 0 if all are
+	EntryCount         uint64
+	DroppedEvents      uint64 // because a list was full
+	Listings           []countRow
+	Created            uint64
+	Lifted             uint64
+	RefusedCount       int // refused commands
+	StageChanges       []eventRow
+	Rules              []eventRow
+	Products           []eventRow
+	ComplaintDecisions []eventRow
+	Refused            []eventRow
+	Undone             []eventRow // imports that were undone
+	Timeline           []timelineEvent
+	NodeProblems       []string
+	DisabledRules      []string // rules that the hub has turned off
+	StatusAtMS         int64    // time of the nodes' status; 0 until it arrives
+	nodes              []nodeView
+	isLoading          bool // some background data is still loading
 
-	Hub              bool // show the hub's buttons
-	Waiting, Notices []todo
-	Entries          string // text of the link to the inbox
-	Line             string // subtitle with the date and period
-	Figures          []stat
-	Reporters, Types []bar
-	Problem          *errorView
-	Sheet            string
+	IsHub                bool // show the hub's buttons
+	Tasks, Notices       []todo
+	InboxLinkText        string
+	Subtitle             string // the date and period
+	Figures              []stat
+	Reporters, RiskTypes []bar
+	Error                *errorView
+	ExportURL            string
 }
 
 // isPartial reports whether some of the requested entries have not been counted yet.
 func (t *todayView) isPartial() bool { return t.CountedFromMS+t.CountedUntilMS != 0 }
 
 // IsReading reports whether the ledger is still being read.
-func (t *todayView) IsReading() bool { return t.isPartial() && t.Problem == nil }
+func (t *todayView) IsReading() bool { return t.isPartial() && t.Error == nil }
 
-// Every returns the page's reload interval in seconds.
-func (t *todayView) Every() int {
+// ReloadSeconds returns the page's reload interval in seconds.
+func (t *todayView) ReloadSeconds() int {
 	if t.isLoading || t.IsReading() {
 		return 1
 	}
@@ -80,14 +80,14 @@ func (t *todayView) Every() int {
 }
 
 type countRow struct {
-	Name, Reporter, Type, Code string
+	Name, Reporter, RiskType, Code string
 	listingCount
 }
 
 type eventRow struct {
-	At        int64
-	Who, Text string
-	Why       string
+	AtMS          int64
+	Actor, Text   string
+	RefusalReason string
 }
 
 // openLog opens the ledger on the profile's node.
@@ -129,7 +129,7 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 		return nil, err
 	}
 	counts := c.todayCounter.waitForCounts(since.UnixMilli(), timeout-time.Since(start))
-	page := &todayView{Since: since.UnixMilli(), Day: since.Format(time.DateOnly), Leaves: counts.leafCount, More: counts.droppedEvents, Problem: pc.explainError(counts.err), Sheet: pageURL("today.csv", pc.URL.Query())}
+	page := &todayView{SinceMS: since.UnixMilli(), SinceDate: since.Format(time.DateOnly), EntryCount: counts.leafCount, DroppedEvents: counts.droppedEvents, Error: pc.explainError(counts.err), ExportURL: pageURL("today.csv", pc.URL.Query())}
 	switch {
 	case !counts.reachedOldest:
 		page.CountedFromMS = cmp.Or(counts.oldestMs, pc.now().UnixMilli())
@@ -140,24 +140,24 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 	for _, row := range page.Listings {
 		page.Created, page.Lifted = page.Created+row.Created, page.Lifted+row.Lifted
 	}
-	page.Moves, page.Rules, page.Refused = pc.eventRows(counts.stageChanges, names), pc.eventRows(counts.rules, names), pc.eventRows(counts.refused, names)
+	page.StageChanges, page.Rules, page.Refused = pc.eventRows(counts.stageChanges, names), pc.eventRows(counts.rules, names), pc.eventRows(counts.refused, names)
 	page.Products, page.Undone = pc.eventRows(counts.products, names), pc.eventRows(counts.undone, names)
-	page.Decided = pc.eventRows(counts.decisions, names)
-	page.Refusals, page.Timeline = len(page.Refused), page.timeline()
-	page.Reporters, page.Types = pc.reportBars(page.Listings)
+	page.ComplaintDecisions = pc.eventRows(counts.decisions, names)
+	page.RefusedCount, page.Timeline = len(page.Refused), page.timeline()
+	page.Reporters, page.RiskTypes = pc.reportBars(page.Listings)
 	page.Listings = page.Listings[:min(maxRows, len(page.Listings))]
-	for _, list := range []*[]eventRow{&page.Moves, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.Decided} {
+	for _, list := range []*[]eventRow{&page.StageChanges, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.ComplaintDecisions} {
 		*list = (*list)[:min(maxRows, len(*list))]
 	}
 	status, statusAtMs := waitForStatus(todayWait - time.Since(start))
-	page.NodesAt = statusAtMs
+	page.StatusAtMS = statusAtMs
 	page.nodes = newNodeViews(status.GetRows(), pc.now())
 	c.outages.annotate(page.nodes)
-	page.RulesOff = pc.describeRulesOff(page.nodes)
+	page.DisabledRules = pc.describeRulesOff(page.nodes)
 	for _, n := range page.nodes {
-		page.Nodes = append(page.Nodes, pc.nodeNotices(&n)...)
+		page.NodeProblems = append(page.NodeProblems, pc.nodeNotices(&n)...)
 		if n.Lag > maxLag {
-			page.Nodes = append(page.Nodes, pc.translate("%s (%s) is %d entries behind.", n.Name, n.Institution, n.Lag))
+			page.NodeProblems = append(page.NodeProblems, pc.translate("%s (%s) is %d entries behind.", n.Name, n.Institution, n.Lag))
 		}
 	}
 	return page, nil
@@ -168,7 +168,7 @@ const maxLag = 64
 
 func (l locale) listingCountRows(counts map[listingKey]*listingCount, names nameMap) (rows []countRow) {
 	for key, count := range counts {
-		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), Type: l.riskTypeName(uint32(key.code)), listingCount: *count}
+		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), RiskType: l.riskTypeName(uint32(key.code)), listingCount: *count}
 		if key.code != 0 {
 			row.Code = strconv.Itoa(int(key.code))
 		}
@@ -184,9 +184,9 @@ func (l locale) listingCountRows(counts map[listingKey]*listingCount, names name
 
 func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow) {
 	for _, e := range events {
-		row := eventRow{At: e.atMs, Who: names.displayName(e.author.String()), Text: l.eventText(e.params, names)}
+		row := eventRow{AtMS: e.atMs, Actor: names.displayName(e.author.String()), Text: l.eventText(e.params, names)}
 		if e.refusal != risk.Accepted {
-			row.Text, row.Why = l.format(explain.Kind(e.params.Kind())), l.refusalText(e.refusal.String())
+			row.Text, row.RefusalReason = l.format(explain.Kind(e.params.Kind())), l.refusalText(e.refusal.String())
 		}
 		rows = append(rows, row)
 	}
@@ -276,15 +276,15 @@ func (c *Console) todayPage(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	page.Hub = isHub
+	page.IsHub = isHub
 	todos.downNodes = downNodes(page.nodes)
 	inbox, notices := c.splitNotices(entries)
-	page.Waiting, page.Entries = mostUrgentRows(append(c.todoRows(pc, inbox, now), pc.hubTodoRows(&todos)...)), pc.allEntriesText(len(inbox)+todos.count())
+	page.Tasks, page.InboxLinkText = mostUrgentRows(append(c.todoRows(pc, inbox, now), pc.hubTodoRows(&todos)...)), pc.allEntriesText(len(inbox)+todos.count())
 	page.Notices = mostUrgentRows(c.todoRows(pc, notices, now))
 	if role == roleHub {
 		c.countTasks(entries, todos.count())
 	}
-	page.Line = pc.formatDayAndTime(now) + " · " + fmt.Sprintf(pc.localize("Since %s", "自 %s起"), pc.formatDay(time.UnixMilli(page.Since), now))
+	page.Subtitle = pc.formatDayAndTime(now) + " · " + fmt.Sprintf(pc.localize("Since %s", "自 %s起"), pc.formatDay(time.UnixMilli(page.SinceMS), now))
 	yesterday, _ := waitForYesterday(0)
 	page.Figures = pc.hubFigures(page, yesterday)
 	lastDay, _ := waitForLastDay(0)
@@ -303,14 +303,14 @@ func (c *Console) todayCSV(pc *pageContext) error {
 	table := [][]string{{pc.translate("What"), pc.translate("Time"), pc.translate("Institution"), pc.translate("What has happened"), pc.translate("Risk type"), pc.translate("New listings"), pc.translate("Lifted"), pc.translate("Refused")}}
 	for _, r := range page.Listings {
 		formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-		table = append(table, []string{pc.translate("Listings"), "", r.Name, "", r.Code + " " + r.Type, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
+		table = append(table, []string{pc.translate("Listings"), "", r.Name, "", r.Code + " " + r.RiskType, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
 	}
 	for _, part := range []struct {
 		title string
 		rows  []eventRow
-	}{{pc.translate("Institutions"), page.Moves}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.Decided}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports taken back", "撤回的导入"), page.Undone}} {
+	}{{pc.translate("Institutions"), page.StageChanges}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.ComplaintDecisions}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports taken back", "撤回的导入"), page.Undone}} {
 		for _, r := range part.rows {
-			table = append(table, []string{part.title, time.UnixMilli(r.At).Format(time.RFC3339), r.Who, r.Text, "", "", "", r.Why})
+			table = append(table, []string{part.title, time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Actor, r.Text, "", "", "", r.RefusalReason})
 		}
 	}
 	return pc.sendCSV("today", table)

@@ -25,24 +25,24 @@ const trialTimeoutSeconds = 300
 // trialView shows the result of a trial, which replays past payments against a rule set to see
 // which would be stopped or let through.
 type trialView struct {
-	Number   string
-	Time     string   // the period covered
-	Back     string   // URL of the page for signing the set, or empty
-	Changed  bool     // members have added noise to the figures for privacy
-	Lines    []string // summary sentences
-	Gaps     []string
-	Few      string
-	Charts   *trialCharts
-	Tallies  []tallyRow
-	Examples []exampleRow
-	Source   string
+	TaskNumber      string
+	Period          string
+	SignURL         string // URL of the page for signing the set, or empty
+	HasNoise        bool   // members have added noise to the figures for privacy
+	Summary         []string
+	Caveats         []string
+	SuppressionNote string // explains why small counts are shown as "few"
+	Charts          *trialCharts
+	Tallies         []tallyRow
+	Examples        []exampleRow
+	Source          string
 }
 
 // tallyRow counts a group of payments, such as those matching one rule, broken down by outcome.
 type tallyRow struct {
-	What, Name                                                   string
-	Payments, Fraud, ChargedBack, Good, Approved, Declined, Also string
-	count                                                        uint64
+	Effect, Name                                                         string
+	Payments, Fraud, ChargedBack, Good, Approved, Declined, AdviceCounts string
+	count                                                                uint64
 }
 
 type exampleRow struct {
@@ -111,25 +111,25 @@ func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) err
 }
 
 func (pc *pageContext) newTrialView(r *trialResult) *trialView {
-	view := &trialView{Number: pc.PathValue("number"), Source: string(r.source), Gaps: pc.formatAll(explain.Gaps(r.Reach)),
-		Lines: []string{pc.format(explain.TrialCoverage(r.Reach))}, Back: r.signURL, Time: pc.localize("Payments of the last 24 hours", "近 24 小时的交易")}
+	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: pc.formatAll(explain.Gaps(r.Reach)),
+		Summary: []string{pc.format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.localize("Payments of the last 24 hours", "近 24 小时的交易")}
 	if r.days > 1 {
-		view.Time = pc.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
+		view.Period = pc.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
 	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}
-	view.Changed = pc.console.node.Profile().Role() == roleHub
-	view.Lines = append(view.Lines, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
+	view.HasNoise = pc.console.node.Profile().Role() == roleHub
+	view.Summary = append(view.Summary, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind {
 		if b.GetAll().GetPayments() > 0 {
-			view.Gaps = append(view.Gaps, pc.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
+			view.Caveats = append(view.Caveats, pc.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
 		}
 	}
 	view.Charts = pc.newTrialCharts(r.Stopped)
 	view.Tallies = append(pc.changeRows(pc.translate("would stop"), r.Stopped), pc.changeRows(pc.translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.Few = pc.format(explain.FewMeans)
+		view.SuppressionNote = pc.format(explain.FewMeans)
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
@@ -158,7 +158,7 @@ func (l locale) changeRows(effect string, change *apiv1.Change) (rows []tallyRow
 
 func (l locale) newTallyRow(effect, name string, t *apiv1.Tally) tallyRow {
 	count := func(c *apiv1.Count) string { return l.format(explain.Payments(c)) }
-	return tallyRow{What: effect, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
+	return tallyRow{Effect: effect, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
 		Good: count(t.GetConfirmedGood()), Approved: count(t.GetApproved()), Declined: count(t.GetDeclined()), count: t.GetAll().GetPayments()}
 }
 
@@ -181,19 +181,19 @@ func (c *Console) trialCSV(pc *pageContext) error {
 func (l locale) tallyTable(rows []tallyRow) [][]string {
 	table := [][]string{{l.translate("What changes"), l.translate("Which payments"), l.translate("Payments"), l.translate("Confirmed fraud"), l.translate("Charged back"), l.translate("Confirmed good"), l.translate("Approved"), l.translate("Declined"), l.translate("Advised")}}
 	for _, r := range rows {
-		table = append(table, []string{r.What, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.Also})
+		table = append(table, []string{r.Effect, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.AdviceCounts})
 	}
 	return table
 }
 
 // hitsView shows how many of the members' payments matched each rule.
 type hitsView struct {
-	Number       string
-	Reach        string
-	Gaps         []string
-	Few          string
-	LacksMembers bool // some members or nodes did not answer
-	Rows         []tallyRow
+	TaskNumber      string
+	Coverage        string
+	Caveats         []string
+	SuppressionNote string // explains why small counts are shown as "few"
+	LacksMembers    bool   // some members or nodes did not answer
+	Rows            []tallyRow
 	// Refusals summarizes the outcomes of payments that members refused, by reason.
 	Refusals []string
 }
@@ -211,7 +211,7 @@ func (c *Console) startHitCount(pc *pageContext) error {
 }
 
 func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
-	view := &hitsView{Number: pc.PathValue("number"), Reach: pc.format(explain.TrialCoverage(r.Reach)), Gaps: pc.formatAll(explain.Gaps(r.Reach))}
+	view := &hitsView{TaskNumber: pc.PathValue("number"), Coverage: pc.format(explain.TrialCoverage(r.Reach)), Caveats: pc.formatAll(explain.Gaps(r.Reach))}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
@@ -220,7 +220,7 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := pc.newTallyRow(pc.translate("in force"), rule.Rule, rule.Live)
-			row.Also = pc.adviceCounts(rule.ByAdvice)
+			row.AdviceCounts = pc.adviceCounts(rule.ByAdvice)
 			view.Rows, suppressedCount = append(view.Rows, row), suppressedCount+rule.Live.GetAll().GetFew()
 		}
 		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
@@ -230,7 +230,7 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
 	if suppressedCount > 0 {
-		view.Few = pc.format(explain.FewMeans)
+		view.SuppressionNote = pc.format(explain.FewMeans)
 	}
 	view.Refusals = pc.networkRefusals()
 	return view

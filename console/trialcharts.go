@@ -13,10 +13,10 @@ import (
 
 // trialCharts visualizes the past payments that a proposed rule set would have stopped.
 type trialCharts struct {
-	Ended     template.HTML // a bar split by the payments' outcomes
-	Key       []legendRow   // legend of that bar
-	ByAmount  []bar
-	ByChannel []bar
+	OutcomeBar template.HTML // a bar split by the payments' outcomes
+	Legend     []legendRow   // of OutcomeBar
+	ByAmount   []bar
+	ByChannel  []bar
 }
 
 // legendRow is one entry of a chart's legend.
@@ -35,9 +35,9 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	fraud := &apiv1.Count{Payments: all.GetConfirmedFraud().GetPayments() + all.GetChargedBack().GetPayments(), Few: all.GetConfirmedFraud().GetFew() + all.GetChargedBack().GetFew()}
 	good, total := all.GetConfirmedGood(), all.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
-	charts := &trialCharts{Key: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
+	charts := &trialCharts{Legend: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
 		{"all", l.localize("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
-	charts.Ended = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Key)
+	charts.OutcomeBar = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Legend)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
 	})
@@ -68,13 +68,13 @@ func sharesSVG(parts []columnPart, legend []legendRow) template.HTML {
 	}
 	total, x := uint64(0), 0.0
 	for _, p := range parts {
-		total += p.N
+		total += p.Count
 	}
 	var out strings.Builder
 	fmt.Fprintf(&out, `<svg class="chart" height="16" role="img" aria-label="%s">`, template.HTMLEscapeString(strings.Join(label, ", ")))
 	for _, p := range parts {
-		width := 100 * float64(p.N) / float64(max(1, total))
-		if p.N > 0 {
+		width := 100 * float64(p.Count) / float64(max(1, total))
+		if p.Count > 0 {
 			fmt.Fprintf(&out, `<rect class="%s" x="%s%%" width="%s%%" height="16"/>`, template.HTMLEscapeString(p.Class), formatPercent(x), formatPercent(width))
 		}
 		x += width

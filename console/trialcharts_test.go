@@ -14,13 +14,13 @@ func TestTrialChartsShowOutcomes(t *testing.T) {
 		ByChannel: []*apiv1.Tally{{Name: "app", All: count(100)}, {Name: "web", All: &apiv1.Count{Few: 1}}}}
 	charts := locale{}.newTrialCharts(stopped)
 	widths := ""
-	for _, e := range parseElements(t, string(charts.Ended)) {
+	for _, e := range parseElements(t, string(charts.OutcomeBar)) {
 		if e.name == "rect" {
 			widths += e.attributes["class"] + " " + e.attributes["x"] + " " + e.attributes["width"] + "|"
 		}
 	}
-	if widths != "stop 0% 25%|all 25% 75%|" || charts.Key[2].Text != "good customers: few" {
-		t.Errorf("unexpected bar %s or legend %v", widths, charts.Key)
+	if widths != "stop 0% 25%|all 25% 75%|" || charts.Legend[2].Text != "good customers: few" {
+		t.Errorf("unexpected bar %s or legend %v", widths, charts.Legend)
 	}
 	var rows []string
 	for _, b := range append(charts.ByAmount, charts.ByChannel...) {

@@ -147,22 +147,22 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 
 // charts returns hourly charts of the stopped payments, by advice, and of all payments.
 func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
-	stopped, all = &chart{Height: 106, Scale: true}, &chart{Height: 32, Below: true, Label: l.localize("All payments by hour", "每小时全部交易")}
+	stopped, all = &chart{Height: 106, HasScale: true}, &chart{Height: 32, AlignsWithScale: true, Label: l.localize("All payments by hour", "每小时全部交易")}
 	busiestHour, mostStopped := p.startMs, uint64(0)
 	for i := range int64(displayedHours) {
 		startMs := p.startMs + i*hourMillis
 		h, hour := p.hours[startMs], formatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Title: fmt.Sprintf(l.localize("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
+			Tooltip: fmt.Sprintf(l.localize("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
 		if i%6 == 0 {
-			hourColumn.Below = hour
+			hourColumn.AxisLabel = hour
 		}
 		if len(unusual) > 0 && unusual[0].startMs == startMs && !unusual[0].isLowTraffic {
-			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
+			hourColumn.Annotation = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
-		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.FormatNumber(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
+		all.Columns = append(all.Columns, column{Tooltip: hour + " · " + explain.FormatNumber(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
 		if n := h.Stopped(); n > mostStopped {
 			busiestHour, mostStopped = startMs, n
 		}

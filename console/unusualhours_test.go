@@ -74,7 +74,7 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 		t.Errorf("without payments: %+v", got)
 	}
 	stopped, all := empty.charts(locale{}, nil)
-	if len(stopped.Columns) != 24 || len(all.Columns) != 24 || stopped.Columns[0].Below != "10:00" {
+	if len(stopped.Columns) != 24 || len(all.Columns) != 24 || stopped.Columns[0].AxisLabel != "10:00" {
 		t.Errorf("want 24 columns starting at 10:00, got first column %+v", stopped.Columns[0])
 	}
 }

@@ -248,8 +248,8 @@ func (r *verificationReport) saveEvidence(dir string, alarms []audit.Alarm) erro
 	return nil
 }
 
-// Missing returns the nodes whose records could not be read.
-func (r *verificationReport) Missing() (nodes []namedNode) {
+// UnreadableNodes returns the nodes whose records could not be read.
+func (r *verificationReport) UnreadableNodes() (nodes []namedNode) {
 	for _, n := range r.Nodes {
 		if n.Answer == nodeUnreadable {
 			nodes = append(nodes, n.namedNode)

@@ -21,30 +21,30 @@ import (
 // verifyView is the page where an auditor verifies the ledger and the data stored on each node. It
 // shows the latest report.
 type verifyView struct {
-	Fault    *errorView          // why the last verification did not finish
-	Report   *verificationReport // nil if nothing has been verified yet
-	Good     bool
-	Verdict  verdict
-	Checked  []verifiedAspect
-	Missing  string // names of nodes that could not be read
-	SignedBy string
-	Cosigned []string
-	Problems []problemView
-	Nodes    []nodeResult
-	Kept     string    // directory that holds the results
-	Task     *todo     // what the auditor should do next, or nil
-	Done     bool      // the whole ledger is verified
-	News     *headline // nil if the ledger cannot be read
-	Reading  bool      // the newest entries are still loading
+	Error           *errorView          // why the last verification did not finish
+	Report          *verificationReport // nil if nothing has been verified yet
+	IsClean         bool
+	Verdict         verdict
+	Aspects         []verifiedAspect
+	UnreadableNodes string
+	SignedBy        string
+	Cosigners       []string
+	Problems        []problemView
+	Nodes           []nodeResult
+	ResultsDir      string
+	Task            *todo     // what the auditor should do next, or nil
+	IsComplete      bool      // the whole ledger is verified
+	Headline        *headline // nil if the ledger cannot be read
+	IsLoading       bool      // the newest entries are still loading
 }
 
 // verifiedAspect is the result of one aspect of a verification, such as the signatures.
-type verifiedAspect struct{ Tone, Text, Why string }
+type verifiedAspect struct{ Tone, Text, Explanation string }
 
 // nodeResult is the result for one node. Explanation is set if the node failed.
 type nodeResult struct {
 	verifiedNode
-	Why string
+	Explanation string
 }
 
 // nodeResults returns the result to show for each node. It replaces connection errors with a plain
@@ -53,7 +53,7 @@ func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
 		if n.Answer == nodeUnreadable && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
-			result.Why = l.localize("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
+			result.Explanation = l.localize("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
 		}
 		results = append(results, result)
 	}
@@ -79,23 +79,23 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 		taskErr = t.err
 	}
 	lastReport, err := loadLastReport(h.resultsDir)
-	page := &verifyView{Report: lastReport, Fault: pc.explainAuditError(cmp.Or(taskErr, err)), Kept: h.resultsDir}
+	page := &verifyView{Report: lastReport, Error: pc.explainAuditError(cmp.Or(taskErr, err)), ResultsDir: h.resultsDir}
 	size, sizeErr := h.ledgerSize(pc.Context())
 	if sizeErr == nil {
-		page.Task, page.Done = pc.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
+		page.Task, page.IsComplete = pc.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
 		if newest := h.getNewestEntries(lastReport, size); newest == nil {
-			page.Reading = true
+			page.IsLoading = true
 		} else if reporterNames, err := h.loadNames(pc); err == nil {
-			page.News = pc.ledgerHeadline(lastReport, newest, reporterNames)
+			page.Headline = pc.ledgerHeadline(lastReport, newest, reporterNames)
 		} else {
 			return err
 		}
 	}
 	if lastReport != nil {
-		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), pc.formatNodes(lastReport.Missing()), pc.formatNode(lastReport.SignedBy), pc.nodeResults(lastReport.Nodes)
-		page.Verdict, page.Checked = pc.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), pc.verifiedAspects(lastReport)
+		page.IsClean, page.UnreadableNodes, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), pc.formatNodes(lastReport.UnreadableNodes()), pc.formatNode(lastReport.SignedBy), pc.nodeResults(lastReport.Nodes)
+		page.Verdict, page.Aspects = pc.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), pc.verifiedAspects(lastReport)
 		for _, cosigner := range lastReport.Cosigned {
-			page.Cosigned = append(page.Cosigned, pc.translate("%s at %s", pc.formatNode(cosigner), formatTime(cosigner.AtMS)))
+			page.Cosigners = append(page.Cosigners, pc.translate("%s at %s", pc.formatNode(cosigner), formatTime(cosigner.AtMS)))
 		}
 		for _, p := range lastReport.Problems {
 			page.Problems = append(page.Problems, problemView{pc.problemText(&p), p.Text, p.Evidence})
@@ -109,19 +109,19 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 // isSizeKnown is true.
 func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
 	if !r.hasNoProblems() {
-		return verdict{Text: l.translate("Something is wrong."), Why: l.localize("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
+		return verdict{Text: l.translate("Something is wrong."), Explanation: l.localize("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
 	}
-	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.localize("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
-	switch unreadable, nodeCount := len(r.Missing()), len(r.Nodes); {
+	result := verdict{Text: l.translate("Nothing is wrong."), Explanation: fmt.Sprintf(l.localize("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
+	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Why += fmt.Sprintf(l.localize(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += fmt.Sprintf(l.localize(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
 	case unreadable == 0 && nodeCount > 0:
-		result.Why += fmt.Sprintf(l.localize(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += fmt.Sprintf(l.localize(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
 	case unreadable > 0:
 		result.Text += fmt.Sprintf(l.localize(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), unreadable, nodeCount)
 	}
 	if !isSizeKnown {
-		result.Why += l.localize(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
+		result.Explanation += l.localize(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
 	} else if unverifiedCount > 0 {
 		result.Text += fmt.Sprintf(l.localize(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
 	}

@@ -112,12 +112,12 @@ func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uin
 // verified. It also returns nil if the last verification found problems, because the page already
 // shows those at the top.
 func (pc *pageContext) verificationTask(lastReport *verificationReport, size uint64) *todo {
-	task := &todo{Kind: pc.localize("Ledger", "账本"), Due: pc.localize("no deadline", "无期限"), Do: pc.localize("Verify", "核验")}
+	task := &todo{Kind: pc.localize("Ledger", "账本"), DueText: pc.localize("no deadline", "无期限"), ButtonText: pc.localize("Verify", "核验")}
 	if lastReport == nil {
 		task.Text = pc.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
 		return task
 	}
-	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.Missing()
+	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.UnreadableNodes()
 	switch {
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil

@@ -42,20 +42,20 @@ type frame struct {
 	Language string // BCP 47
 	Theme    string // light or dark; empty to follow the system
 	Title    string
-	// SharedAddress lets a colleague open the same page in `risknet console`. It is empty for pages
+	// SharedURL lets a colleague open the same page in `risknet console`. It is empty for pages
 	// that exist only in this process, such as a task's result.
-	SharedAddress string
-	Institution   string
-	Practice      bool   // the console shows sample data
-	Node          string // identifies the node, for users with several consoles
-	Menu          []menuEntry
-	Counts        map[string]string // number of pending tasks, by menu path
-	At            menuEntry         // the menu entry of this page
-	Tab           string            // path of the open tab
-	Find          string            // placeholder of the search field; empty hides the field
-	News          *headline         // headline of the hub's start page
-	RelatedEntry  *relatedEntry     // the inbox entry about this page, or nil
-	Page          any
+	SharedURL    string
+	Institution  string
+	IsDemo       bool   // the console shows sample data
+	Node         string // identifies the node, for users with several consoles
+	Menu         []menuEntry
+	Counts       map[string]string // number of pending tasks, by menu path
+	ActiveEntry  menuEntry         // the menu entry of this page
+	ActiveTab    string            // path of the open tab
+	SearchHint   string            // placeholder of the search field; empty hides the field
+	Headline     *headline         // only on the hub's start page
+	RelatedEntry *relatedEntry     // the inbox entry about this page, or nil
+	Page         any
 
 	path  string // path of the page
 	query url.Values
@@ -127,17 +127,17 @@ func (pc *pageContext) redirect(page string) error {
 // render renders the named template with a translated title.
 func (pc *pageContext) render(status int, name, title, sharedURL string, page any) error {
 	c := pc.console
-	pageFrame := frame{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedAddress: sharedURL,
-		Institution: cmp.Or(c.node.Profile().Institution, c.role), Practice: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), News: pc.headline, Page: page,
+	pageFrame := frame{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedURL: sharedURL,
+		Institution: cmp.Or(c.node.Profile().Institution, c.role), IsDemo: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), Headline: pc.headline, Page: page,
 		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
-	pageFrame.At, pageFrame.Tab = c.findMenuEntry(pageFrame.path)
+	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.findMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.findRelatedEntry(pc, pageFrame.path)
 	if theme := c.theme.Load(); theme != nil {
 		pageFrame.Theme = *theme
 	}
 	if c.hasSearch {
 		hint := searchHints[c.role]
-		pageFrame.Find = pc.localize(hint.english, hint.chinese)
+		pageFrame.SearchHint = pc.localize(hint.english, hint.chinese)
 	}
 	var out bytes.Buffer
 	if err := pc.template(name).ExecuteTemplate(&out, "layout.html", pageFrame); err != nil {

@@ -88,7 +88,7 @@ func mostUrgentRows(rows []todoRow) (todos []todo) {
 // newTodoRow returns a row with the badge, deadline, age and link of e.
 func (pc *pageContext) newTodoRow(e *apiv1.InboxEntry, now time.Time) todoRow {
 	kind := lookupEntryKind(e.What)
-	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), Due: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
+	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), DueText: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
 }
 
 // formatWaitingTime formats how long an entry has been waiting. Zero yields "".
@@ -118,15 +118,15 @@ func (l locale) allEntriesText(openCount int) string {
 
 func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now time.Time) todoRow {
 	l, kind, row := pc.locale, lookupEntryKind(entry.What), pc.newTodoRow(entry, now)
-	row.Text, row.Do = l.describeEntry(entry), l.withCount(kind.button, 0)
+	row.Text, row.ButtonText = l.describeEntry(entry), l.withCount(kind.button, 0)
 	if c.role == roleHub && kind.topic.name == complaintTopic.name && kind.button == answerButton {
-		row.Do = l.withCount(decideButton, 0)
+		row.ButtonText = l.withCount(decideButton, 0)
 	}
 	if page := entryURL(entry); page != "" {
 		row.Link = pc.absoluteURL(page)
 	}
 	if entry.State == "taken" {
-		row.Taken, row.Do = cmp.Or(entry.By, l.localize("A colleague", "同事")), l.withCount(openButton, 0)
+		row.Assignee, row.ButtonText = cmp.Or(entry.By, l.localize("A colleague", "同事")), l.withCount(openButton, 0)
 	}
 	if subject := l.joinWords(c.identifiers.lookupEntry(entry), l.riskTypeName(entry.Code)); subject != "" {
 		row.Text += l.localize(": ", "：") + subject
@@ -139,7 +139,7 @@ func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now t
 	}
 	row.Details = append(row.Details, l.formatAll(explain.Entry(entry))...)
 	if entry.Amount != 0 {
-		row.Money = l.formatKnownMoney(entry.Amount, entry.Currency)
+		row.Amount = l.formatKnownMoney(entry.Amount, entry.Currency)
 	}
 	return row
 }
@@ -158,7 +158,7 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 			n += int(entry.Count) - 1
 		}
 	}
-	row.Text, row.Do = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.localize("All", "全部")
+	row.Text, row.ButtonText = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.localize("All", "全部")
 	if entries[0].What == "payments_passed" {
 		row.Text, row.Link = pc.passedPaymentsText(entries), pc.absoluteURL("alerts")
 	}
@@ -177,8 +177,8 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 	if claimText := l.claimSummary(entries); claimText != "" {
 		row.Details = append(row.Details, claimText)
 	}
-	if row.Money = strings.Join(l.formatTotals(sums), " + "); row.Money != "" {
-		row.Money = l.localize("Total ", "合计 ") + row.Money
+	if row.Amount = strings.Join(l.formatTotals(sums), " + "); row.Amount != "" {
+		row.Amount = l.localize("Total ", "合计 ") + row.Amount
 	}
 	return row
 }

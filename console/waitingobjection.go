@@ -28,7 +28,7 @@ func (c *Console) findForwardedObjection(ctx context.Context, complaintID string
 // showWaitingObjection shows an objection that the hub has not opened yet.
 func (pc *pageContext) showWaitingObjection(e *apiv1.InboxEntry) error {
 	page := &verdict{Badge: pc.localize("with the hub", "待清算机构受理"), Tone: "info", Text: pc.localize("The hub has the objection, and has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
-		Why: fmt.Sprintf(pc.localize("It is about listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
+		Explanation: fmt.Sprintf(pc.localize("It is about listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
 	return pc.render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }
 

@@ -14,12 +14,12 @@ import (
 // the partner, of orders that look fraudulent.
 type warningView struct {
 	warningRow
-	Waits         string // why the latest message is still undelivered
-	Steps         []partnerStep
-	CanMarkAsSeen bool    // the user can acknowledge the warning
-	Answer        []field // the answer form; empty if no answer is due
-	CanAskForHold bool    // the user can ask the partner to withhold the money
-	Fault         *errorView
+	DeliveryProblem string // why the latest message is still undelivered
+	Steps           []partnerStep
+	CanMarkAsSeen   bool    // the user can acknowledge the warning
+	AnswerForm      []field // empty if no answer is due
+	CanAskForHold   bool    // the user can ask the partner to withhold the money
+	Error           *errorView
 }
 
 func (c *Console) warningFromURL(pc *pageContext) (warning *apiv1.OrderWarning, err error) {
@@ -40,13 +40,13 @@ func (c *Console) showWarning(pc *pageContext, values url.Values, formErr error)
 	if err != nil {
 		return err
 	}
-	page := &warningView{warningRow: pc.newWarningRow(warning), Waits: pc.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: pc.explainError(formErr)}
+	page := &warningView{warningRow: pc.newWarningRow(warning), DeliveryProblem: pc.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Error: pc.explainError(formErr)}
 	if page.Steps, err = c.partnerSteps(pc, warning.Id); err != nil {
 		return err
 	}
-	if page.Ours && c.canWrite() {
+	if page.IsOurTurn && c.canWrite() {
 		page.CanMarkAsSeen = warning.State == partner.Delivered
-		page.Answer = []field{{Name: "result", Label: "What was done", Value: values.Get("result"),
+		page.AnswerForm = []field{{Name: "result", Label: "What was done", Value: values.Get("result"),
 			Options: append(append([]option{{"", pc.translate("Choose one")}}, pc.handlingOptions()[1:]...), option{partner.NotConfirmed, pc.translate("Nothing, because nothing is wrong")})},
 			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
 	}

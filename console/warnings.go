@@ -17,8 +17,8 @@ import (
 // orders that look fraudulent.
 type warningRow struct {
 	*apiv1.OrderWarning
-	StateText, Type, DirectionText, Result string
-	Ours                                   bool // this institution must answer it
+	StateText, RiskType, DirectionText, Result string
+	IsOurTurn                                  bool
 }
 
 func (l locale) newWarningRow(w *apiv1.OrderWarning) warningRow {
@@ -29,13 +29,13 @@ func (l locale) newWarningRow(w *apiv1.OrderWarning) warningRow {
 type warningsView struct {
 	Filter          []field
 	Rows            []warningRow
-	Waiting         int  // number of warnings awaiting our answer
-	Partly          bool // the list is truncated
+	PendingCount    int // number of warnings awaiting our answer
+	IsTruncated     bool
 	CanSendWarnings bool
-	Sheet           string
-	Fault           *errorView
-	// Filtered is set if the URL contains a filter.
-	Filtered bool
+	ExportURL       string
+	Error           *errorView
+	// HasFilter is set if the URL contains a filter.
+	HasFilter bool
 	pager
 }
 
@@ -78,22 +78,22 @@ func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning,
 }
 
 func (c *Console) warningsPage(pc *pageContext) error {
-	page := &warningsView{CanSendWarnings: c.canWrite(), Filtered: pc.URL.RawQuery != "", Sheet: pageURL("warnings.csv", pc.URL.Query())}
+	page := &warningsView{CanSendWarnings: c.canWrite(), HasFilter: pc.URL.RawQuery != "", ExportURL: pageURL("warnings.csv", pc.URL.Query())}
 	var err error
 	if page.Filter, err = c.partnerFilter(pc, fields.WarningStates); err != nil {
 		return err
 	}
 	var warnings []*apiv1.OrderWarning
-	if warnings, page.Partly, err = c.findWarnings(pc); err == nil {
+	if warnings, page.IsTruncated, err = c.findWarnings(pc); err == nil {
 		page.pager, err = pc.newPager("warnings", len(warnings), rowsPerPage)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = httpStatus(err), pc.explainError(err)
+		status, page.Error = httpStatus(err), pc.explainError(err)
 	}
 	for i, warning := range warnings {
 		if fields.WaitsForAnswer(warning) {
-			page.Waiting++
+			page.PendingCount++
 		}
 		if i >= page.from && i < page.to {
 			page.Rows = append(page.Rows, pc.newWarningRow(warning))
@@ -114,7 +114,7 @@ func (c *Console) warningsCSV(pc *pageContext) error {
 type sendWarningView struct {
 	Fields []field
 	Orders string
-	Fault  *errorView
+	Error  *errorView
 }
 
 func (c *Console) sendWarningPage(pc *pageContext) error {
@@ -126,7 +126,7 @@ func (c *Console) showSendWarning(pc *pageContext, values url.Values, formErr er
 	if err != nil {
 		return err
 	}
-	page := &sendWarningView{Orders: values.Get("orders"), Fault: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.WarningRequestForm, values, partners)}
+	page := &sendWarningView{Orders: values.Get("orders"), Error: pc.explainError(formErr), Fields: partnerFormFields(pc.locale, fields.WarningRequestForm, values, partners)}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
