@@ -175,7 +175,7 @@ func (c *Console) checkPayment(pc *pageContext) error {
 	return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))
 }
 
-var errUnreadableForm = newPageError("表单无法读取，请返回原页面缩短内容后重新提交", "form: cannot be read; send it again from its page, with less text")
+var errUnreadableForm = newPageError("表单无法读取，请返回原页面缩短内容后重新提交", "form: cannot be read; go back, shorten the text and submit it again")
 
 func (c *Console) answerPage(pc *pageContext) error {
 	number, err := strconv.Atoi(pc.PathValue("number"))

@@ -310,7 +310,7 @@ func TestEveryNodeAlarmHasChineseExplanation(t *testing.T) {
 		for _, text := range strings.Split(words, `", "`) {
 			text = strings.Trim(text, `"`)
 			if count++; !strings.Contains("\n"+strings.Join(translatedAlarms, "\n")+"\n", "\n"+text+"\n") {
-				t.Errorf("%q is not explained", text)
+				t.Errorf("alarm %q has no Chinese explanation", text)
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 				t.Errorf("a column is outside the chart: %v", e.attributes)
 			}
 			if y, height := parseNumber(t, e.attributes["y"]), parseNumber(t, e.attributes["height"]); y < markHeight-0.1 || height <= 0 || y+height > markHeight+120 {
-				t.Errorf("a part is outside the chart: %v", e.attributes)
+				t.Errorf("a column segment is outside the chart: %v", e.attributes)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-var errListingFound = errors.New("found")
+var errListingFound = errors.New("listing found")
 
 // searchListing starts a background search for a complaint's listing. The complaint holds only the
 // listing's id, and nodes have no index by id. The search therefore scans all of the reporter's

@@ -97,7 +97,7 @@ func readFormWithPapers(pc *pageContext, holder string) (form url.Values, err er
 
 func explainPapersError(err error) error {
 	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
-		return fmt.Errorf("paper: the files have more than %d MiB; choose fewer", maxPapersSize>>20)
+		return fmt.Errorf("paper: the files exceed %d MiB in total; choose fewer files", maxPapersSize>>20)
 	}
 	return errUnreadableForm
 }

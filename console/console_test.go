@@ -189,7 +189,7 @@ func TestReloadDoesNotRepeatCheck(t *testing.T) {
 	wantTexts(t, web.post(200, "ask", "kind", "phone", "value", "13800138000"), "deny", "13800138000")
 	wantTexts(t, web.get(200, "ask/0?lang=zh-CN"), "拒绝", "13800138000")
 	if node.checkCount != 1 {
-		t.Errorf("unexpected number of checks: %d", node.checkCount)
+		t.Errorf("got %d checks, want 1", node.checkCount)
 	}
 }
 
@@ -208,7 +208,7 @@ func TestCheckFormKeepsInvalidInput(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) { wantTexts(t, web.post(400, "ask", tc.fields...), tc.wantErr, `value="T-7"`) })
 	}
 	if node.checkCount != 0 {
-		t.Errorf("unexpected number of checks: %d", node.checkCount)
+		t.Errorf("got %d checks, want 0", node.checkCount)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestDecisionSearchIncludesLastDay(t *testing.T) {
 	web := openConsole(t, node, "")
 	web.get(200, "decisions?from=2026-12-30&to=2026-12-31")
 	if got := time.Duration(node.decisionFilter.ToMs-node.decisionFilter.FromMs) * time.Millisecond; got != 48*time.Hour {
-		t.Errorf("the period is %s, want two days", got)
+		t.Errorf("got a period of %s, want two days", got)
 	}
 	wantTexts(t, web.get(400, "decisions?from=2026-12-31&to=2026-12-01"), "“Until” is not after the beginning")
 	wantTexts(t, web.get(400, "decisions?subject=phone"), "subject: is damaged")
@@ -87,7 +87,7 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 	web, page, decision := openConsole(t, node, ""), "decisions/"+decisionID, node.pastDecisions.Decisions[0]
 	decision.Subjects = []*apiv1.Subject{{Kind: "phone", Role: "payer"}, {Kind: "device", Role: "other"}}
 	if strings.Contains(web.get(200, page), button) {
-		t.Error("the page of a refused payment has the button")
+		t.Error("page of a refused payment offers the identity check button")
 	}
 	decision.Answer.Advice = "step_up"
 	wantTexts(t, web.get(200, page), button, page+"/identified")
@@ -96,6 +96,6 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 		t.Errorf("got identity checks for %v, want 1 for the decision", node.identifiedDecisions)
 	}
 	if decision.Subjects = decision.Subjects[:1]; strings.Contains(web.get(200, page), button) {
-		t.Error("the page of a payment without a device has the button")
+		t.Error("page of a payment without a device offers the identity check button")
 	}
 }

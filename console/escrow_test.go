@@ -67,7 +67,7 @@ func TestEscrowDecisionForm(t *testing.T) {
 	wantTexts(t, web.post(400, page, "decision", "return", "words", "closed", "kept", "2"), "have just changed")
 	web.post(200, page, "decision", "return", "words", "closed", "kept", "1")
 	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {
-		t.Errorf("the node got %v", node.escrowChanges)
+		t.Errorf("got changes %v, want one return with the note", node.escrowChanges)
 	}
 	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "纳入监管", "退回付款人", "notice in zh")
 }

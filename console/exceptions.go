@@ -211,7 +211,7 @@ func (c *Console) exceptionFromURL(pc *pageContext) (*apiv1.Override, error) {
 	}
 	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
 	if index < 0 {
-		return nil, newPageError("该例外已到期，无需操作", "exception: has ended; nothing has to be done")
+		return nil, newPageError("该例外已到期，无需操作", "exception: has already ended; no action is needed")
 	}
 	return exceptions[index], nil
 }
@@ -239,7 +239,7 @@ func (c *Console) extendException(pc *pageContext) error {
 	}
 	until, err := endOfDay(pc.PostForm.Get("until"))
 	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
-		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception lasts that long already; choose a later day")
+		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception already lasts that long; choose a later day")
 	}
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()

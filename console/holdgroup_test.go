@@ -24,7 +24,7 @@ func TestGroupOfHoldsIsAnsweredWithOneClick(t *testing.T) {
 	wantTexts(t, web.post(400, "holds/group", "group", group, "act", "refused", "count", "2", "amount", "250000"), "reason: is missing", "Refuse all 2")
 	web.post(200, "holds/group", "group", group, "act", "allow", "count", "2", "amount", "250000")
 	if want := (&apiv1.AnswerHoldGroupRequest{Group: group, Answer: "allow", Count: 2, Amount: 250_000}); len(node.requests) != 1 || !proto.Equal(node.requests[0], want) {
-		t.Errorf("the node got %v", node.requests)
+		t.Errorf("got requests %v, want one that allows the whole group", node.requests)
 	}
 	wantTexts(t, web.get(200, "holds?state=all&lang=zh-CN&group="+group), "全部批准（2 笔）")
 }

@@ -90,7 +90,7 @@ func allowedStates(name string, openStates ...string) []string {
 	return []string{name}
 }
 
-var errLimitReached = errors.New("enough was read")
+var errLimitReached = errors.New("read limit reached")
 
 // findHolds returns the holds that match the filter, sorted by holdRank. Within a rank, holds that
 // need action are sorted by deadline, and the rest by most recent change.

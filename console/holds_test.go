@@ -38,7 +38,7 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 	page := web.get(200, "holds")
 	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether the money is held", "The partner does not have this yet", "the merchant has no balance")
 	if first, second := strings.Index(page, "A-2"), strings.Index(page, "A-3"); first > second || second > strings.Index(page, "A-1") {
-		t.Error("holds that wait for a decision do not come first, or the others are not sorted by their last change")
+		t.Error("wrong order of holds; want A-2, A-3, A-1")
 	}
 	if len(node.holdFilter.States) != 3 {
 		t.Errorf("default filter has states %v, want the 3 open ones", node.holdFilter.States)
@@ -99,7 +99,7 @@ func TestHoldPageShowsEffectsAndAssignee(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
 	wantTexts(t, web.get(200, holdPage), "Li Wei has it")
 	if strings.Contains(web.get(200, "holds/a3"), "Li Wei") {
-		t.Error("a request that has ended still names a colleague")
+		t.Error("page of an ended hold shows the colleague who claimed another hold")
 	}
 	wantTexts(t, web.get(200, holdPage+"?lang=zh-CN"), "Li Wei ", "最长 24 小时")
 }
@@ -209,7 +209,7 @@ func TestApprovedHoldIsShownAsPending(t *testing.T) {
 		text := web.get(200, page)
 		wantTexts(t, text, "Allowed, not held yet")
 		if strings.Contains(text, "held until") || strings.Contains(text, "Waits for an answer") {
-			t.Errorf("%s shows that the money is held, or that the request was not answered:\n%s", page, text)
+			t.Errorf("%s shows the hold as held or unanswered, want approved:\n%s", page, text)
 		}
 	}
 	wantTexts(t, web.get(200, "inbox?all=no"), "answer by")

@@ -43,11 +43,11 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 		web.get(200, "network?lang="+language)
 		web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40])
 		for name, page := range map[string]string{
-			"verify":  web.get(200, "verify"),
-			"ledger":  web.get(200, "ledger"),
-			"entry":   web.get(200, "ledger/0"),
-			"then":    web.waitForPage("then/1"),
-			"network": web.get(200, "network"),
+			"verify":      web.get(200, "verify"),
+			"ledger":      web.get(200, "ledger"),
+			"entry":       web.get(200, "ledger/0"),
+			"past answer": web.waitForPage("then/1"),
+			"network":     web.get(200, "network"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)

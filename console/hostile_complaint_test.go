@@ -41,15 +41,15 @@ func TestHostileTextsAreEscapedInComplaints(t *testing.T) {
 		web.get(200, "complaints?lang="+language)
 		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostileText)
 		for name, page := range map[string]string{
-			"complaints":      web.get(200, "complaints"),
-			"complaint":       web.get(200, "complaints/"+complaintID),
-			"passed on":       web.post(200, "complaints/passed"),
-			"objection":       web.postWithDocument(200, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "ground", "not_me", "note", line),
-			"objection, sent": web.post(200, "complaints/objected/0") + web.get(200, "complaints/"+complaintID),
-			"form again":      web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "note", line),
-			"wrong receipt":   web.post(400, "complaints", "receipt", line),
-			"wrong answer":    web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "answer", "id", complaintID, "act", line, "note", line),
-			"notice":          web.get(200, "decisions/"+decisionID+"/appeal?objection=0"),
+			"complaints":       web.get(200, "complaints"),
+			"complaint":        web.get(200, "complaints/"+complaintID),
+			"forwarded":        web.post(200, "complaints/passed"),
+			"objection":        web.postWithDocument(200, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "ground", "not_me", "note", line),
+			"objection, sent":  web.post(200, "complaints/objected/0") + web.get(200, "complaints/"+complaintID),
+			"redisplayed form": web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "object", "listing", "41.7", "note", line),
+			"wrong receipt":    web.post(400, "complaints", "receipt", line),
+			"wrong answer":     web.postWithDocument(400, "complaints/papers", "a.pdf", "a", "do", "answer", "id", complaintID, "act", line, "note", line),
+			"notice":           web.get(200, "decisions/"+decisionID+"/appeal?objection=0"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f`)

@@ -98,11 +98,11 @@ func TestHostileTextsAreEscapedForHub(t *testing.T) {
 			"edited":       web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostileText),
 			"trial":        web.post(200, "rules/trials", "version", "1"),
 			"hits":         web.post(200, "rules/hits"),
-			"order":        web.get(200, "rules/change?do=off&rule=large"),
+			"hub command":  web.get(200, "rules/change?do=off&rule=large"),
 			"permits":      web.get(200, "permits"),
 			"institutions": web.get(200, "institutions"),
 			"institution":  web.get(200, "institutions/"+otherReporter),
-			"newcomer":     web.postFile(400, "institutions/new", "key.pub", []byte(hostileText), "name", hostileText[:40]),
+			"admission":    web.postFile(400, "institutions/new", "key.pub", []byte(hostileText), "name", hostileText[:40]),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantNoControls(t, page)
@@ -216,7 +216,7 @@ func TestMembersAreQueriedOnlyOnRequest(t *testing.T) {
 		web.get(200, "rules/hits/0")
 	}
 	if node.memberRequests != 1 {
-		t.Errorf("the members were asked %d times, want once", node.memberRequests)
+		t.Errorf("got %d queries to the members, want 1", node.memberRequests)
 	}
 }
 

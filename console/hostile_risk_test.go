@@ -31,7 +31,7 @@ func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
 		web.get(200, "ask?lang="+language)
 		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostileText)
 		for name, page := range map[string]string{
-			"trial":                 web.postReport(200, "bad.txt", line, "kind", "phone"),
+			"dry run":               web.postReport(200, "bad.txt", line, "kind", "phone"),
 			"report form":           web.postReport(400, "bad.txt", line, "kind", "", "reference", hostileText+"."),
 			"listings":              web.get(200, "listings"),
 			"listings of a subject": web.get(200, "listings"+subjectQuery),

@@ -137,7 +137,7 @@ func (c *Console) listingFilter(pc *pageContext) (*apiv1.FindListingsRequest, []
 	}
 	if reporter := query.Get("reporter"); reporter != "" && c.role == roleHub {
 		if _, err := risk.ParseID(reporter); err != nil {
-			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: is no reporting id; open the reports from the page of the institution")
+			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: is not a valid reporting id; open the reports from the institution's page")
 		}
 		request.Reporter = reporter
 	}
@@ -147,7 +147,7 @@ func (c *Console) listingFilter(pc *pageContext) (*apiv1.FindListingsRequest, []
 	return request, form, nil
 }
 
-var errTimeBudgetExceeded = errors.New("looked for long enough")
+var errTimeBudgetExceeded = errors.New("time budget exceeded")
 
 // findListings searches for about maxTime, but always waits for the node's first response. next is
 // the cursor for continuing the search, and scanned is the number of records examined.
@@ -294,7 +294,7 @@ func (c *Console) searchListings(pc *pageContext) error {
 	row := subjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
 	kind, err := risk.ParseKind(row.Kind)
 	if err == nil && row.Value == "" {
-		err = newPageError("请填写要查找的主体标识", "value: is missing; type the identifier whose listings you look for")
+		err = newPageError("请填写要查找的主体标识", "value: is missing; enter the identifier to search for")
 	}
 	var s *apiv1.Subject
 	if err == nil {

@@ -33,7 +33,7 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 			page := openConsole(t, node, "network").get(200, "network")
 			wantTexts(t, page, tc.want, "abcd")
 			if tc.name != "no problem" && strings.Contains(page, "All nodes answer") {
-				t.Error("the page also says that all nodes answer")
+				t.Error("page reports a problem but also that all nodes answer")
 			}
 		})
 	}

@@ -44,14 +44,14 @@ func parseMoment(form []field) (m moment, err error) {
 		return m, newPageError("账本大小和时间只能二选一，请去掉其中一项", "size: is given together with a time; remove the size or the time")
 	case size != "":
 		if m.Size, err = strconv.ParseUint(size, 10, 64); err != nil || m.Size == 0 {
-			err = fmt.Errorf("size: %q is no number of entries; write digits, such as 1200", size)
+			err = fmt.Errorf("size: %q is not a valid ledger size; enter a number, such as 1200", size)
 		}
 		return m, err
 	}
 	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
 		err = fmt.Errorf("time: %w", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
-		err = newPageError("该时间尚未到来，请填写过去的时间", "time: lies in the future; give a time that has passed")
+		err = newPageError("该时间尚未到来，请填写过去的时间", "time: is in the future; enter a past time")
 	}
 	return m, err
 }

@@ -19,7 +19,7 @@ func TestEntryCanBeClaimedOnLinkedPage(t *testing.T) {
 	wantInOrder(t, web.get(200, holdPage), "<bdi>A-2</bdi>", "You have it.", "Give it back")
 	wantTexts(t, web.get(200, "holds?open="+holdID), "You have it.")
 	if strings.Contains(web.get(200, "holds/a1"), "/inbox/e1") {
-		t.Error("the page of another request has the entry")
+		t.Error("inbox entry appears on the page of another hold")
 	}
 }
 
@@ -31,7 +31,7 @@ func TestInboxIsSortedByDeadline(t *testing.T) {
 	page := web.get(200, "inbox?all=no")
 	wantInOrder(t, page, `Today<span class="count">5<`, ">All 5<", "Good to know 1", "/holds/b1", "/holds/b2", "/alerts/41.7", "/complaints/5a")
 	if strings.Contains(page, "/complaints/5b") {
-		t.Error("a notice is among the tasks")
+		t.Error("task list includes a notice")
 	}
 	wantTexts(t, web.get(200, "inbox?all=no&what=notices"), "/complaints/5b")
 }

@@ -27,7 +27,7 @@ func TestAlertsAreGroupedByListing(t *testing.T) {
 	page := web.get(200, "alerts")
 	wantTexts(t, page, "High-risk merchant", "Payments: 2", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Listed now")
 	if strings.Contains(page, "<strong>99.50 USD") {
-		t.Error("the amount of a refused payment counts as passed")
+		t.Error("total of passed payments includes a refused payment")
 	}
 	if first, second := strings.Index(page, "alerts/50.0"), strings.Index(page, "alerts/41.7"); first < 0 || second < first {
 		t.Error("the newest alert does not come first")
@@ -121,7 +121,7 @@ func TestListingSearchCanBeResumed(t *testing.T) {
 	}
 	web.get(200, "listings")
 	if node.listingFilter.EndsBeforeMs == 0 {
-		t.Error("the first page does not ask for listings that end soon")
+		t.Error("default view does not filter for listings that end soon")
 	}
 	wantTexts(t, web.get(400, "listings?view=none"), "view: must be")
 	wantTexts(t, web.get(400, "listings?code=x"), "“Risk type” must be the number")
@@ -216,7 +216,7 @@ func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	page := web.get(200, reportURL)
 	wantTexts(t, page, "Your own system has the number", `<option value="merchant" selected>`, "13 Merchant that takes part in fraud")
 	if strings.Contains(page, "(suspect)") {
-		t.Error("a merchant can be reported with a risk type of persons")
+		t.Error("form for a merchant offers risk types for individuals")
 	}
 }
 

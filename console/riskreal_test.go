@@ -68,7 +68,7 @@ func TestIdentityCheckIsNotRepeated(t *testing.T) {
 	}
 	form := identityForm.FindString(checkPayment())
 	if form == "" {
-		t.Fatal("the answer has no button to say that the person was verified")
+		t.Fatal("answer page has no identity check button")
 	}
 	wantTexts(t, web.post(200, form), "ask about the payment again")
 	if page := checkPayment(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {

@@ -27,14 +27,14 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 		modify func(hours []*apiv1.PaymentHour) // oldest hour first
 		want   string
 	}{
-		"as usual":               {8, func([]*apiv1.PaymentHour) {}, ""},
-		"a few more are stopped": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].StepUp = 25 }, ""},
-		"many are stopped":       {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 74 }, "02:00 was not as usual: 84 payments were stopped, usually at most 10"},
-		"too few payments came":  {8, func(h []*apiv1.PaymentHour) { *h[len(h)-7] = apiv1.PaymentHour{AtMs: h[len(h)-7].AtMs, Allow: 3} }, "03:00 was not as usual: only 3 payments came, usually at least 1,000"},
+		"as usual":                           {8, func([]*apiv1.PaymentHour) {}, ""},
+		"small increase in stopped payments": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].StepUp = 25 }, ""},
+		"large increase in stopped payments": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 74 }, "02:00 was not as usual: 84 payments were stopped, usually at most 10"},
+		"drop in traffic":                    {8, func(h []*apiv1.PaymentHour) { *h[len(h)-7] = apiv1.PaymentHour{AtMs: h[len(h)-7].AtMs, Allow: 3} }, "03:00 was not as usual: only 3 payments came, usually at least 1,000"},
 		"the most unusual hour comes first": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny, h[len(h)-6].Deny = 74, 300 },
 			"04:00 was not as usual: 310 payments were stopped, usually at most 10|02:00 was not as usual: 84 payments were stopped, usually at most 10"},
-		"as many were stopped a week ago":           {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny, h[len(h)-9-7*24].Deny = 74, 70 }, ""},
-		"the last hour has not ended":               {8, func(h []*apiv1.PaymentHour) { h[len(h)-1].Allow, h[len(h)-1].StepUp = 4, 0 }, ""},
+		"same peak a week ago":                      {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny, h[len(h)-9-7*24].Deny = 74, 70 }, ""},
+		"current hour is incomplete":                {8, func(h []*apiv1.PaymentHour) { h[len(h)-1].Allow, h[len(h)-1].StepUp = 4, 0 }, ""},
 		"the node has counted for less than a week": {5, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 740 }, ""},
 	} {
 		counts := uniformCounts(now, tc.days)
@@ -67,11 +67,11 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 		t.Error(got)
 	}
 	if got := figuresText(1); got != "24,000 |240 1.0%" {
-		t.Errorf("on the second day: %s", got)
+		t.Errorf("unexpected figures with one day of history: %s", got)
 	}
 	empty := newPastHours(nil, now)
 	if got := empty.figures(locale{}); got[0].Number != "0" || len(empty.unusualHours()) != 0 || empty.hasBaseline() {
-		t.Errorf("without payments: %+v", got)
+		t.Errorf("unexpected figures without payments: %+v", got)
 	}
 	stopped, all := empty.charts(locale{}, nil)
 	if len(stopped.Columns) != 24 || len(all.Columns) != 24 || stopped.Columns[0].AxisLabel != "10:00" {

@@ -103,7 +103,7 @@ type upload struct {
 func newUpload(name string, content io.Reader) (*upload, error) {
 	file, err := os.CreateTemp("", "risknet-*")
 	if err != nil {
-		return nil, fmt.Errorf("file: cannot be kept while it is read: %w", err)
+		return nil, fmt.Errorf("file: cannot be stored temporarily: %w", err)
 	}
 	u := &upload{Name: name, file: file}
 	_ = os.Remove(file.Name()) // fails on Windows, where close removes the file

@@ -223,7 +223,7 @@ func (h *auditHandlers) lastReport() (*verificationReport, error) {
 	}
 	lastReport, err := loadLastReport(h.resultsDir)
 	if err == nil && lastReport == nil {
-		err = newPageError("尚未进行过核验，请在“核验”中开始", "path: nothing was verified yet; begin under Verify")
+		err = newPageError("尚未进行过核验，请在“核验”中开始", "path: nothing has been verified yet; start on the Verify page")
 	}
 	return lastReport, err
 }
