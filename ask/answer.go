@@ -24,15 +24,14 @@ const (
 // nothing.
 type Answer struct {
 	Advice Advice `json:"advice"`
-	// Settlement says what to do with the payee's money: DelaySettlement, HoldFunds, or nothing
-	// special if it is empty. Pass Settlement to your settlement system whatever the Advice is,
-	// even Allow.
+	// Settlement is DelaySettlement, HoldFunds, or empty if the payee can be paid as usual. Pass
+	// Settlement to your settlement system whatever the Advice is, even Allow.
 	Settlement Advice `json:"settlement"`
 	// SettlementUntilMillis is when the delay ends, in Unix milliseconds. It is zero if Settlement
 	// has no fixed end. In either case, check again before you pay out.
 	SettlementUntilMillis int64 `json:"settlementUntilMs,string"`
-	// PayerWarning is a neutral sentence to show to the payer if the merchant may not deliver what
-	// is paid in advance. PayerWarningZH is the same in Chinese. Both are usually empty.
+	// PayerWarning is a neutral sentence to show to the payer if the merchant might fail to deliver
+	// prepaid goods. PayerWarningZH is the same in Chinese. Both are usually empty.
 	PayerWarning   string `json:"payerWarning"`
 	PayerWarningZH string `json:"payerWarningZh"`
 	// Unenforced means that your institution has not gone live on the network yet. Let your
@@ -76,7 +75,7 @@ type Exit struct {
 	Steps   string `json:"how"`
 	Papers  string `json:"papers"`
 	Contact string `json:"whom"` // the institution to appeal to
-	Days    int    `json:"days"` // deadline for answering the appeal
+	Days    int    `json:"days"` // days allowed for answering the appeal
 
 	StepsZH   string `json:"howZh"`
 	PapersZH  string `json:"papersZh"`

@@ -38,7 +38,7 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 
 // Exit explains how to appeal a listing, so it is nil for rules. Older nodes omit the Chinese
 // fields.
-func TestReasonHasExitOfListing(t *testing.T) {
+func TestCheckDecodesExit(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		for reason, want := range map[string]*Exit{
@@ -55,7 +55,7 @@ func TestReasonHasExitOfListing(t *testing.T) {
 	})
 }
 
-func TestCallAsksNextNode(t *testing.T) {
+func TestCallFailsOver(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.net.Refuse(hostName(0))
@@ -79,7 +79,7 @@ func TestOnlyAllowAndObserveAuthorize(t *testing.T) {
 		{Advice: "wait_a_day"}: false, {Advice: Observe, Stale: true}: false,
 	} {
 		if answer.Authorize() != want {
-			t.Errorf("%+v authorizes: %t", answer, !want)
+			t.Errorf("%+v: Authorize() = %t, want the opposite", answer, !want)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 	}
 }
 
-func TestNextNodeAnswersForUnresponsiveNode(t *testing.T) {
+func TestCheckFailsOverFromUnresponsiveNode(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.net.Dark(hostName(0), true)
@@ -138,12 +138,12 @@ func TestNextNodeAnswersForUnresponsiveNode(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		oldCount := network.nodes[0].requestCount()
 		if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed != 0 || network.nodes[0].requestCount() != oldCount+1 {
-			t.Errorf("%v after %s; the first node is ready again, and was asked %d times", err, elapsed, network.nodes[0].requestCount()-oldCount)
+			t.Errorf("got %v after %s and %d requests to the recovered node, want 1 request", err, elapsed, network.nodes[0].requestCount()-oldCount)
 		}
 	})
 }
 
-func TestOtherNodesComeFromNetworkRecords(t *testing.T) {
+func TestNodeDiscovery(t *testing.T) {
 	runWithNodes(t, 3, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].otherAnswer = `{"nodes":[{"institution":"acme","http":"127.0.0.1:1"},{"institution":"hub","http":"127.0.0.1:2"},{"institution":"acme","http":"127.0.0.1:3"},{"institution":"acme"}]}`
 		config := network.newConfig()
@@ -159,7 +159,7 @@ func TestOtherNodesComeFromNetworkRecords(t *testing.T) {
 	})
 }
 
-func TestNodesShareShortTimeout(t *testing.T) {
+func TestShortTimeoutIsSplitAmongNodes(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.net.Dark(hostName(0), true)
@@ -171,7 +171,7 @@ func TestNodesShareShortTimeout(t *testing.T) {
 	})
 }
 
-func TestNextNodeAnswersForUnreadyNode(t *testing.T) {
+func TestCheckFailsOverFromUnreadyNode(t *testing.T) {
 	for name, reply := range map[string]struct {
 		status int
 		answer string
@@ -234,7 +234,7 @@ func TestErrorIsReturnedWithinTimeout(t *testing.T) {
 	})
 }
 
-func TestRetryWaitsAsLongAsBusyNodeAsks(t *testing.T) {
+func TestRetryHonorsRetryDelay(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		setBusy := func(retryDelay string) {
@@ -243,7 +243,7 @@ func TestRetryWaitsAsLongAsBusyNodeAsks(t *testing.T) {
 		setBusy("0.400s")
 		time.AfterFunc(100*time.Millisecond, func() { network.nodes[0].setAnswer(0, allowAnswer, true) })
 		if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed < 400*time.Millisecond || network.nodes[0].requestCount() != 2 {
-			t.Errorf("%v after %s, asked %d times", err, elapsed, network.nodes[0].requestCount())
+			t.Errorf("got %v after %s and %d requests, want success after 400ms and 2 requests", err, elapsed, network.nodes[0].requestCount())
 		}
 		setBusy("20s")
 		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || elapsed != 0 {
@@ -253,7 +253,7 @@ func TestRetryWaitsAsLongAsBusyNodeAsks(t *testing.T) {
 }
 
 // Payments must not pile up while they wait for nodes that are down.
-func TestNoRequestWaitsWhileAllNodesAreDown(t *testing.T) {
+func TestCheckFailsFastWhileAllNodesAreDown(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		for i := range network.nodes {
@@ -297,7 +297,7 @@ func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 }
 
 // Every node would reject an invalid request, so the error is returned immediately.
-func TestInvalidRequestIsNotRepeated(t *testing.T) {
+func TestInvalidRequestIsNotRetried(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.nodes[0].setAnswer(400, `{"code":"invalid_argument","message":"mcc: is wrong","details":[{"type":"google.rpc.BadRequest","debug":{"fieldViolations":[{"field":"mcc"}]}},`+
@@ -311,7 +311,7 @@ func TestInvalidRequestIsNotRepeated(t *testing.T) {
 			t.Errorf("%v after %s; the other node was asked %d times", err, elapsed, network.nodes[1].requestCount())
 		}
 		if _, err := c.Check(t.Context(), Payment{Currency: "\xff"}); err == nil || !strings.HasPrefix(err.Error(), "currency: ") || network.nodes[0].requestCount() != 1 {
-			t.Errorf("%v; the payment was sent", err)
+			t.Errorf("invalid currency: got %v, want an error before the request is sent", err)
 		}
 	})
 }
@@ -358,12 +358,12 @@ func TestGoroutinesShareConnections(t *testing.T) {
 		wg.Wait()
 		synctest.Wait()
 		if network.nodes[0].requestCount() != 500 {
-			t.Errorf("the node was asked %d times", network.nodes[0].requestCount())
+			t.Errorf("got %d requests, want 500", network.nodes[0].requestCount())
 		}
 	})
 }
 
-// A burst of 1,000 checks must not mark a node as down if it can handle 1,000 checks a second.
+// A node that handles 1,000 checks a second must not be marked as down by a burst of 1,000.
 func TestBurstOfRequestsIsAnswered(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].delay = time.Millisecond

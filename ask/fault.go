@@ -63,9 +63,9 @@ func (n *node) transportError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &nodeError{state: unreachable, error: bilingual.Errorf("节点 %s 未在时限内作出应答", "%s did not answer in time", n.address)}
 	}
-	explained := identity.ExplainHandshake(n.tlsConfig(), n.client.files.Certificate, n.address, err)
-	if bilingual.Chinese(explained) != "" { // only certificate problems have a translation
-		return &nodeError{error: explained, state: unreachable, retryAfter: noRetry}
+	explainedErr := identity.ExplainHandshake(n.tlsConfig(), n.client.files.Certificate, n.address, err)
+	if bilingual.Chinese(explainedErr) != "" { // only certificate problems have a translation
+		return &nodeError{error: explainedErr, state: unreachable, retryAfter: noRetry}
 	}
 	return &nodeError{state: unreachable, error: bilingual.Errorf("节点 %s 未作出应答（%v）：请确认节点正在运行，且该地址为 listen.http 而不是 listen.api",
 		"no answer from %s (%w); check that the node runs, and that the address is its listen.http, not its listen.api", n.address, err)}

@@ -10,10 +10,10 @@ import (
 // maxModules limits the third-party modules that this package depends on.
 const maxModules = 3
 
-func TestPackageNeedsFewModules(t *testing.T) {
-	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", ".")
-	list.Dir = packageDir
-	out, err := list.Output()
+func TestDependencyCount(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", ".")
+	cmd.Dir = packageDir
+	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -119,9 +119,9 @@ func (n *node) tlsConfig() *tls.Config {
 		}}
 }
 
-// send sends one request and passes the response to handle. It reserves time for the nodes that may
-// be tried afterwards, whose number is remainingNodes. Time spent waiting for a free connection
-// does not count against the node's timeout.
+// send sends one request and passes the response to handle. It leaves part of ctx's time for the
+// remainingNodes nodes that may be tried next. Time spent waiting for a free connection does not
+// count against the node's timeout.
 func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (fresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err

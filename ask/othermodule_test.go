@@ -63,13 +63,13 @@ func (o *outsideModule) commitRepository(dir string) (commit string) {
 // writeModuleProxy publishes this module in a directory that can be used as GOPROXY.
 func (o *outsideModule) writeModuleProxy(dir, repository string) {
 	o.t.Helper()
-	files := filepath.Join(dir, modulePath, "@v")
-	err := os.MkdirAll(files, 0o700)
+	versionDir := filepath.Join(dir, modulePath, "@v")
+	err := os.MkdirAll(versionDir, 0o700)
 	mod, readErr := os.ReadFile(filepath.Join(packageDir, "..", "go.mod"))
 	var archive bytes.Buffer
 	err = errors.Join(err, readErr, zip.CreateFromVCS(&archive, module.Version{Path: modulePath, Version: testVersion}, repository, "HEAD", ""))
 	for name, text := range map[string][]byte{"list": []byte(testVersion + "\n"), testVersion + ".info": []byte(`{"Version":"` + testVersion + `"}`), testVersion + ".mod": mod, testVersion + ".zip": archive.Bytes()} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(files, name), text, 0o600))
+		err = errors.Join(err, os.WriteFile(filepath.Join(versionDir, name), text, 0o600))
 	}
 	if err != nil {
 		o.t.Fatal(err)
@@ -96,7 +96,7 @@ func (o *outsideModule) buildProgram(name, version string) (file string) {
 
 // A program in another module fetches this package from Git or a module proxy, and queries a real
 // test network.
-func TestProgramInAnotherModuleCanAsk(t *testing.T) {
+func TestImportFromAnotherModule(t *testing.T) {
 	network, err := testnet.NewLocal(await.Context(t), testnet.Options{Dir: t.TempDir(), Nodes: 2, Voters: 1, Rules: industry.Source, Now: time.Now()},
 		slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err != nil {
@@ -120,7 +120,7 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 	o.writeModuleProxy(proxyDir, repository)
 	// Dependencies come from the local module cache if possible. Go verified them when it
 	// downloaded them.
-	ownEnv := []string{"GOMODCACHE=" + filepath.Join(o.dir, "modules"), "GOFLAGS=-trimpath -modcacherw", "GOWORK=off", "GOSUMDB=off"}
+	commonEnv := []string{"GOMODCACHE=" + filepath.Join(o.dir, "modules"), "GOFLAGS=-trimpath -modcacherw", "GOWORK=off", "GOSUMDB=off"}
 	otherProxies := "file://" + cache + "/cache/download," + proxies
 	for name, c := range map[string]struct {
 		version string
@@ -131,10 +131,10 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 		"proxy": {testVersion, []string{"GOPROXY=file://" + proxyDir + "," + otherProxies}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := &outsideModule{t: t, dir: o.dir, env: append(c.env, ownEnv...)}
+			o := &outsideModule{t: t, dir: o.dir, env: append(c.env, commonEnv...)}
 			program := o.buildProgram(name, c.version)
 			if output := o.run(profileDir, program); output != "T-1: authorized" {
-				t.Errorf("the program prints %q", output)
+				t.Errorf("got output %q, want T-1: authorized", output)
 			}
 			buildInfo, err := buildinfo.ReadFile(program)
 			info, statErr := os.Stat(program)
@@ -142,7 +142,7 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 				t.Fatal(err)
 			}
 			if modules := len(buildInfo.Deps) - 1; modules > maxModules || info.Size() > maxProgramBytes {
-				t.Errorf("the program has %d other modules, and %d bytes", modules, info.Size())
+				t.Errorf("got %d dependencies and %d bytes, which exceeds maxModules or maxProgramBytes", modules, info.Size())
 			}
 			t.Logf("%d other modules, %d bytes", len(buildInfo.Deps)-1, info.Size())
 		})

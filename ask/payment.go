@@ -39,9 +39,8 @@ type Payment struct {
 
 	// Subjects are all known identifiers of the payer and the payee.
 	Subjects []Subject `json:"-"`
-	// NoSubjects confirms that the payment has no identifiers. Without it, an empty Subjects is
-	// treated as an input error, and the advice is at least as strict as the rule set's advice for
-	// errors.
+	// NoSubjects confirms that the payment has no identifiers. Without it, the node treats an empty
+	// Subjects as an input error, and returns at least the advice that is configured for errors.
 	NoSubjects bool `json:"-"`
 }
 

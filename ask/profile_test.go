@@ -22,17 +22,17 @@ func yamlKeys(profile any) map[string]reflect.Kind {
 
 func TestProfileHasAllKeysOfClientProfile(t *testing.T) {
 	if profileKeys, clientKeys := yamlKeys(profile{}), yamlKeys(client.Profile{}); !reflect.DeepEqual(profileKeys, clientKeys) {
-		t.Errorf("a profile has the keys\n%v, and a client.Profile\n%v", profileKeys, clientKeys)
+		t.Errorf("got keys\n%v, want the keys of client.Profile\n%v", profileKeys, clientKeys)
 	}
 }
 
 func TestOpenReadsNodeAndFiles(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
-		files := network.newConfig()
-		dir := filepath.Dir(files.CA)
+		baseConfig := network.newConfig()
+		dir := filepath.Dir(baseConfig.CA)
 		for text, want := range map[string]string{
 			"http: 127.0.0.1:1\nendpoint: 127.0.0.1:2\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\ninstitution: acme\n": "",
-			"http: 127.0.0.1:1\nca: " + files.CA + "\ncertificate: tls.pem\nkey: tls.key\n":                                 "",
+			"http: 127.0.0.1:1\nca: " + baseConfig.CA + "\ncertificate: tls.pem\nkey: tls.key\n":                            "",
 			"endpoint: 127.0.0.1:2\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\n":                                       "http: is missing",
 			"http: 127.0.0.1\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\n":                                             `"127.0.0.1" is not host:port`,
 			"http: 127.0.0.1:1\ncertificate: tls.pem\nkey: tls.key\n":                                                       "ca: is missing",
@@ -46,7 +46,7 @@ func TestOpenReadsNodeAndFiles(t *testing.T) {
 			}
 			config, err := readProfile(path)
 			if err == nil {
-				config.dial = files.dial
+				config.dial = baseConfig.dial
 				var c *Client
 				if c, err = New(config); err == nil {
 					defer c.Close()

@@ -31,7 +31,7 @@ func (network *testNetwork) writeProfile() (path string) {
 	return path
 }
 
-func TestSavedNodesAreAskedWhileNodeIsDown(t *testing.T) {
+func TestFailoverToSavedNodes(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].otherAnswer, network.nodes[1].otherAnswer = threeNodeRecords, threeNodeRecords
 		path := network.writeProfile()
@@ -49,7 +49,7 @@ func TestSavedNodesAreAskedWhileNodeIsDown(t *testing.T) {
 }
 
 // The cache file may be outdated or corrupt.
-func TestNetworkRecordsReplaceSavedNodes(t *testing.T) {
+func TestDiscoveryReplacesSavedNodes(t *testing.T) {
 	for name, text := range map[string]string{"a node that has left": "127.0.0.1:9\n", "no addresses": "\x00 http://x {", "empty": ""} {
 		t.Run(name, func(t *testing.T) {
 			runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
@@ -71,7 +71,7 @@ func TestNetworkRecordsReplaceSavedNodes(t *testing.T) {
 	}
 }
 
-func TestReadOnlyProfileFolderIsNoError(t *testing.T) {
+func TestUnwritableNodesFileIsIgnored(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].otherAnswer = threeNodeRecords
 		path := network.writeProfile()

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-func TestAmountsAreParsed(t *testing.T) {
+func TestParseAmount(t *testing.T) {
 	for _, c := range []struct {
 		text      string
 		unit      client.Amounts
@@ -63,7 +63,7 @@ func TestAmountsAreParsed(t *testing.T) {
 	}
 }
 
-func TestYuanNeedCurrencyWithTwoDecimals(t *testing.T) {
+func TestAmountsYuanRequiresTwoDecimalCurrency(t *testing.T) {
 	for currency, isAccepted := range map[string]bool{"CNY": true, "USD": true, "JPY": false, "KWD": false} {
 		q := client.Question{Amounts: client.AmountsYuan}
 		for field, value := range map[string]string{"amount": "100", "currency": currency, "ip": "192.0.2.1"} {
@@ -104,21 +104,21 @@ func TestAmountWithoutUnitStopsRun(t *testing.T) {
 			if len(answers) != test.answers || (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 				t.Errorf("%d answers, %v", len(answers), err)
 			}
-			if warns := err != nil && strings.Contains(err.Error(), "the amounts before this line were read as fen"); warns != (err != nil && test.answers > 0) {
+			if hasWarning := err != nil && strings.Contains(err.Error(), "the amounts before this line were read as fen"); hasWarning != (err != nil && test.answers > 0) {
 				t.Errorf("got error %v; want a warning about earlier answers only if there were any", err)
 			}
-			open := func() *client.RowReader {
+			openRows := func() *client.RowReader {
 				rows, err := client.NewRowReader(strings.NewReader(test.text), client.QuestionRows(o))
 				if err != nil {
 					t.Fatal(err)
 				}
 				return rows
 			}
-			if err := (&client.Checker{}).ValidateAmountUnit(open()); (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
+			if err := (&client.Checker{}).ValidateAmountUnit(openRows()); (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 				t.Errorf("ValidateAmountUnit: %v", err)
 			}
 			offline := &client.Checker{Answer: func(client.Answer) error { return nil }}
-			count, err := offline.RunOffline(t.Context(), open(), keys, func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+			count, err := offline.RunOffline(t.Context(), openRows(), keys, func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 				return &apiv1.CheckResponse{Advice: "allow"}, nil
 			})
 			if count != test.answers || (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {

@@ -13,12 +13,12 @@ func (s *askedSubject) isOnPayeesSide() bool {
 	return risk.IsOnPayeesSide(s.subject.Kind, role)
 }
 
-// addReasonsToAdvice recomputes the advice of an answer after the client has appended reasons to
-// it. added is the number of new reasons. The advice that the node gave is taken into account, even
-// if none of the reasons explains it.
-func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
+// addReasonsToAdvice recomputes the advice of an answer after the client has appended addedCount
+// reasons to it. The new advice takes the node's advice into account, even if no reason explains
+// it.
+func addReasonsToAdvice(answer *apiv1.CheckResponse, addedCount int) error {
 	advice, err := risk.ParseAdvice(answer.Advice)
-	if err != nil || added == 0 {
+	if err != nil || addedCount == 0 {
 		return err
 	}
 	var measures risk.Measures
@@ -26,9 +26,9 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
 	return setMeasures(answer, measures)
 }
 
-// setMeasures feeds the reasons and weights of an answer into measures, which combines them. It
-// then sets the answer's advice and settlement as a node does, and clears the payer's warning if
-// none is needed.
+// setMeasures recomputes the answer's advice and settlement from its Reasons and Weights, as a node
+// does. measures is the initial state. The warning for the payer is cleared if it no longer
+// applies.
 func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)

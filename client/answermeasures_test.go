@@ -6,8 +6,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Another institution's node does not know that our institution trusts the merchant.
-func TestOwnExceptionEndsTheDelayInAForeignAnswer(t *testing.T) {
+// Our institution has an exception that trusts the merchant. Another institution's node does not
+// know that, so the client must remove the settlement delay from that node's answer.
+func TestExceptionCancelsSettlementDelay(t *testing.T) {
 	answer := &apiv1.CheckResponse{Advice: "step_up", Listed: true, Settlement: "delay_settlement", SettlementUntilMs: 5, PayerWarning: "mind", PayerWarningZh: "注意",
 		OtherInstitution: &apiv1.OtherInstitution{OnError: "step_up"},
 		Reasons:          []*apiv1.Reason{{Listing: "9.0", Advice: "step_up", Code: 9}},

@@ -18,12 +18,12 @@ import (
 // reasonUnknownExceptions marks an answer to which the exceptions could not be applied.
 const reasonUnknownExceptions = "exceptions_unknown"
 
-// coverMillis is the clock skew that [ownException.covers] allows when it has to compare
+// maxClockSkewMillis is the clock skew that [ownException.covers] allows when it has to compare
 // timestamps. It must match package check.
-const coverMillis = int64(time.Hour / time.Millisecond)
+const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 
-// applyOwnExceptions applies our exceptions if the answer came from another institution, as shown
-// by the node's certificate or by the answer itself.
+// applyOwnExceptions applies our exceptions if the answer came from another institution, according
+// to the node's certificate or answer.OtherInstitution.
 func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, stream *lane) error {
 	institution := stream.foreign.Load()
 	name := ""
@@ -49,19 +49,19 @@ type exceptionApplier struct {
 }
 
 // apply adjusts another institution's answer to match what our own node would have returned.
-func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
+func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
 	defer foldCases(answer)
 	if answer.OtherInstitution == nil {
 		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // first-release nodes leave it unset
 	}
-	exceptions := s.exceptions
+	exceptions := a.exceptions
 	if exceptions == nil {
-		return s.raiseToErrorAdvice(answer, reasonUnknownExceptions, "this institution's own exceptions are not known yet", "本机构自定义例外尚未获知")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "this institution's own exceptions are not known yet", "本机构自定义例外尚未获知")
 	}
 	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
 		// The other institution applied one of its own exceptions. That may have removed listings
 		// from the answer, and we cannot restore them.
-		return s.raiseToErrorAdvice(answer, reasonUnknownExceptions, "an exception of that institution may have hidden listings", "该机构的自定义例外替代了名单信息")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "an exception of that institution may have hidden listings", "该机构的自定义例外替代了名单信息")
 	}
 	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
 		return err
@@ -69,14 +69,14 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	now := wallclock.Now().UnixMilli()
 	var newReasons []*apiv1.Reason
 	var replacedSubjects []int32 // subjects whose listings are overridden
-	for i := range s.question.subjects {
-		subject := &s.question.subjects[i]
+	for i := range a.question.subjects {
+		subject := &a.question.subjects[i]
 		if subject.unread != "" {
 			continue
 		}
-		s.buffer = s.keys.checkTokens(subject.subject, s.buffer)
-		for j := range s.buffer {
-			lookup := &s.buffer[j]
+		a.buffer = a.keys.checkTokens(subject.subject, a.buffer)
+		for j := range a.buffer {
+			lookup := &a.buffer[j]
 			exception := exceptions.find(lookup, now)
 			switch {
 			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
@@ -85,7 +85,7 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
 			reason := exception.reason(int32(i))
-			reason.OfPayer = s.keys.payerFirst && !subject.isOnPayeesSide()
+			reason.OfPayer = a.keys.payerFirst && !subject.isOnPayeesSide()
 			newReasons = append(newReasons, reason)
 		}
 	}
@@ -98,8 +98,8 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 
 // raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
 // least as strict as the advice configured for errors, and appends a reason.
-func (s *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
-	errorAdvice := max(s.errorAdvice, risk.StepUp)
+func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
+	errorAdvice := max(a.errorAdvice, risk.StepUp)
 	if name := answer.OtherInstitution.OnError; name != "" {
 		var err error
 		if errorAdvice, err = risk.ParseAdvice(name); err != nil {
@@ -122,10 +122,9 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
 }
 
-// hasCurrentListing reports whether the listing that the exception is tied to still exists. It
-// normally searches OtherInstitution.Standing, the subjects' current listings. Nodes of the first
-// release do not send that list, so for them it searches the answer's reasons. Such nodes are
-// recognised by an empty OnError.
+// hasCurrentListing reports whether the listing (blacklist entry) that the exception is tied to is
+// among the current listings in OtherInstitution.Standing. Nodes of the first release set neither
+// that field nor OnError, so the reasons of their answers are searched instead.
 func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
@@ -143,12 +142,12 @@ func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *ri
 // rule.
 func (e *ownException) covers(leaf uint64, reportedAt int64) bool {
 	if e.leaf == 0 {
-		return reportedAt <= e.changedMs+coverMillis
+		return reportedAt <= e.changedMs+maxClockSkewMillis
 	}
 	return leaf <= e.leaf
 }
 
-// hasAuthorityListing reports whether an authority has listed the subject with the power to deny
+// hasAuthorityListing reports whether the subject has a listing from an authority that may deny
 // payments. Exceptions never override such a listing.
 func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 	return slices.ContainsFunc(answer.Weights, func(w *apiv1.Weight) bool {
@@ -158,10 +157,9 @@ func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 
 // replaceListings removes the effect of the given subjects' listings from an answer.
 //
-// A listing's own advice can always be removed. Its effect on rules is harder to remove. The answer
-// says what the rules would return if no subject were listed, but not what they would return if
-// only some were. So if another subject is listed too, the rule results are kept, and the advice
-// may be stricter than our own node's.
+// Listings also affect the results of rules. OtherInstitution.Unlisted holds the results without
+// any listing, so it can be used only if no other subject is listed. Otherwise the results are
+// kept, and the advice may be stricter than our own node's.
 func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {

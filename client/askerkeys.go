@@ -33,7 +33,7 @@ func (a *Asker) renewKeys(old *Keyring) {
 		ctx, cancel := context.WithTimeout(a.ctx, askTimeout)
 		defer cancel()
 		var keys *Keyring
-		err := a.askOwn(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+		err := a.callOwnNodes(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			keys, err = fetchKeyring(ctx, conn)
 			return err
 		})

@@ -31,7 +31,7 @@ func TestStaleAnswerOfStartingNodeIsReturned(t *testing.T) {
 
 // The client fails over to another institution only if its own node is down. A stale answer is not
 // enough.
-func TestForeignNodeIsNotAskedWhileOwnNodeStarts(t *testing.T) {
+func TestStaleAnswerCausesNoFailoverToOtherInstitution(t *testing.T) {
 	runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
 		fake.nodes[0].setBeforeAnswer(nil)
 		fake.nodes[0].setAnswerChange(func(out *apiv1.CheckResponse) { out.Advice, out.Stale, out.AgeMs = "step_up", true, 9_223_372_036_854 })

@@ -60,7 +60,7 @@ func (a *Asker) connect(ctx context.Context) error {
 // fetchKeysAndNodes fetches the hashing keys and the node list from one of our own nodes. network
 // is nil if the client is pinned to a single node.
 func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *apiv1.NetworkResponse, err error) {
-	err = a.askOwn(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+	err = a.callOwnNodes(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		if keys, err = fetchKeyring(ctx, conn); err != nil || a.client.pinned {
 			return err
 		}
@@ -70,9 +70,9 @@ func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *
 	return keys, network, err
 }
 
-// askOwn tries call on each of our institution's nodes until one responds. On failure it returns
-// the first node's error.
-func (a *Asker) askOwn(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
+// callOwnNodes tries call on each of our institution's nodes until one responds. On failure it
+// returns the first node's error.
+func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
 	for _, node := range a.client.trustedNodes(a.ownAddresses) {
 		attemptCtx, cancel := context.WithTimeout(ctx, patience)
 		address, err := node.attempt(attemptCtx, false, call)
@@ -123,7 +123,7 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNod
 		for range a.cfg.Streams {
 			l, config := newLane(a, node), a.client.tls
 			switch {
-			case i == 0: // the client's own node is trusted
+			case i == 0: // the profile's node is trusted
 			case a.cfg.OtherInstitutions:
 				config = acceptAndRecordOthers(config, allowedInstitutions, &l.foreign)
 			default:

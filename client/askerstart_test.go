@@ -13,18 +13,18 @@ import (
 )
 
 func TestAskerStartsWhileNodeIsDown(t *testing.T) {
-	t.Run("the Asker waits until the node is back", func(t *testing.T) {
+	t.Run("waits for the node", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, fake *fakeNodes) {
 			fake.net.Dark(host(0), true)
 			a := fake.startAsker(client.AskerConfig{Timeout: 3 * time.Second})
 			got := checkTimed(t.Context(), a, deviceQuestion(t, "good"))
 			got.expect(t, "", codes.DeadlineExceeded, 3*time.Second)
 			if !strings.Contains(fmt.Sprint(got.err), "token key: ") {
-				t.Errorf("the error does not name the missing token key: %v", got.err)
+				t.Errorf("got %v, want a token key error", got.err)
 			}
-			oneSecond, cancel := context.WithTimeout(t.Context(), time.Second)
+			shortCtx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if err := a.Await(oneSecond); err == nil || !strings.Contains(err.Error(), "token key: ") {
+			if err := a.Await(shortCtx); err == nil || !strings.Contains(err.Error(), "token key: ") {
 				t.Errorf("Await with the node down: got %v, want a token key error", err)
 			}
 			fake.net.Dark(host(0), false)
@@ -34,7 +34,7 @@ func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 			checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 		})
 	})
-	t.Run("the Asker asks another node of the institution", func(t *testing.T) {
+	t.Run("fails over within the institution", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, fake *fakeNodes) {
 			foreignNode := fake.add(fake.pki.certificate(t, "net/rival/node/n2"))
 			secondNode := fake.add(fake.pki.certificate(t, "net/acme/node/n3"))

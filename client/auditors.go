@@ -39,8 +39,8 @@ func inOrderOfAdmission(institutions []*apiv1.Institution) []*apiv1.Institution 
 	})
 }
 
-// withAuditors appends auditors to readers, up to MaxReaders. It adds none if no other reader has a
-// key, because nobody would respond to a text that only auditors can read.
+// withAuditors appends auditors to readers, up to MaxReaders. It adds none if no reader has an
+// encryption key, because a complaint that only auditors can read would get no reply.
 func (s *Sealer) withAuditors(readers []string) []string {
 	hasKey := map[string]bool{}
 	for _, reader := range readers {

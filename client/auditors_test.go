@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestFirstLiveAuditorsWithAKeyReadComplaints(t *testing.T) {
+func TestComplaintAuditors(t *testing.T) {
 	keys, institutions := map[string][]byte{}, []*apiv1.Institution(nil)
 	for i, c := range [][3]string{{"member", "member", "live"}, {"keyless", "auditor", "live"}, {"quarantined", "auditor", "quarantined"},
 		{"z-first", "auditor", "live"}, {"second", "auditor", "live"}, {"a-third", "auditor", "live"}} {
@@ -34,7 +34,7 @@ func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 	} {
 		body, keyless, err := s.Seal(ComplaintContent{Text: "two victims"}, c.readers...)
 		if err != nil || len(keyless) > 0 {
-			t.Fatalf("%q: without %q, %v", c.readers, keyless, err)
+			t.Fatalf("readers %q: got keyless readers %q, error %v", c.readers, keyless, err)
 		}
 		for name, profile := range profiles {
 			if _, err := profile.DecryptContent(body.Data); (err != nil) != slices.Contains(c.excluded, name) {
@@ -44,15 +44,15 @@ func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 	}
 }
 
-func TestWordsAreNotSealedForAnAuditorAlone(t *testing.T) {
+func TestSealFailsIfOnlyAuditorHasKey(t *testing.T) {
 	_, key := newReader(t)
 	s := &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"auditor"}, keys: map[string][]byte{"auditor": key}}
 	if _, _, err := s.Seal(ComplaintContent{Text: "it is another shop"}, "reporter"); err == nil {
-		t.Error("words were sealed that neither the hub nor the reporter can read")
+		t.Error("Seal succeeded, although neither the hub nor the reporter has a key")
 	}
 }
 
-func TestLettersOfInstitutionsFollowTheirAdmission(t *testing.T) {
+func TestInstitutionLettersFollowAdmissionOrder(t *testing.T) {
 	var institutions []*apiv1.Institution
 	for i := range 28 {
 		institutions = append(institutions, &apiv1.Institution{Reporter: risk.ID{byte(i)}.String(), AdmittedAtMs: int64(28 - i)})

@@ -11,9 +11,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Brake returns the state of the node's brake, a circuit breaker that monitors a new rule set for a
-// day. If a new rule stops too many payments, the node falls back to the previous version of that
-// rule.
+// Brake returns the state of the node's brake, a circuit breaker that monitors each new rule set
+// for a day. If a new rule stops too many payments, the node falls back to the previous version of
+// that rule.
 func (c *Client) Brake(ctx context.Context) (*apiv1.BrakeStatus, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.BrakeStatus, error) {
 		return apiv1.NewBrakesClient(conn).GetBrake(ctx, &apiv1.GetBrakeRequest{})
@@ -32,8 +32,8 @@ func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*ap
 
 // explainBrake rewords the error from a node that predates the brake.
 func explainBrake(err error) error {
-	if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
-		return fmt.Errorf("endpoint: the node at %s runs an older release and has no brake; update it, or ask another with --endpoint", call.Address)
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
+		return fmt.Errorf("endpoint: the node at %s runs an older release and has no brake; update it, or ask another with --endpoint", callErr.Address)
 	}
 	return err
 }

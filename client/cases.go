@@ -38,11 +38,11 @@ func (r *Report) subjects() ([]token.Subject, error) {
 	hasWallet := slices.ContainsFunc(identifiers, func(id identifier) bool { return id.kind == risk.KindWallet })
 	var subjects []token.Subject
 	for _, id := range identifiers {
-		single := *r
-		if single.Kind, single.Value = id.kind, id.value; hasWallet && id.kind != risk.KindWallet {
-			single.chain = "" // the chain belongs to the wallet
+		singleReport := *r
+		if singleReport.Kind, singleReport.Value = id.kind, id.value; hasWallet && id.kind != risk.KindWallet {
+			singleReport.chain = "" // the chain belongs to the wallet
 		}
-		s, err := single.subject()
+		s, err := singleReport.subject()
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ type casePart struct {
 func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	subjects, err := report.subjects()
 	if err != nil {
-		if first, subjectErr := report.subject(); subjectErr == nil { // as in addRow
+		if first, subjectErr := report.subject(); subjectErr == nil { // so that a sync keeps its listing
 			run.recordSubject(report, first, run.tokenOf(first))
 		}
 		run.recordUnread(rows, row)
@@ -117,8 +117,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	return nil
 }
 
-// exportError is a failure to fetch (export) the ended listings from the node. It aborts the
-// import.
+// exportError is a failure to download the ended listings from the node. It aborts the import.
 type exportError struct{ error }
 
 // buildCase fills in the item and body of each part. It returns errStale if the record comes from
@@ -181,12 +180,12 @@ func (run *importRun) enqueueCase(row Row, parts []casePart) error {
 
 // outcomesByRecord returns one outcome per record of the command, merging the outcomes within each
 // case.
-func (s *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Row, records []*apiv1.Outcome) {
-	if !slices.ContainsFunc(s.items, continuesCase) {
-		return s.lines, outcomes
+func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Row, records []*apiv1.Outcome) {
+	if !slices.ContainsFunc(c.items, continuesCase) {
+		return c.lines, outcomes
 	}
-	for start := 0; start < len(s.items); {
-		end := reportEnd(s.items, start)
+	for start := 0; start < len(c.items); {
+		end := reportEnd(c.items, start)
 		merged := outcomes[start]
 		suspended := slices.ContainsFunc(outcomes[start:end], (*apiv1.Outcome).GetSuspended)
 		for _, o := range outcomes[start+1 : end] {
@@ -201,7 +200,7 @@ func (s *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Ro
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		lines, records = append(lines, s.lines[start]), append(records, merged)
+		lines, records = append(lines, c.lines[start]), append(records, merged)
 		start = end
 	}
 	return lines, records
@@ -297,10 +296,9 @@ func (c currentCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded b
 
 // addEnded records in result the cases and listings that the file ends.
 //
-// If the file contains only some identifiers of a case, those identifiers must stay listed. If each
-// of them also belongs to another case that the file contains in full, the old case can end as a
-// whole. This happens when a record's phone number changes, for example. Otherwise only the missing
-// identifiers are removed from the case.
+// If the file contains only some identifiers of a case, the missing ones are removed from the case.
+// But if the remaining ones all belong to other cases that are complete in the file, the whole case
+// ends. For example, a changed phone number creates a new case, which replaces the old one.
 //
 // A case with an identifier kind that the file does not use came from another source, and is kept.
 func (c currentCases) addEnded(run *importRun, result *comparison) {
@@ -332,8 +330,8 @@ func (c currentCases) addEnded(run *importRun, result *comparison) {
 // ownCases is keyed by case ID.
 type ownCases map[string]*ownCase
 
-// ownCase tracks one of our cases while its identifiers are listed again under new tokens (keyed
-// hashes).
+// ownCase is one of our cases whose identifiers may have got new tokens (keyed hashes). It is
+// lifted once the new tokens are listed.
 type ownCase struct {
 	size          int
 	listing       risk.ListingID // any listing of the case; lifting it ends the case
@@ -352,8 +350,8 @@ func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err
 	return err
 }
 
-// replaced returns the old cases that can be lifted because all of their identifiers are now listed
-// under their newest tokens.
+// replaced returns one listing of each outdated case whose identifiers are all listed under their
+// newest tokens. It adds the keys of the up-to-date cases to listedKeys.
 func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {

@@ -61,19 +61,19 @@ func TestSyncLiftsWholeCases(t *testing.T) {
 	network := newNetwork(t)
 	source := newCaseSource(t, network)
 	source.importList(shopRecords + "acq/3,,,13700137000,c\nacq/4,,,13600136000,d\n")
-	oneLess := shopRecords + "acq/3,,,13700137000,c\n"
-	if got := source.syncList(oneLess); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 8 {
+	withoutLastRecord := shopRecords + "acq/3,,,13700137000,c\n"
+	if got := source.syncList(withoutLastRecord); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 8 {
 		t.Errorf("a record was removed: lifted %d, %d subjects are listed (%v)", got.Lifted, len(network.currentListings(t)), got.err)
 	}
-	otherPhone := strings.Replace(oneLess, "13700137000", "13700137001", 1)
-	if got := source.syncList(otherPhone); got.err != nil || got.Accepted != 1 || got.Lifted != 1 || len(network.currentListings(t)) != 8 {
+	withOtherPhone := strings.Replace(withoutLastRecord, "13700137000", "13700137001", 1)
+	if got := source.syncList(withOtherPhone); got.err != nil || got.Accepted != 1 || got.Lifted != 1 || len(network.currentListings(t)) != 8 {
 		t.Errorf("the phone number was changed: %s, lifted %d, %d subjects are listed (%v)", got.counts(), got.Lifted, len(network.currentListings(t)), got.err)
 	}
-	if got := source.syncList(strings.Replace(otherPhone, "13700137001", "", 1)); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 7 {
+	if got := source.syncList(strings.Replace(withOtherPhone, "13700137001", "", 1)); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 7 {
 		t.Errorf("the phone number was removed: %s, lifted %d, %d subjects are listed (%v)", got.counts(), got.Lifted, len(network.currentListings(t)), got.err)
 	}
-	phones := newSource(t, network, risk.KindPhone)
-	if got := phones.syncList("13500135000\n"); got.err != nil || got.Lifted != 0 {
-		t.Errorf("a list of phones lifts %d cases of another file (%v)", got.Lifted, got.err)
+	phoneSource := newSource(t, network, risk.KindPhone)
+	if got := phoneSource.syncList("13500135000\n"); got.err != nil || got.Lifted != 0 {
+		t.Errorf("sync of a phone list: lifted %d cases of another file, want 0 (%v)", got.Lifted, got.err)
 	}
 }

@@ -99,7 +99,7 @@ func TestRunningProgramUsesRenewedCertificate(t *testing.T) {
 	}
 }
 
-func TestErrorNamesOtherNetwork(t *testing.T) {
+func TestWrongNetworkError(t *testing.T) {
 	p, other := &client.Profile{}, &client.Profile{}
 	writeCertificate(t, newAuthority(t, "north", p), "north", time.Now(), p)
 	for network, want := range map[string]string{
@@ -124,7 +124,7 @@ func TestErrorNamesOtherNetwork(t *testing.T) {
 }
 
 // A certificate problem is reported immediately, without retries.
-func TestErrorNamesInvalidCertificate(t *testing.T) {
+func TestInvalidCertificateError(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
 		issuedAt, nodeIssuedAt time.Time // issue times of the client's and node's certificates
@@ -220,7 +220,7 @@ func TestRunningProgramUsesNewCA(t *testing.T) {
 	if err := os.WriteFile(c.Profile().CA, []byte(oldCA.ca+newCA.ca), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	await.Condition(t, "an answer after the new CA has come", func() bool { // the client reconnects within a second
+	await.Condition(t, "an answer after the new CA was added", func() bool { // the client reconnects within a second
 		_, err := c.Network(t.Context())
 		return err == nil
 	})

@@ -50,8 +50,8 @@ func (e *checkerExceptions) apply(ctx context.Context, b *batch, questionIndex i
 	if e == nil || answer.Error != "" {
 		return nil
 	}
-	name := answeringInstitution(ctx)
-	if answer.OtherInstitution == nil && (name == "" || slices.Contains(e.institutions, name)) {
+	institution := answeringInstitution(ctx)
+	if answer.OtherInstitution == nil && (institution == "" || slices.Contains(e.institutions, institution)) {
 		return nil
 	}
 	select {
@@ -60,7 +60,7 @@ func (e *checkerExceptions) apply(ctx context.Context, b *batch, questionIndex i
 		return ctx.Err()
 	}
 	applier := exceptionApplier{exceptions: e.exceptions.Load(), question: &b.questions[questionIndex], keys: b.keys}
-	return applier.apply(answer, name)
+	return applier.apply(answer, institution)
 }
 
 // answeringInstitution returns the institution of the node that has answered a call.

@@ -35,23 +35,23 @@ func (f *fakeNodes) checkDevice(value string) *apiv1.CheckResponse {
 // If our node fails partway through a file, another institution's node takes over. Our exceptions
 // must still apply, and the advice must not be "allow" while they are unknown.
 func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
-	makeOverrides := func(t *testing.T) []*apiv1.Override {
+	makeExceptions := func(t *testing.T) []*apiv1.Override {
 		return []*apiv1.Override{{Kind: "device", Advice: "deny", Comment: "case 17", ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(),
-			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: []byte(tokenOf(t, risk.KindDevice, "ours"))}}}}
+			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: []byte(tokenOf(t, risk.KindDevice, "excepted"))}}}}
 	}
 	for name, c := range map[string]struct {
-		isKnown      bool
-		value        string
-		want, reason string
+		hasExceptions bool
+		value         string
+		want, reason  string
 	}{
-		"the device has an exception": {true, "ours", "deny", risk.ReasonOverride},
+		"the device has an exception": {true, "excepted", "deny", risk.ReasonOverride},
 		"the device has no exception": {true, "fine", "allow", ""},
 		"the exceptions are unknown":  {false, "fine", "step_up", "exceptions_unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
-				if c.isKnown {
-					fake.nodes[0].overrides = makeOverrides(t)
+				if c.hasExceptions {
+					fake.nodes[0].overrides = makeExceptions(t)
 				}
 				answer := fake.checkDevice(c.value)
 				if answer.Advice != c.want || c.reason != "" && adviceOfRule(answer, c.reason) != c.want || answer.OtherInstitution.GetName() != "hub" {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestRefusalsAndUsualExitHaveChineseTexts(t *testing.T) {
+func TestRefusalsAndDefaultExitAreTranslated(t *testing.T) {
 	for kind := risk.Accepted + 1; kind.Valid(); kind++ {
 		if RefusalInChinese(kind.String()) == "" {
 			t.Errorf("%s has no Chinese text", kind)
@@ -18,9 +18,9 @@ func TestRefusalsAndUsualExitHaveChineseTexts(t *testing.T) {
 	english := apiv1.AnswerExit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom, Days: 7}
 	zh := ExitInChinese(english)
 	if zh.How == exit.How || zh.Papers == exit.Papers || zh.Whom == exit.Whom || zh.Days != 7 {
-		t.Errorf("the usual exit is not translated: %+v", zh)
+		t.Errorf("the default appeal instructions are not translated: %+v", zh)
 	}
-	if ownText := (apiv1.AnswerExit{How: "Call us."}); ExitInChinese(ownText) != ownText {
+	if customExit := (apiv1.AnswerExit{How: "Call us."}); ExitInChinese(customExit) != customExit {
 		t.Error("an institution's own text was changed")
 	}
 }

@@ -18,8 +18,8 @@ type reportedPlace struct {
 	payments []blame.StoppedPayment
 }
 
-// cleanPlaceDays is how far back [Client.CleanPlaces] reads decisions. Under the built-in policy, a
-// place's listing expires in less than half that time.
+// cleanPlaceDays is how far back [Client.CleanPlaces] reads decisions. Under the built-in policy,
+// the listing of a terminal or shop expires in less than half that time.
 const cleanPlaceDays = 60
 
 // fraudDays is how far back frauds are read to estimate how long disputes take to arrive.
@@ -38,18 +38,18 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 	if err != nil {
 		return nil, err
 	}
-	var clean []risk.ListingID
+	var cleanListings []risk.ListingID
 	for _, place := range places {
 		listings, err := c.ListingsOf(ctx, place.subject.Kind, place.subject.Tokens)
 		if err != nil {
 			return nil, err
 		}
 		listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return l.Code != uint32(blame.PlaceCode) || !InForce(l, now) })
-		newest := int64(0)
+		lastFraudMs := int64(0)
 		for _, l := range listings {
-			newest = max(newest, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
+			lastFraudMs = max(lastFraudMs, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
 		}
-		if !blame.IsClean(place.payments, newest) {
+		if !blame.IsClean(place.payments, lastFraudMs) {
 			continue
 		}
 		for _, l := range listings {
@@ -60,10 +60,10 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 			if err != nil {
 				return nil, err
 			}
-			clean = append(clean, id)
+			cleanListings = append(cleanListings, id)
 		}
 	}
-	return clean, nil
+	return cleanListings, nil
 }
 
 // disputeTime returns the age at which a payment counts as undisputed, or zero if too few frauds
@@ -82,7 +82,7 @@ func (c *Client) disputeTime(ctx context.Context, now time.Time) (time.Duration,
 }
 
 // reportedPlaces returns the places whose listings stopped payments, most recent first. It reads
-// only decisions of step_up or stricter, which are a small fraction of the total.
+// only decisions with the advice step_up or stricter, which are rare.
 func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAfter time.Duration) (places []*reportedPlace, err error) {
 	placesByKey := map[string]*reportedPlace{}
 	request := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
@@ -99,7 +99,7 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 			}
 			p := stoppedPayment(d, now, undisputedAfter)
 			if p.Outcome == blame.OutcomeUnknown && p.Usual {
-				if p.Outcome, err = c.endByIdentityCheck(ctx, d); err != nil {
+				if p.Outcome, err = c.outcomeFromIdentityCheck(ctx, d); err != nil {
 					return err
 				}
 			}
@@ -110,21 +110,21 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 	return places, err
 }
 
-// endByIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
+// outcomeFromIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
 // passed an identity check within a day.
-func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.Outcome, err error) {
-	request := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
-		FromMs: stopped.AtMs, ToMs: stopped.AtMs + (24 * time.Hour).Milliseconds()}
+func (c *Client) outcomeFromIdentityCheck(ctx context.Context, decision *apiv1.Decision) (outcome blame.Outcome, err error) {
+	request := &apiv1.ListDecisionsRequest{TransactionId: decision.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
+		FromMs: decision.AtMs, ToMs: decision.AtMs + (24 * time.Hour).Milliseconds()}
 	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
 		return blame.OutcomeUnknown, nil
 	}
 	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(stopped), d) }) {
-			end = blame.OutcomeGood
+		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(decision), d) }) {
+			outcome = blame.OutcomeGood
 		}
 		return nil
 	})
-	return end, err
+	return outcome, err
 }
 
 // placeToBlame returns the decision's subject that is listed for the use of stolen cards, or nil.

@@ -123,7 +123,7 @@ const askTimeout = 10 * time.Second
 func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
 	deadline := time.Now().Add(patience)
 	var before error
-	var refused refusingNodes
+	var refused certFailures
 	for tries, wait := 1, firstWait; ; tries, wait = tries+1, nextWait(wait) {
 		once, cancel := context.WithTimeout(ctx, askTimeout)
 		way, err := c.try(once, !c.pinned, call)

@@ -58,7 +58,7 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 
 // MoveToSuccessor moves all names of an institution to its successor, after a merger or a change of code.
 func (c *CodesChange) MoveToSuccessor(oldName, successor string) error {
-	index, err := c.mustFind(oldName)
+	index, err := c.findExisting(oldName)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (c *CodesChange) MoveToSuccessor(oldName, successor string) error {
 // Retire marks a name as retired at the given time, in Unix milliseconds. Retiring an institution's
 // code retires all its names. Checks still find listings under retired names.
 func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCode, error) {
-	index, err := c.mustFind(name)
+	index, err := c.findExisting(name)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCod
 // Remove removes a name that was assigned by mistake. Checks for the institution then no longer
 // find listings under that name. Removing an institution's code removes the whole institution.
 func (c *CodesChange) Remove(name string) (*risk.InstitutionCode, error) {
-	index, err := c.mustFind(name)
+	index, err := c.findExisting(name)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +151,7 @@ func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 	return match, nil
 }
 
-func (c *CodesChange) mustFind(raw string) (int, error) {
+func (c *CodesChange) findExisting(raw string) (int, error) {
 	name, err := token.NormaliseCode(0, raw)
 	if err != nil {
 		return -1, withoutKind(err)
@@ -178,16 +178,16 @@ const maxCodesPerCommand = 48
 // Send sends the change to the network. It returns the receipt of the last command, or nil if the
 // change is empty.
 func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.Receipt, err error) {
-	list := c.differences()
-	if len(list) == 0 && c.before.Closed == c.After.Closed {
+	changes := c.differences()
+	if len(changes) == 0 && c.before.Closed == c.After.Closed {
 		return nil, nil
 	}
 	for {
-		batch := list[:min(len(list), maxCodesPerCommand)]
-		list = list[len(batch):]
+		batch := changes[:min(len(changes), maxCodesPerCommand)]
+		changes = changes[len(batch):]
 		c.After.Version++
 		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: batch}
-		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isDrafted(err) || len(list) == 0 {
+		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isDrafted(err) || len(changes) == 0 {
 			return receipt, err
 		}
 	}
@@ -195,7 +195,7 @@ func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.R
 
 // differences returns the changed entries. Removals come first, so that their names are free for
 // reuse.
-func (c *CodesChange) differences() (list []risk.InstitutionCode) {
+func (c *CodesChange) differences() (changes []risk.InstitutionCode) {
 	byCode := func(codes *risk.InstitutionCodes) map[string]*risk.InstitutionCode {
 		index := map[string]*risk.InstitutionCode{}
 		for i := range codes.List {
@@ -206,14 +206,14 @@ func (c *CodesChange) differences() (list []risk.InstitutionCode) {
 	before, after := byCode(c.before), byCode(c.After)
 	for i := range c.before.List {
 		if code := c.before.List[i].Code(); after[code] == nil {
-			list = append(list, risk.InstitutionCode{Names: []risk.InstitutionName{{Name: code}}})
+			changes = append(changes, risk.InstitutionCode{Names: []risk.InstitutionName{{Name: code}}})
 		}
 	}
 	for _, institution := range c.After.List {
 		previous := before[institution.Code()]
 		if previous == nil || previous.Kinds != institution.Kinds || !slices.Equal(previous.Names, institution.Names) {
-			list = append(list, institution)
+			changes = append(changes, institution)
 		}
 	}
-	return list
+	return changes
 }

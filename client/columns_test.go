@@ -45,7 +45,7 @@ func paymentRowOptions(format client.Format, mappings ...string) client.RowOptio
 }
 
 // Mapping one column explicitly must not disable detection of the others.
-func TestNamedColumnDoesNotHideOthers(t *testing.T) {
+func TestExplicitMappingKeepsColumnDetection(t *testing.T) {
 	for _, c := range []struct {
 		text    string
 		options client.RowOptions
@@ -69,7 +69,7 @@ func TestNamedColumnDoesNotHideOthers(t *testing.T) {
 }
 
 // A key that first appears late in the file must be reported, not ignored.
-func TestLateKeyOfPaymentIsReported(t *testing.T) {
+func TestLateJSONKeyIsReported(t *testing.T) {
 	text := strings.Repeat(`{"渠道":"app","ip":"192.0.2.1"}`+"\n", 100) + `{"渠道":"app","付款手机号":"13800138101"}`
 	reader, err := client.NewRowReader(strings.NewReader(text), paymentRowOptions(client.FormatNDJSON, "渠道=channel"))
 	var last client.Row
@@ -108,9 +108,9 @@ func TestInstitutionCodeIsAddedToNumber(t *testing.T) {
 	}
 }
 
-func TestRowsWithEndedStateAreNotListed(t *testing.T) {
+func TestRowsWithEndedStateAreSkipped(t *testing.T) {
 	const merchants = "merchant=0102/1 merchant=0102/3"
-	for title, words := range map[string][3]string{
+	for title, states := range map[string][3]string{
 		"状态": {"生效中", "已解除", "待复核"}, "status": {"active", "Lifted", "pending review"}, "to_ids": {"1", "0", "1"}, "是否有效": {"是", "否", "是"}, "名单类型": {"黑名单", "白名单", "灰名单"},
 		"active": {"true", "FALSE", ""}, "是否解除": {"否", "是", ""}, "whitelisted": {"0", "1", "no"},
 		"deleted": {"0", "2020-11-30", ""}, "是否已删除": {"否", "2020年11月30日", ""},
@@ -120,27 +120,27 @@ func TestRowsWithEndedStateAreNotListed(t *testing.T) {
 			if o.Format == client.FormatNDJSON {
 				text = ""
 			}
-			for i, word := range words {
+			for i, state := range states {
 				if number := string(rune('1' + i)); o.Format == client.FormatNDJSON {
-					text += `{"商户":"0102/` + number + `","` + title + `":"` + word + "\"}\n"
+					text += `{"商户":"0102/` + number + `","` + title + `":"` + state + "\"}\n"
 				} else {
-					text += "0102/" + number + "," + word + "\n"
+					text += "0102/" + number + "," + state + "\n"
 				}
 			}
 			rows, reader := readTable(t, text, o)
 			if got := strings.Join(rows, " "); got != merchants {
 				t.Errorf("%s: got %q", text, got)
 			}
-			if leftOut := slices.Collect(maps.Values(reader.SkippedByReason())); !slices.Equal(leftOut, []int{1}) {
+			if skipped := slices.Collect(maps.Values(reader.SkippedByReason())); !slices.Equal(skipped, []int{1}) {
 				t.Errorf("%s: left out %v", text, reader.SkippedByReason())
 			}
-			if isReported := len(reader.UnknownStates) > 0; isReported != strings.Contains(words[2], "复核") && isReported != strings.Contains(words[2], "review") {
+			if isReported := len(reader.UnknownStates) > 0; isReported != strings.Contains(states[2], "复核") && isReported != strings.Contains(states[2], "review") {
 				t.Errorf("%s: unknown states %q", text, reader.UnknownStates)
 			}
 		}
 	}
 	if rows, _ := readTable(t, "商户号,名单状态,解除日期\n0102/1,失效,2026-01-01\n", listRowOptions(client.FormatCSV)); len(rows) != 1 {
-		t.Error("a row with an end date is left out, so an earlier listing would not end")
+		t.Error("a row with an end date was skipped; it is needed to end an existing listing")
 	}
 	if rows, _ := readTable(t, "商户号,处理情况\n0102/1,已解除\n", listRowOptions(client.FormatCSV, "处理情况=state")); len(rows) != 0 {
 		t.Error("a column mapped to state was ignored")
@@ -164,18 +164,18 @@ func TestColumnKindMatchesRequestedKind(t *testing.T) {
 		t.Errorf("an agent is read as %q", rows)
 	}
 	if rows, _ := readTable(t, "收款方企业\n91990000MA0Q2X187T\n", withKind(paymentRowOptions(client.FormatCSV), "agent")); rows[0] != "payee.agent=91990000MA0Q2X187T" {
-		t.Errorf("an agent who is the payee is read as %q", rows)
+		t.Errorf("got %q, want payee.agent", rows)
 	}
 	if rows, _ := readTable(t, `{"company":"91990000MA0Q2X187T"}`, withKind(listRowOptions(client.FormatNDJSON), "agent")); rows[0] != "agent=91990000MA0Q2X187T" {
 		t.Errorf("an agent in JSON is read as %q", rows)
 	}
 	if _, err := client.NewRowReader(strings.NewReader(`{"phone":"13800138000"}`), withKind(listRowOptions(client.FormatNDJSON), "merchant")); err == nil {
-		t.Error("phones in JSON are read as merchants")
+		t.Error("got no error for a JSON file of phones when merchants were requested")
 	}
 	for _, o := range []client.RowOptions{withKind(listRowOptions(client.FormatCSV), "phone"), withKind(listRowOptions(client.FormatCSV, "商户号=merchant"), "phone"), withKind(paymentRowOptions(client.FormatCSV), "phone")} {
 		_, err := client.NewRowReader(strings.NewReader("商户号,备注\n0102/1,x\n"), o)
 		if err == nil || !strings.Contains(err.Error(), `the file has no column of kind phone, and "商户号" of kind merchant`) {
-			t.Errorf("merchants are read as phones: %v", err)
+			t.Errorf("got %v, want an error about the missing phone column", err)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 //
 // Once buffering starts, changed records are buffered too, and are sent after the extensions. This
 // stops a record from overtaking an earlier record about the same listing. It also keeps new
-// listings close together in time, which is how nodes recognise an import; see [risk.ImportPause].
+// listings close together in time, so that nodes treat them as one import; see [risk.ImportPause].
 
 // ReportComparer finds existing listings that match reports. [Client] implements it.
 type ReportComparer interface {
@@ -44,8 +44,8 @@ const (
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery reduces wasted comparisons for a list that was never imported before. Once this
-	// many commands have had too few matches, only one in every sampleEvery commands is compared.
+	// After sampleEvery commands with too few matches, the list is probably new, so only one in
+	// every sampleEvery commands is compared.
 	sampleEvery = 8
 	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
@@ -67,7 +67,7 @@ type comparedCommand struct {
 type comparisons struct {
 	comparing []*comparedCommand // in file order
 	submitted int                // total commands added to comparing
-	misses    int                // commands sent unbuffered, for lack of matches; reset by startWaiting
+	misses    int                // commands with too few matches since buffering last began
 	waiting   *waitingImport     // nil unless buffering
 
 	// comparedSize and comparedTime are the size and time of the oldest ledger state that any
@@ -88,8 +88,8 @@ type waitingImport struct {
 	extensions []extension
 	indexOf    map[[2]int64]int16 // maps a date pair to its first entry in extensions
 	// extensionOf maps the hash of a buffered [listingKey] to an index in extensions, or to
-	// noExtension if it is sent as a report. A hash collision only causes an unchanged record to be
-	// resent.
+	// noExtension if its record is sent as a report. A hash collision only causes an unchanged
+	// record to be resent.
 	extensionOf map[uint64]int16
 	seed        maphash.Seed
 

@@ -16,11 +16,11 @@ func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 	return c.Reporter == hub && slices.Contains([]risk.ComplaintAct{risk.Uphold, risk.Amend, risk.Overturn}, act)
 }
 
-// PrepareAct prepares an action ("act") on a complaint and encrypts its text and document list. The
-// readers are the listing's reporter, the complaint's filer, the hub, the acting institution, any
-// cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out because they have
-// no encryption key.
-func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words ComplaintContent) (act PreparedAct, keyless []string, err error) {
+// PrepareAct prepares an action on a complaint, such as a reply or a decision, and encrypts
+// content. The readers are the listing's reporter, the complaint's filer, the hub, the acting
+// institution, any cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out
+// because they have no encryption key.
+func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, content ComplaintContent) (act PreparedAct, keyless []string, err error) {
 	act.ComplaintAnswer = answer
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, nil, err
@@ -31,12 +31,13 @@ func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.Comp
 			readers = append(readers, signer.Reporter.String())
 		}
 	}
-	act.Words, keyless, err = s.Seal(words, readers...)
+	act.Words, keyless, err = s.Seal(content, readers...)
 	return act, keyless, err
 }
 
 // PrepareShare prepares an action that lets more institutions decrypt a complaint. It re-encrypts
-// the content keys for our newest key, for the hub, and for each of others that has a key.
+// the content keys for our newest key, for the hub, and for the institutions in others.
+// Institutions without a key are skipped.
 func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) (act PreparedAct, err error) {
 	act.Act = risk.Share
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
@@ -78,7 +79,7 @@ func SendActs(ctx context.Context, sender Sender, list ...PreparedAct) (results 
 }
 
 // ExplainActRefusal returns a bilingual explanation of why an action was refused. It returns nil
-// for refusals that are not specific to actions. Callers already explain those for new complaints.
+// for refusals that are not specific to actions.
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():

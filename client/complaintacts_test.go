@@ -36,27 +36,27 @@ func (n *refusingNetwork) Submit(_ context.Context, in *apiv1.SubmitRequest) (*a
 	return out, nil
 }
 
-func makeObjections(ids ...byte) (list []Objection) {
+func makeObjections(ids ...byte) (objections []Objection) {
 	for _, id := range ids {
 		objection := Objection{Receipt: risk.ID{id}.String()}
 		objection.Listing, objection.Complaint, objection.Ground, objection.Words = risk.ListingID{Leaf: uint64(id)}, risk.ID{id}, risk.NotMe, risk.NewBody(nil)
-		list = append(list, objection)
+		objections = append(objections, objection)
 	}
-	return list
+	return objections
 }
 
-func TestRefusalsBelongToTheirComplaints(t *testing.T) {
+func TestOpenComplaintsAssignsRefusals(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
-	list := makeObjections(1, 2, 3, 4)
-	list[1].Refusal, list[1].Receipt = risk.Ended.String(), "" // refused before sending
-	size, err := openComplaints(t.Context(), author, list)
+	objections := makeObjections(1, 2, 3, 4)
+	objections[1].Refusal, objections[1].Receipt = risk.Ended.String(), "" // refused before sending
+	size, err := openComplaints(t.Context(), author, objections)
 	if err != nil || size != 42 {
 		t.Fatalf("size %d, %v", size, err)
 	}
 	var refusals []string
-	for _, objection := range list {
+	for _, objection := range objections {
 		refusals = append(refusals, objection.Refusal)
 		if (objection.Receipt == "") != (objection.Refusal != "") {
 			t.Errorf("listing %s: refusal %q, receipt %q", objection.Listing, objection.Refusal, objection.Receipt)
@@ -66,11 +66,11 @@ func TestRefusalsBelongToTheirComplaints(t *testing.T) {
 		t.Errorf("refusals %q, want %q", refusals, want)
 	}
 	if filings := network.sent[0].(*risk.Complain).Filings; len(filings) != 3 {
-		t.Errorf("%d complaints were sent", len(filings))
+		t.Errorf("got %d sent complaints, want 3", len(filings))
 	}
 }
 
-func TestHubHandlesComplaintsAndAnswersOfRequest(t *testing.T) {
+func TestHandleRequest(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
@@ -82,43 +82,43 @@ func TestHubHandlesComplaintsAndAnswersOfRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	handled, err := HandleRequest(t.Context(), author, text)
-	if err != nil || handled.Size != 43 || len(network.sent) != 2 {
-		t.Fatalf("size %d, %d commands, %v", handled.Size, len(network.sent), err)
+	result, err := HandleRequest(t.Context(), author, text)
+	if err != nil || result.Size != 43 || len(network.sent) != 2 {
+		t.Fatalf("size %d, %d commands, %v", result.Size, len(network.sent), err)
 	}
-	if len(handled.Opened) != 2 || handled.Opened[0].Refusal != "" || handled.Opened[1].Refusal != risk.AlreadyExists.String() {
-		t.Errorf("opened %+v", handled.Opened)
+	if len(result.Opened) != 2 || result.Opened[0].Refusal != "" || result.Opened[1].Refusal != risk.AlreadyExists.String() {
+		t.Errorf("opened %+v", result.Opened)
 	}
-	if len(handled.Acts) != 1 || handled.Acts[0].Complaint != id || handled.Acts[0].Act != risk.SendPapers || handled.Acts[0].Refusal != "" {
-		t.Errorf("got acts %+v", handled.Acts)
+	if len(result.Acts) != 1 || result.Acts[0].Complaint != id || result.Acts[0].Act != risk.SendPapers || result.Acts[0].Refusal != "" {
+		t.Errorf("got acts %+v", result.Acts)
 	}
-	if handled, err := HandleRequest(t.Context(), &Author{Network: risk.Hash{8}, To: network}, text); err == nil || handled.Size != 0 || len(network.sent) != 2 {
-		t.Errorf("a request for another network: %+v, %v", handled, err)
+	if result, err := HandleRequest(t.Context(), &Author{Network: risk.Hash{8}, To: network}, text); err == nil || result.Size != 0 || len(network.sent) != 2 {
+		t.Errorf("a request for another network: %+v, %v", result, err)
 	}
 }
 
-func TestWordsAreSealedForAllSigners(t *testing.T) {
+func TestPrepareActEncryptsForCosigners(t *testing.T) {
 	hub, hubKey := newReader(t)
 	filer, filerKey := newReader(t)
-	signingAuditor, signingKey := newReader(t)
+	signingAuditor, signingAuditorKey := newReader(t)
 	otherAuditor, otherKey := newReader(t)
 	ids := map[string]string{}
 	for i, name := range []string{"hub", "filer", "signing", "other", "keyless"} {
 		ids[name] = risk.ID{byte(i + 1)}.String()
 	}
-	s := &Sealer{Hub: ids["hub"], Own: ids["hub"], keys: map[string][]byte{ids["hub"]: hubKey, ids["filer"]: filerKey, ids["signing"]: signingKey, ids["other"]: otherKey}}
+	s := &Sealer{Hub: ids["hub"], Own: ids["hub"], keys: map[string][]byte{ids["hub"]: hubKey, ids["filer"]: filerKey, ids["signing"]: signingAuditorKey, ids["other"]: otherKey}}
 	author := (&Author{Reporter: risk.ID{1}}).DraftingWith(risk.Signer{Reporter: risk.ID{3}}, risk.Signer{Reporter: risk.ID{5}})
 	c := &apiv1.Complaint{Id: risk.ID{9}.String(), Reporter: ids["hub"], Filer: ids["filer"]}
-	answering, keyless, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, ComplaintContent{Text: "two victims"})
-	if err != nil || answering.Complaint != (risk.ID{9}) || answering.Act != risk.Uphold || !slices.Equal(keyless, []string{ids["keyless"]}) {
-		t.Fatalf("%+v, without %q, %v", answering, keyless, err)
+	act, keyless, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, ComplaintContent{Text: "two victims"})
+	if err != nil || act.Complaint != (risk.ID{9}) || act.Act != risk.Uphold || !slices.Equal(keyless, []string{ids["keyless"]}) {
+		t.Fatalf("got %+v, keyless readers %q, error %v", act, keyless, err)
 	}
 	for _, reader := range []struct {
 		name    string
 		profile *Profile
 		canRead bool
 	}{{"the hub", hub, true}, {"the filer", filer, true}, {"the auditor who signs", signingAuditor, true}, {"another auditor", otherAuditor, false}} {
-		if _, err := reader.profile.DecryptContent(answering.Words.Data); (err == nil) != reader.canRead {
+		if _, err := reader.profile.DecryptContent(act.Words.Data); (err == nil) != reader.canRead {
 			t.Errorf("%s: got %v", reader.name, err)
 		}
 	}
@@ -126,18 +126,18 @@ func TestWordsAreSealedForAllSigners(t *testing.T) {
 
 func TestMemberPassesComplaintsToHub(t *testing.T) {
 	hub := &fakeHubNode{}
-	list := makeObjections(1, 2)
-	list[0].Refusal = risk.Ended.String()
-	node, size, err := FileComplaints(t.Context(), hub, &Author{}, list, false)
+	objections := makeObjections(1, 2)
+	objections[0].Refusal = risk.Ended.String()
+	node, size, err := FileComplaints(t.Context(), hub, &Author{}, objections, false)
 	if err != nil || node != "n1" || size != 0 || len(hub.passed.Complaints) != 1 {
 		t.Errorf("%q, size %d, %v: %+v", node, size, err, hub.passed)
 	}
 	hub.err = errors.New("no node of the hub could be reached")
-	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, list, false); !errors.Is(err, hub.err) {
+	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, objections, false); !errors.Is(err, hub.err) {
 		t.Errorf("got %v", err)
 	}
-	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, list[:1], false); err != nil {
-		t.Errorf("a request is sent although all complaints are refused: %v", err)
+	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, objections[:1], false); err != nil {
+		t.Errorf("all complaints refused: got %v, want no request to the hub", err)
 	}
 }
 
@@ -168,7 +168,7 @@ func (n *miscountingNetwork) Submit(ctx context.Context, in *apiv1.SubmitRequest
 	return out, err
 }
 
-func TestReceiptNeedsOutcomeForEachAct(t *testing.T) {
+func TestSendActsRejectsWrongOutcomeCount(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	act := PreparedAct{Words: risk.NewBody(nil)}
 	for _, outcomes := range []int{0, 1, 3} {

@@ -15,8 +15,8 @@ import (
 )
 
 // ComplaintRequest asks the hub (the network operator) to open complaints, or to act on them, on an
-// institution's behalf. This hides the filer from other institutions. A request travels as a file
-// or from node to node.
+// institution's behalf. This hides the filer from other institutions. A request is delivered as a
+// file or by [Client.PassToHub].
 type ComplaintRequest struct {
 	Version    int               `json:"risknet_complaint_request"`
 	Network    string            `json:"network"`
@@ -25,8 +25,8 @@ type ComplaintRequest struct {
 	Answers    []AnswerToSend    `json:"answers,omitempty"`
 }
 
-// AnswerToSend is an action on a complaint that the hub opened for the institution. The receipt is
-// a secret that authorizes the action.
+// AnswerToSend is an action on a complaint that the hub opened for the institution. Receipt is the
+// complaint's secret, which authorizes the action.
 type AnswerToSend struct {
 	Receipt string `json:"receipt"`
 	Act     string `json:"act"` // send_papers or cancel
@@ -82,11 +82,11 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 
 // PassAct asks the hub to act on a complaint that it opened for us. The receipt authorizes the
 // action. PassAct returns the name of the hub node that received the request.
-func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, words ComplaintContent) (node string, err error) {
+func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, content ComplaintContent) (node string, err error) {
 	if err := errors.Join(VerifyReceipt(c, receipt), ValidatePassedAct(c, act)); err != nil {
 		return "", err
 	}
-	body, _, err := s.Seal(words, c.Reporter)
+	body, _, err := s.Seal(content, c.Reporter)
 	if err != nil {
 		return "", err
 	}
@@ -119,7 +119,7 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	for _, complaint := range r.Complaints {
 		request.Complaints, request.Listings = append(request.Complaints, complaint.ID), append(request.Listings, complaint.Listing)
 	}
-	node, err = c.sendLetter(ctx, network.Hub, text, request)
+	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
 		err = bilingual.Errorf("%v；请用 --request 写入文件，交给清算机构", "%w; write a file with --request", err)
 	}
@@ -129,8 +129,8 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 // ErrNoHubKey means that the hub has no sealing key, so a request cannot be encrypted for it.
 var ErrNoHubKey = bilingual.Errorf("清算机构尚未登记加密密钥，无法向其发送加密内容", "request: the hub has no sealing key yet, so nothing can be encrypted for it")
 
-// sendLetter encrypts text for the hub, stores it in request, and sends the request.
-func (c *Client) sendLetter(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
+// sendSealedToHub encrypts text for the hub, stores it in request, and sends the request.
+func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
 	keys, _, err := c.SealingKeys(ctx)
 	if err != nil {
 		return "", err
@@ -157,14 +157,14 @@ type PassedRequest struct {
 }
 
 // PassedToHub reads the hub's queue of requests from [Client.PassToHub]. It removes the requests
-// whose IDs are in handled, and returns those still waiting.
-func (c *Client) PassedToHub(ctx context.Context, handled ...string) (list []PassedRequest, err error) {
-	return c.passedToHub(ctx, "", handled)
+// whose IDs are in handledIDs, and returns those still waiting.
+func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []PassedRequest, err error) {
+	return c.passedToHub(ctx, "", handledIDs)
 }
 
-func (c *Client) passedToHub(ctx context.Context, topic string, handled []string) (list []PassedRequest, err error) {
+func (c *Client) passedToHub(ctx context.Context, topic string, handledIDs []string) (list []PassedRequest, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
-		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handled, About: topic})
+		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handledIDs, About: topic})
 	})
 	if err != nil || len(out.Passed) == 0 {
 		return nil, err
@@ -232,9 +232,9 @@ func (c *ComplaintToOpen) parse() (complaint PreparedComplaint, err error) {
 	return complaint, err
 }
 
-func parseBody(words, salt []byte) (body risk.Body, err error) {
-	if len(salt) != len(body.Salt) || len(words) > risk.MaxSealedTextBytes {
+func parseBody(content, salt []byte) (body risk.Body, err error) {
+	if len(salt) != len(body.Salt) || len(content) > risk.MaxSealedTextBytes {
 		return body, errors.New("words: are damaged; ask for the file again")
 	}
-	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, words...)}, nil
+	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, content...)}, nil
 }

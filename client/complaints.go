@@ -35,20 +35,20 @@ type Paper struct {
 }
 
 // Complaint returns the complaint with the given ID, still encrypted. The node must have at least
-// size ledger entries.
-func (c *Client) Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error) {
-	return c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id, MinSize: size})
+// minLedgerSize ledger entries.
+func (c *Client) Complaint(ctx context.Context, id string, minLedgerSize uint64) (*apiv1.Complaint, error) {
+	return c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id, MinSize: minLedgerSize})
 }
 
-// ComplaintOf returns the state and deadlines of the complaint that receipt belongs to. It omits
-// the texts.
+// ComplaintOf returns the state and deadlines of a complaint, without its texts. receipt is the
+// secret from [NewReceipt].
 func (c *Client) ComplaintOf(ctx context.Context, receipt string) (*apiv1.Complaint, error) {
 	id, err := ParseReceipt(receipt)
 	if err != nil {
 		return nil, err
 	}
 	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
-	if call, ok := errors.AsType[*CallError](err); ok && call.IsNotFound() {
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.IsNotFound() {
 		return nil, errors.New("receipt: no complaint has it; the hub may not have opened it yet, or a digit is wrong, or it ended more than half a year ago")
 	}
 	if complaint != nil {
@@ -120,15 +120,15 @@ func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (
 	})
 }
 
-// Seal masks numbers in w that could identify a person, and encrypts it for the readers. keyless
-// lists the readers that were left out because they have no key.
-func Seal(w ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
-	w.Text = mask.Text(w.Text)
-	w.Papers = slices.Clone(w.Papers)
-	for i := range w.Papers {
-		w.Papers[i].Name = mask.Text(w.Papers[i].Name)
+// Seal masks personal numbers in content, such as phone numbers, and encrypts content for the
+// readers. keyless lists the readers that were left out because they have no key.
+func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
+	content.Text = mask.Text(content.Text)
+	content.Papers = slices.Clone(content.Papers)
+	for i := range content.Papers {
+		content.Papers[i].Name = mask.Text(content.Papers[i].Name)
 	}
-	if w.Text == "" && len(w.Papers) == 0 {
+	if content.Text == "" && len(content.Papers) == 0 {
 		return risk.NewBody(nil), nil, nil
 	}
 	var publicKeys [][]byte
@@ -143,7 +143,7 @@ func Seal(w ComplaintContent, keys map[string][]byte, readers ...string) (body r
 	if len(publicKeys) == 0 {
 		return body, keyless, errors.New("note: none of its readers has a sealing key yet, so it cannot be sent; leave the note out, or ask the hub to run risknet key seal")
 	}
-	text, err := json.Marshal(w)
+	text, err := json.Marshal(content)
 	if err != nil {
 		return body, keyless, err
 	}
@@ -164,7 +164,7 @@ func (p *Profile) DecryptContent(body []byte) (*ComplaintContent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseWords(text)
+	return parseComplaintContent(text)
 }
 
 // NewReceipt generates a receipt, the random secret given to the complainant. It also returns the
@@ -186,7 +186,7 @@ func Complain(ctx context.Context, sender Sender, list []PreparedComplaint) (*ap
 	params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
 		params.Filings = append(params.Filings, list[i].Filing)
-		items, bodies = appendWords(items, bodies, list[i].Words)
+		items, bodies = appendSealedText(items, bodies, list[i].Words)
 	}
 	return sender.Do(ctx, params, items, bodies)
 }
@@ -202,13 +202,13 @@ func AnswerComplaints(ctx context.Context, sender Sender, list []PreparedAct) (*
 	params, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
 		params.Answers = append(params.Answers, list[i].ComplaintAnswer)
-		items, bodies = appendWords(items, bodies, list[i].Words)
+		items, bodies = appendSealedText(items, bodies, list[i].Words)
 	}
 	return sender.Do(ctx, params, items, bodies)
 }
 
-func appendWords(items []risk.Item, bodies []risk.Body, words risk.Body) ([]risk.Item, []risk.Body) {
-	return append(items, risk.Item{Op: risk.ItemSealedText, Commitment: words.Commit()}), append(bodies, words)
+func appendSealedText(items []risk.Item, bodies []risk.Body, body risk.Body) ([]risk.Item, []risk.Body) {
+	return append(items, risk.Item{Op: risk.ItemSealedText, Commitment: body.Commit()}), append(bodies, body)
 }
 
 // sealingBlock is the PEM block type of a private encryption key.
@@ -223,8 +223,8 @@ func NewSealingKey(file string) (public []byte, err error) {
 	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
-// errNoSealingKeys means that the profile has no private encryption key. Its message lists all
-// possible readers, because without a key we cannot tell whether our institution is a reader.
+// errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot
+// tell whether the text was encrypted for us, so the message lists all possible readers.
 var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them. If you are one of them, add your institution's key file to sealing_keys; risknet key seal creates a key, but only for later texts")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails

@@ -23,14 +23,14 @@ type sharedKeys struct {
 	Keys [][]byte `json:"keys"`
 }
 
-// DecryptSteps decrypts the steps of a complaint. It can read steps that were encrypted for one of the
-// profile's keys, or later shared with one.
+// DecryptSteps decrypts the steps of a complaint. A step is readable if it was encrypted for one of
+// the profile's keys, or if a later "share" step passes on its content key.
 func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 	privateKeys, err := p.sealingKeys()
-	return openSteps(c, privateKeys, err)
+	return decryptSteps(c, privateKeys, err)
 }
 
-func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
+func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
 	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
 	for i, step := range slices.Backward(c.Steps) { // backwards: a share follows the steps it unlocks
 		if len(step.Words) == 0 {
@@ -54,18 +54,18 @@ func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Decryp
 			continue // a share has no text, and may be for other readers
 		}
 		if steps[i].Err = err; err == nil {
-			steps[i].Words, steps[i].Err = parseWords(text)
+			steps[i].Words, steps[i].Err = parseComplaintContent(text)
 		}
 	}
 	return steps
 }
 
-func parseWords(text []byte) (*ComplaintContent, error) {
-	w := &ComplaintContent{}
-	if err := json.Unmarshal(text, w); err != nil {
+func parseComplaintContent(text []byte) (*ComplaintContent, error) {
+	content := &ComplaintContent{}
+	if err := json.Unmarshal(text, content); err != nil {
 		return nil, errors.New("words: have a format that this program does not know; use a newer version")
 	}
-	return w, nil
+	return content, nil
 }
 
 // ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
@@ -86,9 +86,9 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 		if key, err := sealed.ContentKey(step.Words, privateKeys...); err == nil && step.Act != risk.Share.String() {
 			share.Keys = append(share.Keys, key)
 		} else if text, err := sealed.Open(step.Words, privateKeys...); err == nil {
-			earlier := &sharedKeys{}
-			if json.Unmarshal(text, earlier) == nil {
-				share.Keys = append(share.Keys, earlier.Keys...)
+			earlierShare := &sharedKeys{}
+			if json.Unmarshal(text, earlierShare) == nil {
+				share.Keys = append(share.Keys, earlierShare.Keys...)
 			}
 		}
 	}
@@ -104,9 +104,9 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 	return risk.NewBody(body), err
 }
 
-// KeyCoverage reports how much of a complaint one of the profile's keys can decrypt. public selects
-// that key. needsOtherKey is true if some step requires a different key of the profile.
-// hasUnreadable is true if some step cannot be decrypted with any of them.
+// KeyCoverage reports how much of a complaint the profile's key with the given public key can
+// decrypt. needsOtherKey is true if some step requires a different key of the profile.
+// hasUnreadable is true if some step cannot be decrypted with any key of the profile.
 func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
 	privateKeys, err := p.sealingKeys()
 	if err != nil {
@@ -118,8 +118,8 @@ func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey,
 			oneKey = append(oneKey, key)
 		}
 	}
-	withOneKey := openSteps(c, oneKey, nil)
-	for i, withAllKeys := range openSteps(c, privateKeys, nil) {
+	withOneKey := decryptSteps(c, oneKey, nil)
+	for i, withAllKeys := range decryptSteps(c, privateKeys, nil) {
 		needsOtherKey = needsOtherKey || withAllKeys.Err == nil && withOneKey[i].Err != nil
 		hasUnreadable = hasUnreadable || withAllKeys.Err != nil
 	}

@@ -21,11 +21,11 @@ func newReader(t *testing.T) (*Profile, []byte) {
 	return &Profile{SealingKeys: []string{file}}, public
 }
 
-func TestOnlyRecipientCanDecryptSharedWords(t *testing.T) {
+func TestShareContent(t *testing.T) {
 	hub, hubKey := newReader(t)
 	auditor, auditorKey := newReader(t)
-	second, secondKey := newReader(t)
-	other, _ := newReader(t)
+	secondReader, secondKey := newReader(t)
+	outsider, _ := newReader(t)
 	newStep := func(act string, body risk.Body, err error) *apiv1.ComplaintStep {
 		t.Helper()
 		if err != nil {
@@ -48,18 +48,18 @@ func TestOnlyRecipientCanDecryptSharedWords(t *testing.T) {
 	for name, reader := range map[string]struct {
 		profile *Profile
 		canRead bool
-	}{"the hub": {hub, true}, "the auditor": {auditor, true}, "a reader to whom the auditor has passed the keys": {second, true}, "somebody else": {other, false}} {
+	}{"the hub": {hub, true}, "the auditor": {auditor, true}, "a reader added by the auditor": {secondReader, true}, "somebody else": {outsider, false}} {
 		steps := reader.profile.DecryptSteps(c)
 		for i, want := range []string{"the shop was sold", "two victims"} {
 			if reader.canRead && (steps[i].Err != nil || steps[i].Words.Text != want) {
-				t.Errorf("%s reads %+v, want %q", name, steps[i], want)
+				t.Errorf("%s: got %+v, want %q", name, steps[i], want)
 			}
 			if !reader.canRead && !errors.Is(steps[i].Err, sealed.ErrNoMatchingKey) {
-				t.Errorf("%s reads %+v", name, steps[i])
+				t.Errorf("%s: got %+v, want ErrNoMatchingKey", name, steps[i])
 			}
 		}
 	}
-	if _, err := other.ShareContent(c, secondKey); !errors.Is(err, ErrNothingToShare) {
-		t.Errorf("somebody else shares the words: %v", err)
+	if _, err := outsider.ShareContent(c, secondKey); !errors.Is(err, ErrNothingToShare) {
+		t.Errorf("ShareContent by an outsider: got %v, want ErrNothingToShare", err)
 	}
 }

@@ -40,8 +40,8 @@ type SealingNode interface {
 	Profile() *Profile
 }
 
-// refusingNode is the part of [Client] that predicts whether complaints would be refused.
-type refusingNode interface {
+// refusalPredictor is the part of [Client] that predicts whether complaints would be refused.
+type refusalPredictor interface {
 	ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error)
 }
 
@@ -66,8 +66,8 @@ func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID
 		}
 		s.Auditors = complaintAuditors(institutions, keys)
 	}
-	if refuser, ok := node.(refusingNode); ok && len(listings) > 0 {
-		refusals, err := refuser.ComplaintRefusals(ctx, listings...)
+	if predictor, ok := node.(refusalPredictor); ok && len(listings) > 0 {
+		refusals, err := predictor.ComplaintRefusals(ctx, listings...)
 		if err != nil {
 			return nil, err
 		}
@@ -82,29 +82,29 @@ func (s *Sealer) HasKey(reporter string) bool { return s.keys[reporter] != nil }
 // Key returns the sealing key of an institution, or nil.
 func (s *Sealer) Key(reporter string) []byte { return s.keys[reporter] }
 
-// Seal encrypts w for the hub, our own institution, the given readers and the auditors. keyless
+// Seal encrypts content for the hub, our own institution, the given readers and the auditors. keyless
 // lists the readers that were left out because they have no key.
-func (s *Sealer) Seal(w ComplaintContent, readers ...string) (body risk.Body, keyless []string, err error) {
-	return Seal(w, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
+func (s *Sealer) Seal(content ComplaintContent, readers ...string) (body risk.Body, keyless []string, err error) {
+	return Seal(content, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
 }
 
 // Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
 // would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // old name of PreparedComplaint, kept for compatibility
+	Complaining      // alias of PreparedComplaint
 	Receipt, Refusal string
 }
 
 // PrepareComplaints prepares a complaint for each of ids, which must be the listings passed to [NewSealer]. It
 // calls addMissing for each reader without a key.
-func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, w ComplaintContent, addMissing func(reporter string)) (list []Objection, err error) {
+func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, content ComplaintContent, addMissing func(reporter string)) (list []Objection, err error) {
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
 			list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
 			continue
 		}
 		receipt, complaint := NewReceipt()
-		body, keyless, err := s.Seal(w, s.Reporters[i])
+		body, keyless, err := s.Seal(content, s.Reporters[i])
 		for _, reader := range keyless {
 			addMissing(reader)
 		}
@@ -122,15 +122,15 @@ var ErrNoListing = errors.New("decision: no listing is among its reasons; your o
 
 // ContributingListings returns the listings that contributed to a decision.
 func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
-	var names []string
+	var listingIDs []string
 	for _, r := range d.Answer.GetReasons() {
 		if r.Listing != "" {
-			names = append(names, r.Listing)
+			listingIDs = append(listingIDs, r.Listing)
 		}
 	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		id, err := risk.ParseItemID(name)
+	slices.Sort(listingIDs)
+	for _, listingID := range slices.Compact(listingIDs) {
+		id, err := risk.ParseItemID(listingID)
 		if err != nil {
 			return nil, err
 		}
@@ -144,12 +144,12 @@ func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 
 // NewPaper describes a document by its name and content hash. holder is the institution or office
 // that keeps the document.
-func NewPaper(name string, content io.Reader, holder string) (Paper, error) {
+func NewPaper(listingID string, content io.Reader, holder string) (Paper, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
 		return Paper{}, fmt.Errorf("paper: %w", err)
 	}
-	return Paper{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
+	return Paper{Name: listingID, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
 }
 
 // ReceiptText formats a receipt in groups of eight digits, for copying by hand.
@@ -172,16 +172,16 @@ func ParseReceipt(text string) (risk.ID, error) {
 }
 
 // AllowedActs returns the actions that institution can take on a complaint in its current state.
-// canAnswer says whether the institution that reported the listing is still live on the network. If
-// it is not, the hub can decide without waiting for that institution's answer.
-func AllowedActs(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts []risk.ComplaintAct) {
+// reporterIsLive says whether the reporter of the disputed listing is still active on the network.
+// If not, the hub can decide without waiting for the reporter's answer.
+func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive bool) (acts []risk.ComplaintAct) {
 	state, err := risk.ParseComplaintState(c.State)
 	if err != nil || state.Closed() || institution == "" {
 		return nil
 	}
 	hasAskedForPapers := slices.ContainsFunc(c.Steps, func(s *apiv1.ComplaintStep) bool { return s.Act == risk.AskPapers.String() })
 	isUnanswered := state == risk.Open || state == risk.MorePapers
-	if institution == c.Reporter && canAnswer {
+	if institution == c.Reporter && reporterIsLive {
 		if acts = append(acts, risk.Concede); isUnanswered {
 			acts = append(acts, risk.Confirm)
 		}
@@ -189,11 +189,11 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, canAnswer bool) (a
 			acts = append(acts, risk.AskPapers)
 		}
 	}
-	if institution == hub && (!isUnanswered || !canAnswer) {
+	if institution == hub && (!isUnanswered || !reporterIsLive) {
 		acts = append(acts, risk.Uphold, risk.Amend, risk.Overturn)
 	}
 	if institution == c.Filer {
-		if state == risk.MorePapers && canAnswer {
+		if state == risk.MorePapers && reporterIsLive {
 			acts = append(acts, risk.SendPapers)
 		}
 		acts = append(acts, risk.Cancel)

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestActsOnComplaintDependOnInstitution(t *testing.T) {
+func TestAllowedActs(t *testing.T) {
 	for _, c := range []struct {
 		name, state, actor, filer               string
 		isLate, hasAskedForPapers, cannotAnswer bool
@@ -32,15 +32,15 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 		{"another institution", "open", "x", "", false, false, false, ""},
 		{"an institution without a reporting id", "open", "", "", false, false, false, ""},
 		{"a complaint that has ended", "upheld", "r", "", false, false, false, ""},
-		{"a state of a newer program", "paused", "r", "", false, false, false, ""},
+		{"an unknown state", "paused", "r", "", false, false, false, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			in := &apiv1.Complaint{Reporter: "r", Filer: c.filer, State: c.state, Late: c.isLate, Steps: []*apiv1.ComplaintStep{{Act: "open"}}}
+			complaint := &apiv1.Complaint{Reporter: "r", Filer: c.filer, State: c.state, Late: c.isLate, Steps: []*apiv1.ComplaintStep{{Act: "open"}}}
 			if c.hasAskedForPapers {
-				in.Steps = append(in.Steps, &apiv1.ComplaintStep{Act: "ask_papers"})
+				complaint.Steps = append(complaint.Steps, &apiv1.ComplaintStep{Act: "ask_papers"})
 			}
 			var got []string
-			for _, act := range AllowedActs(in, c.actor, "h", !c.cannotAnswer) {
+			for _, act := range AllowedActs(complaint, c.actor, "h", !c.cannotAnswer) {
 				got = append(got, act.String())
 			}
 			if strings.Join(got, " ") != c.want {
@@ -50,7 +50,7 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 	}
 }
 
-func TestMoneyLaunderingListingsAreNotNamed(t *testing.T) {
+func TestMoneyLaunderingListingsAreNotDisclosed(t *testing.T) {
 	d := &apiv1.Decision{Answer: &apiv1.CheckResponse{Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 29}, {Rule: "large"}}}}
 	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoNotice) {
 		t.Errorf("got %v", err)
@@ -77,13 +77,13 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 	hub, key, _ := newInstitution(1, risk.RoleHub)
 	member, _, memberSigner := newInstitution(2, risk.RoleMember)
 	auditor, auditorKey, auditorSigner := newInstitution(3, risk.RoleAuditor)
-	all := []*apiv1.Institution{hub, member, auditor}
-	if keys, err := AuditorKeys(all, time.Now()); err != nil || !slices.Equal(keys, []risk.Signer{auditorSigner}) {
+	institutions := []*apiv1.Institution{hub, member, auditor}
+	if keys, err := AuditorKeys(institutions, time.Now()); err != nil || !slices.Equal(keys, []risk.Signer{auditorSigner}) {
 		t.Errorf("got %v, %v", keys, err)
 	}
 	a := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, Keys: []ed25519.PrivateKey{key}}
 	decision := &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{9}, Act: risk.Uphold}}}
-	words := risk.NewBody(nil)
+	body := risk.NewBody(nil)
 	for _, c := range []struct {
 		name       string
 		signer     risk.Signer
@@ -92,8 +92,8 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 		bodies     []risk.Body
 		isAccepted bool
 	}{
-		{"an auditor", auditorSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: words.Commit()}}, []risk.Body{words}, true},
-		{"a member", memberSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: words.Commit()}}, []risk.Body{words}, false},
+		{"an auditor", auditorSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: body.Commit()}}, []risk.Body{body}, true},
+		{"a member", memberSigner, decision, []risk.Item{{Op: risk.ItemSealedText, Commitment: body.Commit()}}, []risk.Body{body}, false},
 		{"an auditor for another command", auditorSigner, &risk.CloseEpoch{Epoch: 1}, nil, nil, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 			if !ok {
 				t.Fatal(err)
 			}
-			if err := drafted.Draft.VerifyAmong(a.Network, all, time.Now()); (err == nil) != c.isAccepted {
+			if err := drafted.Draft.VerifyAmong(a.Network, institutions, time.Now()); (err == nil) != c.isAccepted {
 				t.Errorf("got %v", err)
 			}
 			if err := drafted.Draft.Verify(a.Network, hub.AuthorKeys, time.Now()); err == nil {
@@ -110,7 +110,7 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 			}
 			drafted.Draft.sign(auditorKey)
 			if signed, _ := drafted.Draft.Signers(); c.isAccepted && len(signed) != 2 {
-				t.Errorf("%d keys have signed, want 2", len(signed))
+				t.Errorf("got %d signatures, want 2", len(signed))
 			}
 		})
 	}

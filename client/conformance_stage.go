@@ -19,8 +19,8 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 	return ""
 }
 
-// errEnforced is reported separately from the conformance probes, because programs written against
-// the first release expect a fixed number of probes.
+// errEnforced is an error rather than one more probe in the conformance report, because existing
+// callers expect a fixed number of probes.
 var errEnforced = errors.New("enforced: the node lets its systems act on its answers, and its institution is not live: write its reporting id as `reporter` in node.yaml and restart the node")
 
 // verifyStage returns an error if the node marks its answers as enforceable before its institution
@@ -29,8 +29,8 @@ func (r *conformanceRun) verifyStage(ctx context.Context, reporter string) error
 	if !r.enforced {
 		return nil
 	}
-	list, _ := r.client.Institutions(ctx) // on error, assume that it is not live
-	for _, institution := range list {
+	institutions, _ := r.client.Institutions(ctx) // on error, assume that it is not live
+	for _, institution := range institutions {
 		if isLive := institution.Stage == risk.StageLive.String() || institution.Stage == risk.StageQuarantined.String(); institution.Reporter == reporter && isLive {
 			return nil
 		}

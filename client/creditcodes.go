@@ -20,7 +20,7 @@ import (
 // numbers). Nodes receive only their tokens (keyed hashes).
 type CreditCodes struct {
 	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the
-	// first one. The merchants on those lines are still watched for new listings.
+	// first one. The merchants on those lines are still monitored for new blacklist entries.
 	Unread      int
 	FirstUnread error
 
@@ -35,21 +35,21 @@ type merchantWithCode struct {
 
 // add adds the merchant of a row, with one pair of tokens (merchant number and credit code) for
 // each token key in use.
-func (list *CreditCodes) add(keys *Keyring, row Row, numberAt, companyAt int) {
-	if companyAt < 0 || row.Cells[companyAt] == "" {
+func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColumn int) {
+	if companyColumn < 0 || row.Cells[companyColumn] == "" {
 		return
 	}
-	number, err := token.Normalise(risk.KindMerchant, row.Cells[numberAt])
-	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyAt])
+	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
+	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
 		if list.Unread++; list.Unread == 1 {
 			list.FirstUnread = fmt.Errorf("line %d: %w", row.Line, withoutKind(err))
 		}
 		return
 	}
-	companies, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
-	for i, asked := range keys.ring.ListingTokens(number) {
-		list.merchants = append(list.merchants, merchantWithCode{asked.Epoch, asked.Token, companies[i].Token, value})
+	companyTokens, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
+	for i, lookup := range keys.ring.ListingTokens(number) {
+		list.merchants = append(list.merchants, merchantWithCode{lookup.Epoch, lookup.Token, companyTokens[i].Token, value})
 	}
 }
 
@@ -59,14 +59,14 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 	if err != nil {
 		return nil, nil, err
 	}
-	list, numberAt, companyAt := &CreditCodes{}, subjectColumn(rows, kind), -1
+	list, merchantColumn, companyColumn := &CreditCodes{}, subjectColumn(rows, kind), -1
 	if kind == risk.KindMerchant {
-		companyAt = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
+		companyColumn = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
 	}
 	var tokens []risk.TokenLookup
-	err = keys.eachSubjectRow(kind, rows, exact, reject, func(asked risk.TokenLookup, row Row) {
-		tokens = append(tokens, asked)
-		list.add(keys, row, numberAt, companyAt)
+	err = keys.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
+		tokens = append(tokens, lookup)
+		list.add(keys, row, merchantColumn, companyColumn)
 	})
 	return sortedTokens(tokens), list, err
 }
@@ -85,26 +85,26 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	}
 	numbers = IdentifiersByToken{}
 	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
-		part := merchants[:min(len(merchants), maxWatchedMerchants)]
-		merchants = merchants[len(part):]
-		in, values := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
-		for i := range part {
-			m := &part[i]
-			values[string(m.number[:])] = m.value
+		batch := merchants[:min(len(merchants), maxWatchedMerchants)]
+		merchants = merchants[len(batch):]
+		in, numbersByToken := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
+		for i := range batch {
+			m := &batch[i]
+			numbersByToken[string(m.number[:])] = m.value
 			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
 				Acquirer: acquirerIn(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
 		}
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
 			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
 		})
-		if LacksLinks(err) && len(part) == 0 {
+		if LacksLinks(err) && len(batch) == 0 {
 			return nil, numbers, nil
 		}
 		if err != nil {
 			return questions, numbers, fmt.Errorf("the merchants are watched, but not all of their credit codes are compared with cases: %w", err)
 		}
 		for _, question := range out.Links {
-			numbers[hex.EncodeToString(question.Merchant.GetToken())] = values[string(question.Merchant.GetToken())]
+			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]
 		}
 		questions = append(questions, out.Links...)
 	}
@@ -114,6 +114,6 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 // LacksLinks reports whether a call to the Links service failed because the node is too old, or
 // belongs to another institution.
 func LacksLinks(err error) bool {
-	call, ok := errors.AsType[*CallError](err)
-	return ok && (call.Status.Code() == codes.Unimplemented || call.Status.Code() == codes.PermissionDenied)
+	callErr, ok := errors.AsType[*CallError](err)
+	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)
 }

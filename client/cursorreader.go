@@ -17,7 +17,7 @@ type cursorReader[T any] struct {
 // new items until ctx is done, and resumes from the last item after a lost connection.
 func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, follow bool, visit func(*T) error) error {
 	var visitErr error
-	watch := func(ctx context.Context, conn grpc.ClientConnInterface) error {
+	readStream := func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		stream, err := r.open(ctx, conn, after)
 		for err == nil {
 			var item *T
@@ -36,8 +36,8 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 	}
 	for wait := firstWait; ; wait = nextWait(wait) {
 		previousCursor := after
-		streamCtx, cancel := context.WithCancel(ctx) // ends the stream if watch returns early
-		address, err := c.attempt(streamCtx, false, watch)
+		streamCtx, cancel := context.WithCancel(ctx) // ends the stream if readStream returns early
+		address, err := c.attempt(streamCtx, false, readStream)
 		cancel()
 		if visitErr != nil {
 			return visitErr

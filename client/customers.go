@@ -75,10 +75,10 @@ func (c *Client) ReadSubjectRows(ctx context.Context, kind risk.Kind, rows *RowR
 	if err != nil {
 		return nil, nil, err
 	}
-	return keys.nameRows(kind, rows, exact, reject)
+	return keys.readIdentifiersAndTokens(kind, rows, exact, reject)
 }
 
-func (k *Keyring) nameRows(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
+func (k *Keyring) readIdentifiersAndTokens(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	identifiers, tokens := IdentifiersByToken{}, []*apiv1.AskedToken{}
 	err := k.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, value string) {
 		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
@@ -136,7 +136,7 @@ const maxSubjects = 2_000_000
 func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, value string)) error {
 	col := subjectColumn(rows, kind)
 	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
-		visit(lookup, strings.Clone(row.Cells[col])) // a copy, because the cell shares the memory of the line
+		visit(lookup, strings.Clone(row.Cells[col])) // copied, so that the line can be freed
 	})
 }
 
@@ -146,7 +146,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
 	}
-	col, count, rejected := subjectColumn(rows, kind), 0, 0
+	col, count, rejectedCount := subjectColumn(rows, kind), 0, 0
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -160,7 +160,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		}
 		lookup, err := run.customerToken(rows, row, col)
 		if err != nil {
-			rejected++
+			rejectedCount++
 			reject(row.Line, err)
 			continue
 		}
@@ -170,7 +170,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		}
 		visit(lookup, row)
 	}
-	if count == 0 && rejected == 0 {
+	if count == 0 && rejectedCount == 0 {
 		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier per line, or a table with a column of identifiers", kind)
 	}
 	return nil

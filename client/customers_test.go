@@ -20,17 +20,17 @@ func readCustomers(t *testing.T, text string, kind risk.Kind, o client.RowOption
 		return err.Error()
 	}
 	var lineErrors []string
-	named, tokens, err := client.NameRows(testKeyring(t, 1), kind, rows, func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) })
+	identifiers, tokens, err := client.NameRows(testKeyring(t, 1), kind, rows, func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) })
 	if err != nil {
 		return err.Error()
 	}
-	if len(named) != len(tokens) {
-		t.Errorf("%d names and %d tokens", len(named), len(tokens))
+	if len(identifiers) != len(tokens) {
+		t.Errorf("got %d identifiers and %d tokens, want equal numbers", len(identifiers), len(tokens))
 	}
-	return strings.Join(append(slices.Sorted(maps.Values(named)), lineErrors...), " ")
+	return strings.Join(append(slices.Sorted(maps.Values(identifiers)), lineErrors...), " ")
 }
 
-// A list of customers is read like a list that is imported, in all encodings.
+// Customer lists may have the same layouts and encodings as import files.
 func TestCustomersAreReadLikeImports(t *testing.T) {
 	guessFormat := client.RowOptions{Format: client.FormatValues, Guess: true}
 	for name, c := range map[string]struct {
@@ -48,7 +48,7 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 	} {
 		for encoding, text := range encodeText(t, c.text) {
 			if got := readCustomers(t, text, c.kind, c.options); got != c.want {
-				t.Errorf("%s, saved %s: got %q, want %q", name, encoding, got, c.want)
+				t.Errorf("%s, in %s: got %q, want %q", name, encoding, got, c.want)
 			}
 		}
 	}

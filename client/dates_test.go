@@ -30,7 +30,7 @@ func TestUnambiguousDateDecidesDateOrder(t *testing.T) {
 		}
 		for i, row := range rows.Peek() {
 			if want := c.want[i]; row.Cells[1] != want && (want != "" || row.Cells[1] != c.dates[i]) {
-				t.Errorf("%s: %s is read as %s", name, c.dates[i], row.Cells[1])
+				t.Errorf("%s: %s was wrongly read as %s", name, c.dates[i], row.Cells[1])
 			}
 		}
 	}

@@ -29,14 +29,14 @@ func parseTime(t *testing.T, text string) time.Time {
 
 // A UTC day starts at 08:00 in Beijing. A listing dated today must take effect immediately, not at
 // 08:00.
-func TestListingOfTodayIsInForceImmediately(t *testing.T) {
+func TestListingDatedTodayIsInForceImmediately(t *testing.T) {
 	for _, c := range []struct{ name, zone, now, listed string }{
 		{"Beijing at one in the morning", "Asia/Shanghai", "2026-12-18T17:00:00Z", "2026-12-19"},
 		{"Beijing at noon", "Asia/Shanghai", "2026-12-19T04:00:00Z", "2026-12-19"},
 		{"Los Angeles in the evening", "America/Los_Angeles", "2026-12-19T04:00:00Z", "2026-12-18"},
 		{"a file from Beijing, on a machine in UTC", "UTC", "2026-12-18T17:00:00Z", "2026-12-19"},
 		{"a file from Beijing, on a machine in Los Angeles", "America/Los_Angeles", "2026-12-18T17:00:00Z", "2026-12-19"},
-		{"a day whose clocks go forward", "America/Los_Angeles", "2026-03-08T08:00:01Z", "2026-03-08"},
+		{"start of daylight saving time", "America/Los_Angeles", "2026-03-08T08:00:01Z", "2026-03-08"},
 	} {
 		now := parseTime(t, c.now)
 		for _, field := range []string{"listed", "effective"} {
@@ -63,18 +63,18 @@ func TestDateUsesMachineTimeZone(t *testing.T) {
 		{"America/Havana", "2026-11-01", "2026-11-01T04:00:00Z", "2026-11-02T05:00:00Z"},    // the day has two midnights
 		{"Asia/Amman", "2021-10-29", "2021-10-28T21:00:00Z", "2021-10-29T22:00:00Z"},        // the day has two midnights
 	} {
-		first, last := parseTime(t, c.dayStart).UnixMilli(), parseTime(t, c.dayEnd).UnixMilli()-1
+		firstMs, lastMs := parseTime(t, c.dayStart).UnixMilli(), parseTime(t, c.dayEnd).UnixMilli()-1
 		report := client.NewReport(risk.KindIP, parseTime(t, c.dayStart).Add(time.Hour).In(loadZone(t, c.zone)))
 		for _, f := range []struct {
 			field  string
 			target *int64
 			want   int64
 		}{
-			{"effective", &report.Body.Effective, first}, {"listed", &report.Body.OccurredFrom, first},
-			{"occurred_from", &report.Body.OccurredFrom, first}, {"occurred_to", &report.Body.OccurredTo, last},
-			{"found", &report.Body.Found, first}, {"review", &report.Body.Review, first},
-			{"source_date", &report.Item.SourceDate, first}, {"expires", &report.Item.Expiry, last},
-			{"delisted", &report.Delisted, last},
+			{"effective", &report.Body.Effective, firstMs}, {"listed", &report.Body.OccurredFrom, firstMs},
+			{"occurred_from", &report.Body.OccurredFrom, firstMs}, {"occurred_to", &report.Body.OccurredTo, lastMs},
+			{"found", &report.Body.Found, firstMs}, {"review", &report.Body.Review, firstMs},
+			{"source_date", &report.Item.SourceDate, firstMs}, {"expires", &report.Item.Expiry, lastMs},
+			{"delisted", &report.Delisted, lastMs},
 		} {
 			if err := report.Set(f.field, c.date); err != nil || *f.target != f.want {
 				t.Errorf("%s, %s=%s: got %s (%v), want %s", c.zone, f.field, c.date,
@@ -91,7 +91,7 @@ func TestImportReportsTimeZone(t *testing.T) {
 		set        []string
 		want       string
 	}{
-		{"a column of dates", "device,listed\na,2026-01-31\n", nil, "Asia/Shanghai"},
+		{"a date column", "device,listed\na,2026-01-31\n", nil, "Asia/Shanghai"},
 		{"a date in a flag", "device\na\n", []string{"found", "2026-01-31"}, "Asia/Shanghai"},
 		{"a time with its zone", "device,listed\na,2026-01-31T08:00:00Z\n", nil, ""},
 		{"no date", "device\na\n", []string{"expires", "30d"}, ""},
@@ -108,7 +108,7 @@ func TestImportReportsTimeZone(t *testing.T) {
 	}
 }
 
-func TestNamedZoneAppliesToTable(t *testing.T) {
+func TestRowOptionsZoneAppliesToDates(t *testing.T) {
 	report := client.NewReport(risk.KindDevice, parseTime(t, "2026-12-18T12:00:00Z"))
 	rows, err := report.OpenRows(strings.NewReader("device,occurred_from,expires\na,2026-12-01 08:00,2027-01-31\n"), time.Time{},
 		client.RowOptions{Format: client.FormatCSV, Zone: loadZone(t, "Asia/Shanghai")})
@@ -125,7 +125,7 @@ func TestNamedZoneAppliesToTable(t *testing.T) {
 		}
 	}
 	if from, end := parseTime(t, "2026-12-01T00:00:00Z").UnixMilli(), parseTime(t, "2027-01-31T16:00:00Z").UnixMilli()-1; report.Body.OccurredFrom != from || report.Item.Expiry != end {
-		t.Errorf("from %s to %s", time.UnixMilli(report.Body.OccurredFrom).UTC(), time.UnixMilli(report.Item.Expiry).UTC())
+		t.Errorf("got OccurredFrom %s and Expiry %s, want times in Asia/Shanghai", time.UnixMilli(report.Body.OccurredFrom).UTC(), time.UnixMilli(report.Item.Expiry).UTC())
 	}
 }
 

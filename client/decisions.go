@@ -55,11 +55,11 @@ func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 // DecisionSubject builds a subject for a decision filter. field is KIND or ROLE.KIND, such as
 // payee.account. Only keyed hashes of value are sent.
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
-	f, ok := subjectFields[field]
+	subjectType, ok := subjectFields[field]
 	if !ok {
 		return nil, fmt.Errorf("%s: is not a kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
-	s, err := token.Normalise(f.kind, value)
+	s, err := token.Normalise(subjectType.kind, value)
 	if err != nil {
 		return nil, withoutKind(err)
 	}
@@ -67,9 +67,9 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.Subject{Kind: f.kind.String(), Role: f.role}
-	for _, a := range keys.ring.ExactTokens(s) {
-		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	out := &apiv1.Subject{Kind: subjectType.kind.String(), Role: subjectType.role}
+	for _, lookup := range keys.ring.ExactTokens(s) {
+		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 	}
 	return out, nil
 }
@@ -77,12 +77,12 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 // explainDecisions rewords errors from older nodes, which either keep no decisions or do not know
 // every request field.
 func explainDecisions(err error) error {
-	call, ok := errors.AsType[*CallError](err)
+	callErr, ok := errors.AsType[*CallError](err)
 	switch {
-	case ok && call.Status.Code() == codes.Unimplemented:
-		return fmt.Errorf("endpoint: the node at %s runs an older release and keeps no decisions; update it, or ask another with --endpoint", call.Address)
-	case ok && call.IsInvalidRequest() && strings.Contains(call.Status.Message(), "fields that this node does not know"):
-		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", call.Address)
+	case ok && callErr.Status.Code() == codes.Unimplemented:
+		return fmt.Errorf("endpoint: the node at %s runs an older release and keeps no decisions; update it, or ask another with --endpoint", callErr.Address)
+	case ok && callErr.IsInvalidRequest() && strings.Contains(callErr.Status.Message(), "fields that this node does not know"):
+		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", callErr.Address)
 	}
 	return err
 }
@@ -96,16 +96,16 @@ func AmountText(minor int64, code string) string {
 	if err != nil {
 		return strings.TrimSpace(fmt.Sprint(minor, " ", code))
 	}
-	scale, _ := currency.Standard.Rounding(unit)
+	decimals, _ := currency.Standard.Rounding(unit)
 	sign, digits := "", strconv.FormatInt(minor, 10)
 	if minor < 0 {
 		sign, digits = "-", digits[1:]
 	}
-	for len(digits) <= scale {
+	for len(digits) <= decimals {
 		digits = "0" + digits
 	}
-	if whole := len(digits) - scale; scale > 0 {
-		digits = digits[:whole] + "." + digits[whole:]
+	if wholeDigits := len(digits) - decimals; decimals > 0 {
+		digits = digits[:wholeDigits] + "." + digits[wholeDigits:]
 	}
 	return sign + digits + " " + code
 }

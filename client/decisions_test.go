@@ -52,7 +52,7 @@ func TestDecisionsStopAtLimit(t *testing.T) {
 			return nil
 		})
 		if err != nil || strings.Join(got, " ") != want || (next == "") != (limit == 9) {
-			t.Errorf("%d: %v, next %q, %v", limit, got, next, err)
+			t.Errorf("limit %d: got %v, next %q, %v", limit, got, next, err)
 		}
 	}
 }
@@ -66,11 +66,11 @@ func TestOutcomesAreSentInBatchesAndMasked(t *testing.T) {
 		t.Fatal(len(results), len(node.reported), err)
 	}
 	if note := node.reported[1][0].Note; strings.Contains(note, "0013") || outcomes[0].Note != "called 138 0013 8000" {
-		t.Errorf("the node has the note %q, and the caller's note is now %q", note, outcomes[0].Note)
+		t.Errorf("got sent note %q and caller's note %q; want only the sent note masked", note, outcomes[0].Note)
 	}
 }
 
-func TestPaymentResultWordsAreParsed(t *testing.T) {
+func TestSetOutcomeParsesResult(t *testing.T) {
 	for text, want := range map[string]string{"approved": "approved", "Charged back": "charged_back", "CHARGEBACK": "charged_back", "confirmed-fraud": "confirmed_fraud", "拒付": "charged_back", "lost": ""} {
 		o := &apiv1.PaymentOutcome{}
 		if err := client.SetOutcome(o, "result", text); o.Result != want || (err == nil) != (want != "") {
@@ -79,7 +79,7 @@ func TestPaymentResultWordsAreParsed(t *testing.T) {
 	}
 }
 
-func TestAmountTextHasDecimalsOfCurrency(t *testing.T) {
+func TestAmountText(t *testing.T) {
 	for _, c := range []struct {
 		minor    int64
 		currency string

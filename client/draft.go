@@ -37,8 +37,8 @@ type CommandDraft struct {
 type DraftTrial struct {
 	Set  string `json:"set"`  // SHA-256 of the rule set, 64 hex digits
 	Text string `json:"text"` // the results, or why there are none
-	// Stopped is the share of payments, in millionths, that this rule set would stop but the active
-	// one allows. It is nil if unknown, as in a draft loaded from a file.
+	// Stopped is the share of payments, in millionths, that the active rule set allows and this one
+	// would stop. It is nil if unknown, as in a draft loaded from a file.
 	Stopped *uint32 `json:"-"`
 }
 
@@ -66,16 +66,16 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 		return nil, fmt.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
 	}
 	text = textform.AsUTF8(text)
-	var draft struct {
+	var header struct {
 		Version int `json:"risknet_draft"`
 	}
-	if err := json.Unmarshal(text, &draft); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
+	if err := json.Unmarshal(text, &header); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
 		return nil, errChangedDraft
-	} else if err != nil || draft.Version == 0 {
+	} else if err != nil || header.Version == 0 {
 		return nil, errors.New("is not a draft of a command; give a file that was written with --draft")
 	}
-	if draft.Version != draftVersion {
-		return nil, fmt.Errorf("has version %d of the draft format, and this program reads version %d; use the program that wrote it", draft.Version, draftVersion)
+	if header.Version != draftVersion {
+		return nil, fmt.Errorf("has version %d of the draft format, and this program reads version %d; use the program that wrote it", header.Version, draftVersion)
 	}
 	var file draftFile
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -131,9 +131,8 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	return nil
 }
 
-// validate checks the comment and the trial. It also requires all commands to have the same
-// network, author, signers and set of completed signatures, because they are signed and sent
-// together.
+// validate checks the comment and the trial. The commands are signed and sent together, so they
+// must also have the same network, author and signers, and the same signatures must be pending.
 func (d *CommandDraft) validate() error {
 	if len(d.commands) == 0 || len(d.Comment) > maxDraftComment || !utf8.ValidString(d.Comment) ||
 		d.Trial != nil && (len(d.Trial.Text) > maxDraftComment || len(d.Trial.Set) != 2*len(risk.Hash{})) {
@@ -208,8 +207,9 @@ func (d *CommandDraft) Signers() (signed, missing []risk.ID) {
 	return signed, missing
 }
 
-// Verify checks that the draft is for this network and unexpired, that all its keys are in use, and
-// that it has at least one signature and no invalid ones. keys are the author's registered keys.
+// Verify checks that the draft is for this network and has not expired. None of its signing keys
+// may be retired, and it must have at least one signature and no invalid ones. keys are the
+// author's registered keys.
 func (d *CommandDraft) Verify(network risk.Hash, keys []*apiv1.AuthorKey, now time.Time) error {
 	return d.verify(network, now, func(reporter risk.ID) []*apiv1.AuthorKey {
 		if reporter != d.Author() {

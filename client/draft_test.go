@@ -92,7 +92,7 @@ func (n *threeKeyNetwork) newAuthor(keys ...ed25519.PrivateKey) *client.Author {
 	return &client.Author{Keys: keys, To: n}
 }
 
-func TestTwoPersonsSignDraft(t *testing.T) {
+func TestCosignAndSendDraft(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	d := network.parseDraft(t, network.writeDraft(t))
 	if err := d.Verify(network.id, network.hubKeys, time.Now()); err != nil {
@@ -162,7 +162,7 @@ func TestAllCommandsOfDraftAreSent(t *testing.T) {
 func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := network.writeDraft(t)
-	retired := []*apiv1.AuthorKey{network.hubKeys[0], {Id: network.hubKeys[1].Id, Public: network.hubKeys[1].Public, RetiredAtMs: 1}}
+	keysWithRetired := []*apiv1.AuthorKey{network.hubKeys[0], {Id: network.hubKeys[1].Id, Public: network.hubKeys[1].Public, RetiredAtMs: 1}}
 	for name, c := range map[string]struct {
 		network risk.Hash
 		keys    []*apiv1.AuthorKey
@@ -171,7 +171,7 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 	}{
 		"another network":  {risk.Hash{9}, network.hubKeys, time.Now(), "is of network " + network.id.String()[:16]},
 		"an expired draft": {network.id, network.hubKeys, time.Now().Add(24*time.Hour + time.Second), "expired at 20"},
-		"a retired key":    {network.id, retired, time.Now(), "names key " + network.hubKeys[1].Id + ", which is not in use"},
+		"a retired key":    {network.id, keysWithRetired, time.Now(), "names key " + network.hubKeys[1].Id + ", which is not in use"},
 		"an unknown key":   {network.id, network.hubKeys[1:], time.Now(), "names key " + network.hubKeys[0].Id + ", which is not in use"},
 		"a valid draft":    {network.id, network.hubKeys, time.Now().Add(23 * time.Hour), ""},
 	} {
@@ -214,12 +214,12 @@ func TestChangedDraftIsRefused(t *testing.T) {
 			err = d.Verify(network.id, network.hubKeys, time.Now())
 		}
 		if err == nil {
-			t.Fatalf("byte %d of %d was changed, and the draft is accepted", i, len(command))
+			t.Fatalf("changing byte %d of %d was not detected", i, len(command))
 		}
 	}
 }
 
-func TestOtherFilesAreNotDrafts(t *testing.T) {
+func TestParseCommandDraftRejectsInvalidFiles(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := string(network.writeDraft(t))
 	for name, c := range map[string]struct{ text, want string }{
@@ -250,9 +250,9 @@ func TestDraftIsReadInEachEncoding(t *testing.T) {
 		utf16Text = binary.LittleEndian.AppendUint16(utf16Text, unit)
 	}
 	for name, saved := range map[string][]byte{
-		"line ends of Windows": []byte(strings.ReplaceAll(text, "\n", "\r\n")),
-		"a byte order mark":    []byte("\ufeff" + text),
-		"UTF-16":               utf16Text,
+		"CRLF line endings": []byte(strings.ReplaceAll(text, "\n", "\r\n")),
+		"a byte order mark": []byte("\ufeff" + text),
+		"UTF-16":            utf16Text,
 	} {
 		if d, err := client.ParseCommandDraft(saved); err != nil || d.ID() != network.parseDraft(t, []byte(text)).ID() {
 			t.Errorf("%s: got %v", name, err)
@@ -277,15 +277,15 @@ func FuzzCommandDraft(f *testing.F) {
 		}
 		decoded, err := client.ParseCommandDraft(encoded)
 		if err != nil || decoded.ID() != d.ID() || decoded.Comment != d.Comment || (decoded.Trial == nil) != (d.Trial == nil) {
-			t.Fatalf("the draft is different after it was written again: %v", err)
+			t.Fatalf("the draft does not round-trip: %v", err)
 		}
 		_ = d.Verify(network.id, network.hubKeys, time.Now())
 		_, _ = d.MaySign(keyID(network.secondKey))
 	})
 }
 
-// The second person sees how many past payments a rule set would have stopped.
-func TestDraftHasTrialOfRuleSet(t *testing.T) {
+// The draft shows the cosigner how many past payments a rule set would have stopped.
+func TestAttachTrial(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	for name, text := range map[string]string{"a short text": "would stop 60 (5.0%) of 1,200 payments", "a text above the limit": strings.Repeat("拦", 5_000)} {
 		t.Run(name, func(t *testing.T) {
@@ -302,7 +302,7 @@ func TestDraftHasTrialOfRuleSet(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := network.parseDraft(t, file).Trial; got == nil || got.Text == "" || !strings.HasPrefix(text, got.Text) || len(text) < 100 && got.Text != text {
-				t.Errorf("the second person reads %+v", got)
+				t.Errorf("got trial %+v, want the text or a prefix of it", got)
 			}
 		})
 	}

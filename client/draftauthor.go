@@ -82,9 +82,9 @@ func (a *Author) Sending() *Author {
 	return &clone
 }
 
-// addToDraft adds a command to the draft and returns a [DraftedError] on success. It already
-// records the command in the outbox, the local log of sent commands, because a cosigner may be the
-// one who sends it.
+// addToDraft adds a command to the draft and returns a [DraftedError] on success. A cosigner may
+// send the command later, so addToDraft records it now in the outbox, the local log of sent
+// commands.
 func (a *Author) addToDraft(signed *risk.Signed) error {
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
@@ -131,8 +131,8 @@ func NewCosigner(c *Client, keys ...ed25519.PrivateKey) (*Author, error) {
 
 // AuditorKeys returns the keys that may cosign with the hub: the unretired keys of all live
 // auditors.
-func AuditorKeys(list []*apiv1.Institution, now time.Time) (signers []risk.Signer, err error) {
-	for _, institution := range list {
+func AuditorKeys(institutions []*apiv1.Institution, now time.Time) (signers []risk.Signer, err error) {
+	for _, institution := range institutions {
 		if institution.Role != risk.RoleAuditor.String() || institution.Stage != risk.StageLive.String() {
 			continue
 		}
@@ -176,7 +176,7 @@ func (a *Author) Cosign(d *CommandDraft) error {
 	if _, err := d.MaySign(a.KeyIDs()...); err != nil {
 		return err
 	}
-	for _, command := range d.signed { // another person may send it
+	for _, command := range d.signed { // record now, as another person may send the draft
 		if err := a.Outbox.recordSending(command); err != nil {
 			return err
 		}
@@ -198,10 +198,10 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 	if _, missing := d.Signers(); len(missing) > 0 {
 		return nil, fmt.Errorf("is not signed by key %s yet; its holder must run risknet sign", joinIDs(missing))
 	}
-	sender, sentBefore := author.Sending(), 0
+	sender, duplicates := author.Sending(), 0
 	for _, signed := range d.signed {
-		first := &firstAnswer{to: author.To}
-		sender.To = first
+		detector := &duplicateDetector{to: author.To}
+		sender.To = detector
 		receipt, err := sender.Send(ctx, signed)
 		if receipt != nil {
 			receipts = append(receipts, receipt)
@@ -209,29 +209,28 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 		if err != nil {
 			return receipts, err
 		}
-		if first.isRepeated {
-			sentBefore++
+		if detector.isRepeated {
+			duplicates++
 		}
 	}
-	if sentBefore == len(d.signed) {
+	if duplicates == len(d.signed) {
 		return receipts, &SentBeforeError{receipts[len(receipts)-1]}
 	}
 	return receipts, nil
 }
 
-// firstAnswer is a Submitter that detects whether someone else already sent a command. It looks
-// only at the first response, because a retry may be reported as a duplicate merely because our own
-// first attempt got through.
-type firstAnswer struct {
+// duplicateDetector is a Submitter that detects whether someone else already sent a command. It looks
+// only at the first response, since a retry may be a duplicate of our own first attempt.
+type duplicateDetector struct {
 	to         Submitter
 	hasAnswer  bool
 	isRepeated bool
 }
 
-func (f *firstAnswer) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
-	receipt, err := f.to.Submit(ctx, in)
-	if !f.hasAnswer {
-		f.hasAnswer, f.isRepeated = true, receipt.GetRepeated()
+func (d *duplicateDetector) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+	receipt, err := d.to.Submit(ctx, in)
+	if !d.hasAnswer {
+		d.hasAnswer, d.isRepeated = true, receipt.GetRepeated()
 	}
 	return receipt, err
 }

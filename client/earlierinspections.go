@@ -21,26 +21,26 @@ import (
 // Importing an old file of merchant inspections must not undo a later inspection, so each result is
 // compared with the ledger. A failed inspection lists the merchant and stores its date in the
 // listing's Found field. A passed inspection lifts the listing and stores its date in the note. A
-// result without a date is dated at the time when it is sent.
+// result without a date uses the time of sending.
 
 // earlierResults holds a merchant's latest inspection results from the ledger. Times are Unix
 // milliseconds, or zero if there is no such result.
 type earlierResults struct {
-	failedAt       int64 // the failed inspection that is still listed
-	isUndated      bool  // it had no date, so failedAt is when it was sent
+	failedAt       int64 // failed inspection whose listing is current
+	isUndated      bool  // failedAt is the time of sending
 	nextInspection int64 // follow-up date set by the failed inspection
-	liftedAt       int64 // the last failed inspection that was lifted
-	passedAt       int64 // the passed inspection, or the lifting if that has no date
+	liftedAt       int64 // latest failed inspection whose listing was lifted
+	passedAt       int64 // passed inspection; time of lifting if undated
 }
 
-// passedOn matches the date that liftNote appends.
-var passedOn = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[0-9]{2})\)$`)
+// passedDatePattern matches the date that liftNote appends.
+var passedDatePattern = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[0-9]{2})\)$`)
 
 // liftNote returns the note for lifting a listing after a passed inspection. It appends the date if
 // there is room.
-func (i *inspections) liftNote(day string) string {
-	if withDay := fmt.Sprintf("%s (inspected on %s)", i.note, day); day != "" && len(withDay) <= risk.MaxTextBytes {
-		return withDay
+func (i *inspections) liftNote(date string) string {
+	if noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date); date != "" && len(noteWithDate) <= risk.MaxTextBytes {
+		return noteWithDate
 	}
 	return i.note
 }
@@ -51,7 +51,7 @@ func (e *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
 	switch {
 	case l.State == risk.Withdrawn.String():
 		passedAt := l.EndedAtMs
-		if parts := passedOn.FindStringSubmatch(l.Why); parts != nil {
+		if parts := passedDatePattern.FindStringSubmatch(l.Why); parts != nil {
 			if s, err := parseSpan(parts[1], zone); err == nil {
 				passedAt = s.first
 			}
@@ -68,15 +68,15 @@ func (e *earlierResults) validate(r *Report) error {
 	if e == nil || inspectedAt.first == 0 {
 		return nil
 	}
-	day := func(ms int64) string { return time.UnixMilli(ms).In(r.now.Location()).Format(time.DateOnly) }
+	date := func(ms int64) string { return time.UnixMilli(ms).In(r.now.Location()).Format(time.DateOnly) }
 	isRepeated := e.isUndated && e.nextInspection == r.Body.Review
 	switch {
 	case e.failedAt > inspectedAt.last && !isRepeated:
 		return bilingual.Errorf("时间：该商户此后（%s）另有不合格的巡检结果，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has failed a later inspection, on %s, which counts; if this one is newer, correct its day", day(e.failedAt))
+			"time: the merchant has failed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.failedAt))
 	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedAt >= inspectedAt.first):
 		return bilingual.Errorf("时间：该商户此后（%s）巡检已合格，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has passed a later inspection, on %s, which counts; if this one is newer, correct its day", day(e.passedAt))
+			"time: the merchant has passed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.passedAt))
 	}
 	return nil
 }

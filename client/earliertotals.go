@@ -19,7 +19,7 @@ import (
 // Institutions report their payment figures daily, which is called closing a day. Payments from
 // before the first closed day are entered once by the hub, as [figures.EarlierTotals]. Nodes store
 // them as a closed day with the special date [risk.EarlierTotalsDate]. Only the hub can commit a
-// hash for that date to the ledger, and readers accept only totals that match it.
+// hash for that date to the ledger, and readers accept only totals that match the hash.
 
 // EarlierTotalsNode is the part of [Client] that stores closed days and looks up their hashes in
 // the ledger.
@@ -31,8 +31,7 @@ type EarlierTotalsNode interface {
 // EarlierTotalsChange is a planned update of the earlier totals. [PlanEarlierTotals] creates it,
 // and [EarlierTotalsChange.Send] applies it.
 type EarlierTotalsChange struct {
-	// State is "entered", "corrected", "unchanged", "sealed again" or "differs", as for a
-	// [CloseDayResult].
+	// State is "entered", "corrected", "unchanged", "sealed again" (re-encrypted) or "differs".
 	State string
 	// Totals are the new totals. Before is the previous version, or nil if it is missing or
 	// unreadable.
@@ -43,8 +42,8 @@ type EarlierTotalsChange struct {
 	isCommitted bool // the ledger has the hash of Totals
 }
 
-// PlanEarlierTotals compares totals with the stored version. If they differ, the state is
-// "corrected" if correct is set, and "differs" otherwise.
+// PlanEarlierTotals compares totals with the stored version. Different totals get the state
+// "differs", or "corrected" if the caller allows a correction by setting correct.
 func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, correct bool, now time.Time) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err
@@ -186,11 +185,11 @@ const maxDaysPerRequest = 800
 // closedDaysUntil returns all closed days up to a date, the oldest first.
 func closedDaysUntil(ctx context.Context, node MonthNode, until string) (days []*apiv1.ClosedDay, err error) {
 	from, fromErr := time.Parse(time.DateOnly, risk.EarlierTotalsDate)
-	last, err := time.Parse(time.DateOnly, until)
+	lastDay, err := time.Parse(time.DateOnly, until)
 	if err := errors.Join(fromErr, err); err != nil {
 		return nil, err
 	}
-	for from = from.AddDate(0, 0, 1); !from.After(last); from = from.AddDate(0, 0, maxDaysPerRequest) {
+	for from = from.AddDate(0, 0, 1); !from.After(lastDay); from = from.AddDate(0, 0, maxDaysPerRequest) {
 		batch, err := node.KeptDays(ctx, from.Format(time.DateOnly), min(from.AddDate(0, 0, maxDaysPerRequest-1).Format(time.DateOnly), until), false)
 		if err != nil {
 			return nil, err

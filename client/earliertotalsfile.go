@@ -27,29 +27,28 @@ var earlierTotalsTable = []listfile.Field{
 // EarlierTotalsRows returns the options for reading a file with earlier totals.
 func EarlierTotalsRows(o RowOptions) RowOptions { return o.WithFields(earlierTotalsTable) }
 
-// multipleOfPayments matches a multiplier such as "thousands" or 万 in the count column's title.
-var multipleOfPayments = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
+// countMultiplierPattern matches a multiplier such as "thousands" or 万 in the count column's title.
+var countMultiplierPattern = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
 
 // ReadTotals reads a file of payment counts and amounts, and merges rows of the same category. It
-// uses the defaults and the Reject callback of s, but does not add the rows to the figures that s
-// has collected.
+// uses the defaults and the Reject callback of s, but leaves the daily figures of s unchanged.
 func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
-		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {
+		if c.Field == "count" && countMultiplierPattern.MatchString(c.Name) {
 			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
 				"column: %q gives counts in a unit such as thousands; write out each count, and take the unit out of the title", c.Name)
 		}
 	}
-	amounts, err := s.amountUnit(rows.Columns)
+	unit, err := s.amountUnit(rows.Columns)
 	if err != nil {
 		return nil, err
 	}
-	rows.SetDefaultUnit(string(amounts))
-	var list []figures.Figure
+	rows.SetDefaultUnit(string(unit))
+	var totals []figures.Figure
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			return figures.Merge(list), nil
+			return figures.Merge(totals), nil
 		}
 		if err != nil {
 			return nil, bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
@@ -58,13 +57,13 @@ func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error)
 			continue
 		}
 		s.Read++
-		if figure, err := s.readTotal(rows.Columns, &row, amounts); err != nil {
+		if figure, err := s.readTotal(rows.Columns, &row, unit); err != nil {
 			s.Reject(row.Line, err)
-		} else if isUnlabelledSum(rows.Columns, &row, figure, list) {
+		} else if isUnlabelledSum(rows.Columns, &row, figure, totals) {
 			s.Reject(row.Line, bilingual.Errorf("笔数：该行未填清算渠道和支付方式，且笔数等于以上各行之和，疑为合计行；请在行首写“合计”，或删除该行",
 				"count: is the sum of the rows above, and the row names no rail or channel; write total at its beginning, or remove the row"))
 		} else if figure.Count > 0 {
-			list = append(list, figure)
+			totals = append(totals, figure)
 		}
 	}
 }
@@ -86,11 +85,11 @@ func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, previous
 	return false
 }
 
-func (s *SettlementReader) readTotal(columns []Column, row *Row, amounts Amounts) (figure figures.Figure, err error) {
+func (s *SettlementReader) readTotal(columns []Column, row *Row, unit Amounts) (figure figures.Figure, err error) {
 	if row.Fault != "" {
 		return figure, row.Err()
 	}
-	q, amountText := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, ""
+	q, amountText := Question{Amounts: unit, Payment: &apiv1.Payment{}}, ""
 	figure.Rail, figure.Wallet = s.Rail, walletBrand(columns, row)
 	for i, c := range columns {
 		switch text := row.Cells[i]; {

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// In an escrow, an acquirer keeps the money of its own merchant's orders until they are delivered. All calls in this
-// file are safe to retry.
+// In an escrow, an acquirer withholds a merchant's money for each purchase order until the goods
+// are delivered. All calls in this file are safe to retry.
 
 // callEscrows calls a method of the Escrows service. If the node is too old to have it, the error
 // asks for an update.
@@ -61,7 +61,7 @@ func (c *Client) StartEscrow(ctx context.Context, merchant, clause string) (*api
 	})
 }
 
-// RekeyEscrow updates an escrow with the merchant's current tokens after they have changed.
+// RekeyEscrow replaces the merchant's outdated tokens in an escrow with the current ones.
 func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
 		return c.ChangeEscrow(ctx, &apiv1.ChangeEscrowRequest{Id: id, Change: "rekey", Merchant: tokens, ScopesVersion: version})
@@ -93,7 +93,7 @@ func (c *Client) EscrowNotice(ctx context.Context, in *apiv1.GetEscrowNoticeRequ
 	return out.GetText(), err
 }
 
-// AddEscrowOrders adds orders to an escrow. Their numbers must be in the form of [OrderNumber].
+// AddEscrowOrders adds orders to an escrow. Their numbers must be normalised with [OrderNumber].
 func (c *Client) AddEscrowOrders(ctx context.Context, in *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
 	return callEscrows(ctx, c, apiv1.EscrowsClient.AddEscrowOrders, in)
 }
@@ -107,17 +107,17 @@ func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowO
 // EscrowOrders returns the orders that match a filter and have changed since the cursor
 // filter.After. It returns each order once, in its newest state.
 func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) (list []*apiv1.EscrowOrder, err error) {
-	in, places := proto.CloneOf(filter), map[string]int{}
+	in, indexByOrder := proto.CloneOf(filter), map[string]int{}
 	for hasMore := true; hasMore; {
 		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrowOrders, in)
 		if err != nil {
 			return nil, err
 		}
 		for _, o := range out.Orders {
-			if i, isSeen := places[o.Order]; isSeen {
+			if i, isSeen := indexByOrder[o.Order]; isSeen {
 				list[i] = o
 			} else {
-				places[o.Order], list = len(list), append(list, o)
+				indexByOrder[o.Order], list = len(list), append(list, o)
 			}
 			in.After = o.Cursor
 		}
@@ -126,15 +126,15 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 	return list, nil
 }
 
-// FollowEscrowOrders passes every order that matches filter to the callback each. Then it waits for
-// changes until the context ends, even while the node cannot be reached.
-func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, each func(*apiv1.EscrowOrder) error) error {
+// FollowEscrowOrders calls visit for every order that matches filter. Then it waits for changes
+// until the context ends, even while the node cannot be reached.
+func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, visit func(*apiv1.EscrowOrder) error) error {
 	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
 		in := proto.CloneOf(filter)
 		in.After = after
 		return apiv1.NewEscrowsClient(conn).WatchEscrowOrders(ctx, in)
 	}}
-	return orders.read(ctx, c, filter.After, true, each)
+	return orders.read(ctx, c, filter.After, true, visit)
 }
 
 // CustomerOrders returns the open orders that the institution's customers have in an acquirer's escrows.

@@ -32,25 +32,25 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 	if err != nil {
 		return nil, err
 	}
-	s, err := token.Normalise(e.Kind, e.Value)
+	subject, err := token.Normalise(e.Kind, e.Value)
 	if err != nil {
 		return nil, withoutKind(err)
 	}
-	if sharedErr := refuseShared(s); sharedErr != nil && !e.Anybody {
+	if sharedErr := refuseShared(subject); sharedErr != nil && !e.Anybody {
 		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
 	}
-	return &apiv1.Override{Kind: e.Kind.String(), Tokens: askedListings(keys.ring.ListingTokens(s)), Advice: e.Advice.String(),
+	return &apiv1.Override{Kind: e.Kind.String(), Tokens: askedListings(keys.ring.ListingTokens(subject)), Advice: e.Advice.String(),
 		ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}, nil
 }
 
 // scopeOf returns the range that an identifier covers, such as an IP prefix, or nil if it is not a
 // range.
 func scopeOf(kind risk.Kind, raw string) (*apiv1.Scope, error) {
-	s, err := token.Normalise(kind, raw)
-	if err != nil || s.Scope == (risk.Scope{}) {
+	subject, err := token.Normalise(kind, raw)
+	if err != nil || subject.Scope == (risk.Scope{}) {
 		return nil, withoutKind(err)
 	}
-	return &apiv1.Scope{Family: uint32(s.Scope.Family), Length: uint32(s.Scope.Length)}, nil
+	return &apiv1.Scope{Family: uint32(subject.Scope.Family), Length: uint32(subject.Scope.Length)}, nil
 }
 
 // PutOverride sets an exception on the node.
@@ -147,9 +147,8 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 	return list, err
 }
 
-// HasEndedWithEpoch reports whether an exception has lapsed because the hashing key for its tokens
-// was retired. A key's number is called its epoch. The argument epochs lists the keys in use; see
-// [Client.Network].
+// HasEndedWithEpoch reports whether an exception has lapsed because the key that hashed its
+// identifier was retired. epochs holds the numbers of the keys in use; see [Client.Network].
 func HasEndedWithEpoch(o *apiv1.Override, epochs []uint32) bool {
 	return len(o.Tokens) > 0 && len(epochs) > 0 &&
 		!slices.ContainsFunc(o.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch >= slices.Min(epochs) })
@@ -197,12 +196,12 @@ func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list [
 			if batch, err = stream.Recv(); err != nil {
 				break
 			}
-			firstOfImport := slices.IndexFunc(batch.Overrides, func(o *apiv1.Override) bool { return o.Reporter != "" })
-			if firstOfImport < 0 {
-				firstOfImport = len(batch.Overrides)
+			firstImported := slices.IndexFunc(batch.Overrides, func(o *apiv1.Override) bool { return o.Reporter != "" })
+			if firstImported < 0 {
+				firstImported = len(batch.Overrides)
 			}
-			list = append(list, batch.Overrides[:firstOfImport]...)
-			if more = len(list) > limit; more || firstOfImport < maxExceptionBatch { // standalone exceptions are exported first
+			list = append(list, batch.Overrides[:firstImported]...)
+			if more = len(list) > limit; more || firstImported < maxExceptionBatch { // standalone exceptions are exported first
 				list = list[:min(limit, len(list))]
 				return nil
 			}
@@ -242,7 +241,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 	}
 }
 
-// OwnExceptions configures the exceptions that an import creates for the subjects it lists.
+// OwnExceptions configures the exceptions that an import creates for the subjects it blacklists.
 type OwnExceptions struct {
 	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice

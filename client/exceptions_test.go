@@ -19,7 +19,7 @@ func (n *fakeNode) PutOverride(_ context.Context, in *apiv1.Override) (*apiv1.Ov
 }
 
 // An exception for a placeholder value or a huge IP range would apply to many unrelated payments.
-func TestSharedValueNeedsAnybody(t *testing.T) {
+func TestPutOverrideRejectsSharedValue(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
 	c := dialNode(t, p, n.address, "")
@@ -38,12 +38,12 @@ func TestSharedValueNeedsAnybody(t *testing.T) {
 		{risk.KindDomain, "shop.example", ""},
 	} {
 		e := client.Exception{Kind: test.kind, Value: test.value, Advice: risk.Deny, Until: time.Now().Add(time.Hour), Comment: "case 17"}
-		before := len(n.overrides)
+		countBefore := len(n.overrides)
 		_, err := c.PutOverride(t.Context(), e)
 		switch {
 		case test.wantError == "" && err != nil:
 			t.Errorf("%s: got %v", test.value, err)
-		case test.wantError != "" && (err == nil || !strings.HasPrefix(err.Error(), test.wantError) || !strings.Contains(err.Error(), "--anybody") || len(n.overrides) != before):
+		case test.wantError != "" && (err == nil || !strings.HasPrefix(err.Error(), test.wantError) || !strings.Contains(err.Error(), "--anybody") || len(n.overrides) != countBefore):
 			t.Errorf("%s: got %v, want %q", test.value, err, test.wantError)
 		}
 		e.Anybody = true

@@ -44,7 +44,7 @@ func CountAnswers(data []byte) (checks, errs int, err error) {
 
 // NameRows is like [Client.ReadSubjectRows] with a given keyring, so it needs no node.
 func NameRows(k *Keyring, kind risk.Kind, rows *RowReader, reject func(int, error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
-	return k.nameRows(kind, rows, false, reject)
+	return k.readIdentifiersAndTokens(kind, rows, false, reject)
 }
 
 // PlanOf returns the plan that follows from the answers of a node.

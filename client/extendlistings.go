@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// extension groups unchanged listings that get the same new dates. Listings whose expiry changes
-// are kept apart from those whose expiry stays the same, because the ledger stores a command most
-// compactly if all its outcomes are equal.
+// extension groups the listings (blacklist entries) of unchanged import records that get the same
+// new dates. Within a group, either every expiry changes or none does, because the ledger stores a
+// command most compactly if all its outcomes are equal.
 type extension struct {
 	expiry, sourceDate int64
 
@@ -74,28 +74,27 @@ func (run *importRun) waitForCommands() {
 }
 
 const (
-	// denseEvery is how many more listings must accumulate before sendDenseExtensions examines
-	// them.
-	denseEvery = 4 * risk.MaxItems
+	// denseCheckInterval is the number of new listings that makes sendDenseExtensions examine a group
+	// again.
+	denseCheckInterval = 4 * risk.MaxItems
 	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
 	// adds up to 74 bytes to the command.
 	maxDenseLeaves = 4
 )
 
 // sendDenseExtensions sends some Extend commands early, so that the nodes can work while the file
-// is still being read. It sends only "dense" commands, which are full and whose listing IDs are
-// close together. Such commands occur when the file has its records in the same order as in the
-// previous import.
+// is still being read. It sends only "dense" commands: full commands that refer to few ledger
+// entries. They occur when the records are in the same order as in the previous import.
 func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
 	for i := range waiting.extensions {
 		e := &waiting.extensions[i]
-		if len(e.listings)-e.searched < denseEvery {
+		if len(e.listings)-e.searched < denseCheckInterval {
 			continue
 		}
 		rest := sortListings(slices.Clone(e.listings[e.searched:]))
 		e.listings = e.listings[:e.searched]
 		for len(rest) > 0 {
-			ids, n, isFull := nextExtended(rest)
+			ids, n, isFull := nextExtendBatch(rest)
 			if isFull && countLeaves(ids) <= maxDenseLeaves {
 				run.startExtension(waiting, e, ids, rest[:n])
 			} else {
@@ -108,12 +107,12 @@ func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
 }
 
 // sendExtensions sends the remaining [risk.Extend] commands and waits for all of them to finish.
-func (run *importRun) sendExtensions(waiting *waitingImport, showsProgress bool) error {
+func (run *importRun) sendExtensions(waiting *waitingImport, showProgress bool) error {
 	total, reportProgress := 0, func(int) {}
 	for _, e := range waiting.extensions {
 		total += len(e.listings)
 	}
-	if showsProgress && total > 0 {
+	if showProgress && total > 0 {
 		reportProgress = run.beginStage("extend", total)
 	}
 	for i := range waiting.extensions {
@@ -124,7 +123,7 @@ func (run *importRun) sendExtensions(waiting *waitingImport, showsProgress bool)
 			continue
 		}
 		for rest := sortListings(e.listings); len(rest) > 0 && run.ctx.Err() == nil; {
-			ids, n, _ := nextExtended(rest)
+			ids, n, _ := nextExtendBatch(rest)
 			run.startExtension(waiting, e, ids, rest[:n])
 			rest = rest[n:]
 			reportProgress(n)
@@ -168,22 +167,22 @@ func (run *importRun) startExtension(waiting *waitingImport, e *extension, ids [
 	})
 }
 
-// nextExtended takes the IDs for one command from sorted listings. n is the number of elements of
+// nextExtendBatch takes the IDs for one command from sorted listings. n is the number of elements of
 // listings that it consumed, including duplicates. A command may affect at most [risk.MaxItems]
 // listings, counting every listing of each case.
-func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
-	changed := 0
+func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
+	affected := 0
 	for ; n < len(listings); n++ {
 		l := listings[n]
 		if n > 0 && l.id() == listings[n-1].id() {
 			continue
 		}
-		if changed += int(l.size); changed > risk.MaxItems || changed-len(ids)-1 > risk.MaxIndirectChanges {
+		if affected += int(l.size); affected > risk.MaxItems || affected-len(ids)-1 > risk.MaxIndirectChanges {
 			return ids, n, true
 		}
 		ids = append(ids, l.id())
 	}
-	return ids, n, changed == risk.MaxItems
+	return ids, n, affected == risk.MaxItems
 }
 
 // sendExtension sends one command and counts the outcomes. Refused records are resent later as

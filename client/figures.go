@@ -44,7 +44,7 @@ func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (d
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDaysResponse, error) {
 			return apiv1.NewFiguresClient(conn).ListDays(ctx, request)
 		})
-		if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
+		if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
 			return nil, errors.New("endpoint: the node does not keep closed days; update it")
 		}
 		if err != nil {
@@ -87,7 +87,7 @@ func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figure
 }
 
 // CommitDays writes the hashes of our closed days in a date range to the ledger, unless they are
-// already there. It returns how many it wrote. It requires protocol 7.
+// already there. It returns how many it wrote. It requires protocol version 7.
 func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until string) (int, error) {
 	ledger, ok := node.(commitmentNode)
 	if !ok {
@@ -105,18 +105,18 @@ func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until
 	if err != nil {
 		return 0, err
 	}
-	p := &risk.CloseDays{}
+	params := &risk.CloseDays{}
 	for i := range days {
 		if hash := risk.CommitDay(days[i].CommitmentText()); !committed[hash] && len(days[i].Salt) > 0 {
-			p.Days = append(p.Days, risk.DayCommitment{Day: risk.DayNumber(days[i].Date), Version: uint16(days[i].Version), Hash: hash})
+			params.Days = append(params.Days, risk.DayCommitment{Day: risk.DayNumber(days[i].Date), Version: uint16(days[i].Version), Hash: hash})
 		}
 	}
-	for batch := range slices.Chunk(p.Days, risk.MaxDaysAtOnce) {
+	for batch := range slices.Chunk(params.Days, risk.MaxDaysAtOnce) {
 		if _, err := sender.Do(ctx, &risk.CloseDays{Days: batch}, nil, nil); err != nil {
 			return 0, err
 		}
 	}
-	return len(p.Days), nil
+	return len(params.Days), nil
 }
 
 // commitmentNode is the part of [Client] that reads the hashes of closed days from the ledger.
@@ -173,9 +173,9 @@ type CloseDayResult struct {
 
 // CloseDays encrypts and stores our institution's figures for the given days.
 //
-// If a day was already closed with different figures, the result depends on the argument correct.
-// If correct is false, nothing is stored and that day gets the state "differs". If correct is true,
-// the day gets a new version, and unchanged days are re-encrypted for the current readers.
+// If a day was already closed with different figures, it gets the state "differs" and nothing is
+// stored. Setting correct stores a new version of that day instead, and also re-encrypts the
+// unchanged days for the current readers.
 //
 // Wallet names must come from a [WalletNamer].
 func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
@@ -195,7 +195,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 	}
 	var (
 		results      []CloseDayResult
-		closed       []*apiv1.ClosedDay
+		closedDays   []*apiv1.ClosedDay
 		hasDifferent bool
 	)
 	for i := range days {
@@ -215,12 +215,12 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", result.Date, err)
 		}
-		closed = append(closed, &apiv1.ClosedDay{Date: result.Date, Version: uint32(result.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: result.State == "sealed again"})
+		closedDays = append(closedDays, &apiv1.ClosedDay{Date: result.Date, Version: uint32(result.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: result.State == "sealed again"})
 	}
 	if hasDifferent {
 		return results, nil
 	}
-	return results, storeDays(ctx, node, closed)
+	return results, storeDays(ctx, node, closedDays)
 }
 
 // previousDays returns our stored days in the date range of days.
@@ -323,14 +323,14 @@ func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, 
 	return result
 }
 
-// maxStoredBytes limits the size of one request. After a partial failure the user can simply retry,
+// maxStoreRequestBytes limits the size of one request. After a partial failure the user can simply retry,
 // because days already stored count as unchanged.
-const maxStoredBytes = 512 << 10
+const maxStoreRequestBytes = 512 << 10
 
 func storeDays(ctx context.Context, node FigureNode, days []*apiv1.ClosedDay) error {
 	for len(days) > 0 {
 		n, size := 1, len(days[0].Sealed)
-		for ; n < len(days) && size+len(days[n].Sealed) <= maxStoredBytes; n++ {
+		for ; n < len(days) && size+len(days[n].Sealed) <= maxStoreRequestBytes; n++ {
 			size += len(days[n].Sealed)
 		}
 		if err := node.KeepDays(ctx, days[:n]); err != nil {
@@ -363,11 +363,11 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	if reporter != network.Hub {
 		readers = append(readers, keys[network.Hub])
 	}
-	list, err := node.Institutions(ctx)
+	institutions, err := node.Institutions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, institution := range list {
+	for _, institution := range institutions {
 		if institution.Role == risk.RoleAuditor.String() && institution.Stage == risk.StageLive.String() && keys[institution.Reporter] != nil && len(readers) < sealed.MaxReaders {
 			readers = append(readers, keys[institution.Reporter])
 		}
@@ -392,11 +392,11 @@ func BuildMonthReport(ctx context.Context, node MonthNode, month string, now tim
 	if err != nil {
 		return nil, err
 	}
-	earlier, isUnreadable, err := readEarlierTotals(ctx, node)
+	earlierTotals, isUnreadable, err := readEarlierTotals(ctx, node)
 	if err != nil {
 		return nil, err
 	}
-	report, err := figures.ReportSinceLaunch(month, earlier, days, unreadable, now)
+	report, err := figures.ReportSinceLaunch(month, earlierTotals, days, unreadable, now)
 	if err != nil {
 		return nil, err
 	}

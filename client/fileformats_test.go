@@ -38,7 +38,7 @@ func encodeText(t *testing.T, text string) map[string]string {
 }
 
 // readCells returns each row of a file as a map from field to non-empty cell.
-func readCells(t *testing.T, text string, o client.RowOptions) (rows []map[string]string, form string) {
+func readCells(t *testing.T, text string, o client.RowOptions) (rows []map[string]string, layout string) {
 	t.Helper()
 	reader, err := client.NewRowReader(strings.NewReader(text), o)
 	if err != nil {
@@ -78,51 +78,51 @@ func sameCells(a, b []map[string]string) bool {
 func TestListIsReadInEachFormat(t *testing.T) {
 	listOptions := client.RowOptions{Format: client.FormatValues, Fields: client.ReportFields(), Identity: "value", Guess: true}
 	paymentOptions := client.QuestionRows(client.RowOptions{Format: client.FormatCSV})
-	list := []map[string]string{{"phone": "13800138000", "note": "骗子, 甲"}, {"phone": "13900139000", "note": "乙"}}
+	wantRows := []map[string]string{{"phone": "13800138000", "note": "骗子, 甲"}, {"phone": "13900139000", "note": "乙"}}
 	for name, c := range map[string]struct {
 		text    string
 		options client.RowOptions
 		want    []map[string]string
 	}{
-		"CSV":                             {"phone,note\n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, list},
-		"semicolons":                      {"phone;note\n13800138000;骗子, 甲\n13900139000;乙\n", listOptions, list},
-		"tabs":                            {"phone\tnote\n13800138000\t骗子, 甲\n13900139000\t乙\n", listOptions, list},
-		"a first line with the separator": {"sep=;\nphone;note\n13800138000;骗子, 甲\n13900139000;乙\n", listOptions, list},
-		"a caption above the header":      {"高风险名单\n\n导出时间 2026-12-01\nPhone Number,Remarks\n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, list},
-		"Chinese titles":                  {"手机号,备注,\n13800138000,\"骗子, 甲\",\n13900139000,乙,\n", listOptions, list},
-		"full-width title":                {"ＰＨＯＮＥ, Note \n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, list},
-		"columns without a field":         {"序号,手机号,经办部门,备注\n1,13800138000,风控,\"骗子, 甲\"\n2,13900139000,风控,乙\n", listOptions, list},
+		"CSV":                             {"phone,note\n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, wantRows},
+		"semicolons":                      {"phone;note\n13800138000;骗子, 甲\n13900139000;乙\n", listOptions, wantRows},
+		"tabs":                            {"phone\tnote\n13800138000\t骗子, 甲\n13900139000\t乙\n", listOptions, wantRows},
+		"a first line with the separator": {"sep=;\nphone;note\n13800138000;骗子, 甲\n13900139000;乙\n", listOptions, wantRows},
+		"a caption above the header":      {"高风险名单\n\n导出时间 2026-12-01\nPhone Number,Remarks\n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, wantRows},
+		"Chinese titles":                  {"手机号,备注,\n13800138000,\"骗子, 甲\",\n13900139000,乙,\n", listOptions, wantRows},
+		"full-width title":                {"ＰＨＯＮＥ, Note \n13800138000,\"骗子, 甲\"\n13900139000,乙\n", listOptions, wantRows},
+		"columns without a field":         {"序号,手机号,经办部门,备注\n1,13800138000,风控,\"骗子, 甲\"\n2,13900139000,风控,乙\n", listOptions, wantRows},
 		"a list without columns": {"# 名单\n13800138000\n13900139000   # 乙\n; 完\n", listOptions,
 			[]map[string]string{{"value": "13800138000"}, {"value": "13900139000"}}},
-		"JSON": {"{\"phone\":\"13800138000\",\"note\":\"骗子, 甲\"}\n{\"phone\":13900139000,\"note\":\"乙\"}\n", listOptions, list},
+		"JSON": {"{\"phone\":\"13800138000\",\"note\":\"骗子, 甲\"}\n{\"phone\":13900139000,\"note\":\"乙\"}\n", listOptions, wantRows},
 		"payments": {"收款报表\n订单号;payee.merchant;交易金额;币种\nT-甲;102/1;100;CNY\n", paymentOptions,
 			[]map[string]string{{"transaction_id": "T-甲", "payee.merchant": "102/1", "amount": "100", "currency": "CNY"}}},
 	} {
 		for encoding, text := range encodeText(t, c.text) {
 			t.Run(name+"/"+encoding, func(t *testing.T) {
-				if rows, form := readCells(t, text, c.options); !sameCells(rows, c.want) {
-					t.Errorf("got %q (%s), want %q", rows, form, c.want)
+				if rows, layout := readCells(t, text, c.options); !sameCells(rows, c.want) {
+					t.Errorf("got %q (%s), want %q", rows, layout, c.want)
 				}
 			})
 		}
 	}
 }
 
-func TestFormDescribesDetectedFormat(t *testing.T) {
+func TestDescribeLayout(t *testing.T) {
 	text, err := simplifiedchinese.GB18030.NewEncoder().String("名单\n\n手机号;备注\n13800138000;甲\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	o := client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields()}
-	if _, form := readCells(t, text, o); form != "GB 18030, semicolons, header in line 3" {
-		t.Errorf("got %q", form)
+	if _, layout := readCells(t, text, o); layout != "GB 18030, semicolons, header in line 3" {
+		t.Errorf("got %q", layout)
 	}
-	if _, form := readCells(t, "phone,note\n1,2\n", o); form != "" {
-		t.Errorf("the form of a plain CSV file is %q, want an empty string", form)
+	if _, layout := readCells(t, "phone,note\n1,2\n", o); layout != "" {
+		t.Errorf("plain CSV: got layout %q, want an empty string", layout)
 	}
 }
 
-func TestOtherFilesAreRefused(t *testing.T) {
+func TestRowReaderRejectsInvalidInput(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n<!DOCTYPE html><html><body>503</body></html>\n": "web page",
 		"phone,delistd\n13800138000,\n":                    "if you mean delisted",
@@ -139,18 +139,18 @@ func TestOtherFilesAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	faults := 0
+	invalidLines := 0
 	for {
 		row, err := reader.Next()
 		if err != nil {
 			break
 		}
 		if row.Fault != "" {
-			faults++
+			invalidLines++
 		}
 	}
-	if faults != 1 {
-		t.Errorf("got %d invalid lines, want 1", faults)
+	if invalidLines != 1 {
+		t.Errorf("got %d invalid lines, want 1", invalidLines)
 	}
 }
 
@@ -166,6 +166,6 @@ func TestUnmappedColumnsAreNotIdentifiers(t *testing.T) {
 		fields = append(fields, c.Field)
 	}
 	if !slices.Equal(fields, []string{"merchant", "note"}) || !slices.Equal(reader.Unused, []string{"phone", "levels", "联系电话"}) {
-		t.Errorf("the fields %v are used, and the columns %v are unused", fields, reader.Unused)
+		t.Errorf("got fields %v and unused columns %v, want only merchant and note to be used", fields, reader.Unused)
 	}
 }

@@ -2,8 +2,8 @@ package client
 
 import "github.com/risknet/risknet/risk"
 
-// claim is the kind, list, risk code and origin of a listing. An import may lift only
-// listings whose claim occurs in its file.
+// claim is what a listing (blacklist entry) asserts about its subject: the identifier kind, list,
+// risk code and origin. An import may remove only listings whose claim occurs in its file.
 type claim struct {
 	kind   risk.Kind
 	list   risk.List
@@ -54,8 +54,8 @@ func (f *fileSubjects) hasClaim(c claim) bool {
 	return ok
 }
 
-// find reports whether the file lists the subject under claim c, and whether the file has any
-// record of the subject under c, even one that delists it.
+// find looks up a subject under claim c. If the file only delists the subject, isInFile is true and
+// isListed is false.
 func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool) {
 	n, hasNumber := f.claims[c]
 	if !hasNumber {
@@ -65,9 +65,9 @@ func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool)
 	return isListed, isInFile
 }
 
-// add records a subject under each of its tokens. The subject counts as listed if any record lists
-// it. add reports whether an earlier record already listed it. The import skips such duplicates,
-// which would otherwise overwrite each other on every run.
+// add records a subject under each of its tokens. The subject counts as listed if any record
+// blacklists it. add reports whether an earlier record already did. The import skips such
+// duplicates, which would otherwise overwrite each other on every run.
 func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
 	n := f.claimNumber(c)
 	for i, token := range tokens {

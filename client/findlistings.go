@@ -48,9 +48,9 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 // explainFind rewords the error from an older node that cannot filter listings. Filtering on the
 // client is not an option, since there may be millions.
 func explainFind(err error) error {
-	if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
 		return bilingual.Errorf("节点 %s 版本过旧，无法筛选名单记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s runs an older release and cannot filter listings; update it, or ask another with --endpoint", call.Address)
+			"endpoint: the node at %s runs an older release and cannot filter listings; update it, or ask another with --endpoint", callErr.Address)
 	}
 	return err
 }
@@ -62,11 +62,11 @@ func (e *CallError) IsInvalidRequest() bool { return e.Status.Code() == codes.In
 func (e *CallError) IsNotFound() bool { return e.Status.Code() == codes.NotFound }
 
 // ParseLocalTime parses a time such as "2026-01-31 12:00" into Unix milliseconds. A bare date means
-// the start of that day in the local time zone, and zone is then that zone's name.
+// the start of that day in local time. The name of the time zone is returned only in that case.
 func ParseLocalTime(text string) (millis int64, zone string, err error) {
-	s, err := parseSpan(text, time.Local)
-	if s.day {
-		zone = zoneName(time.UnixMilli(s.first))
+	span, err := parseSpan(text, time.Local)
+	if span.day {
+		zone = zoneName(time.UnixMilli(span.first))
 	}
-	return s.first, zone, err
+	return span.first, zone, err
 }

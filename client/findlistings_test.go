@@ -91,7 +91,7 @@ func TestFindStopsAtLimitOrEnd(t *testing.T) {
 			return nil
 		})
 		if err != nil || found != c.found || next != c.next || !slices.Equal(node.limits, c.limits) {
-			t.Errorf("%+v: %d found, next %q, asked for %v (%v)", c, found, next, node.limits, err)
+			t.Errorf("%+v: got %d listings, next %q, request limits %v (%v)", c, found, next, node.limits, err)
 		}
 		if filter.Limit != c.limit || filter.After != c.after {
 			t.Errorf("the caller's filter was changed to %v", filter)
@@ -101,23 +101,23 @@ func TestFindStopsAtLimitOrEnd(t *testing.T) {
 
 // After an error, the cursor points to the page that visit rejected.
 func TestFindReturnsCursorAfterError(t *testing.T) {
-	c, diskFull, received := registryClient(t, &fakeListings{listings: 10, pageSize: 4}), errors.New("disk full"), 0
+	c, errDiskFull, received := registryClient(t, &fakeListings{listings: 10, pageSize: 4}), errors.New("disk full"), 0
 	next, err := c.Find(t.Context(), &apiv1.FindListingsRequest{}, func(page *apiv1.FindListingsResponse) error {
 		if received += len(page.Listings); received > 4 {
-			return diskFull
+			return errDiskFull
 		}
 		return nil
 	})
-	if !errors.Is(err, diskFull) || next != "4+" {
+	if !errors.Is(err, errDiskFull) || next != "4+" {
 		t.Errorf("got cursor %q (%v)", next, err)
 	}
 }
 
-func TestFindReturnsCursorAfterInterruption(t *testing.T) {
-	ctx, interrupt := context.WithCancel(t.Context())
+func TestFindReturnsCursorAfterCancel(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
 	next, err := registryClient(t, &fakeListings{listings: 10, pageSize: 4}).Find(ctx, &apiv1.FindListingsRequest{}, func(page *apiv1.FindListingsResponse) error {
 		if len(page.Listings) > 0 {
-			interrupt()
+			cancel()
 		}
 		return nil
 	})
@@ -133,7 +133,7 @@ func TestOldNodeCannotFilterListings(t *testing.T) {
 	}
 }
 
-func TestOpeningsNameInstitutionOfReportingID(t *testing.T) {
+func TestLoadOpenings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "openings.txt")
 	if list, err := client.LoadOpenings(path); len(list) != 0 || err != nil {
 		t.Errorf("missing file: got %v, %v", list, err)

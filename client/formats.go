@@ -43,18 +43,17 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// claimPublished prepares the import of a published sanctions list to lift the entries that the
-// publisher has removed. Uncertain aliases are on the watch list, so claimPublished adds a [claim]
-// that lets the import lift those too. It also keeps names from being lifted if they may come from
-// an alias file that was not read.
+// claimPublished determines which listings the import of a published sanctions list may remove. It
+// adds a [claim] for the watch list, where uncertain aliases are stored. It exempts names that may
+// come from a separate alias file that was not read.
 func (run *importRun) claimPublished(rows *RowReader) {
 	if run.subjects == nil {
 		return
 	}
-	watched := run.Template.Item
-	watched.List = risk.ListWatch
+	watchListItem := run.Template.Item
+	watchListItem.List = risk.ListWatch
 	for _, kind := range rows.WeakAliasKinds() {
-		run.subjects.claimNumber(claimOf(kind, &watched))
+		run.subjects.claimNumber(claimOf(kind, &watchListItem))
 	}
 	run.isInOtherFile = func(l *apiv1.Listing) bool { return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) }
 }

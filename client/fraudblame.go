@@ -23,10 +23,10 @@ import (
 // or shop). A stolen card is used at many places, whereas a dishonest place misuses many cards. The
 // evidence comes from the decisions and outcomes recorded by our nodes.
 type blamer struct {
-	client   *Client
-	frauds   map[string][]*apiv1.Decision // by transaction id
-	reporter string
-	caseLife int64 // see [blame.CaseLifetime]
+	client       *Client
+	frauds       map[string][]*apiv1.Decision // by transaction id
+	reporter     string
+	caseLifetime int64 // see [blame.CaseLifetime]
 
 	amountRules map[uint32][]string // IDs of amount rules, by rule set version
 	histories   map[string]*payerHistory
@@ -43,7 +43,7 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the policy: %w", err)
 	}
-	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLife: blame.CaseLifetime(policy),
+	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLifetime: blame.CaseLifetime(policy),
 		amountRules: map[uint32][]string{}, histories: map[string]*payerHistory{}}, nil
 }
 
@@ -53,11 +53,11 @@ const skippedRepeated = "also appears in another fraud in the file"
 // skippedVictim is the skip reason for the payer in a card-present fraud.
 const skippedVictim = "is the payer, and so the victim: the card was misused; to report the payer anyway, add --role"
 
-// choosePlace handles the payer and the place of a card-present payment. It skips the payer, and
-// reports the place according to who is to blame. It returns handled == false for any other
-// subject, which the caller treats as a possible fraudster.
-func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
-	if !isAtPlace(decisions[0]) {
+// handleCardPresent skips the payer of a card-present payment, and reports the place with a risk
+// code that depends on who is to blame. It returns handled == false for any other subject, which
+// the caller treats as a possible fraudster.
+func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
+	if !isCardPresent(decisions[0]) {
 		return false, nil
 	}
 	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
@@ -67,7 +67,7 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 	if !isPlace(field, decisions[0]) {
 		return false, nil
 	}
-	if fraud.Left = f.reasonInFile(field, subject, decisions); fraud.Left != "" {
+	if fraud.Left = f.localSkipReason(field, subject, decisions); fraud.Left != "" {
 		return true, nil
 	}
 	listings, err := f.Client.listingsOf(ctx, f.keys, subject)
@@ -92,8 +92,8 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 }
 
 // reportedSince returns a skip reason if we already reported the subject after the fraud was
-// confirmed, and "" otherwise. A place is reported again if new evidence has changed its tier, the
-// strength of the proof. finding is nil unless the subject is a place.
+// confirmed, and "" otherwise. If the subject is a place, finding is not nil, and the place is
+// reported again if its evidence tier has changed.
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
@@ -132,8 +132,8 @@ func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, 
 	f.rows.Write(append(line, '\n'))
 }
 
-// isAtPlace reports whether a payment was made at a terminal or in a shop.
-func isAtPlace(payment *apiv1.Decision) bool {
+// isCardPresent reports whether a payment was made at a terminal or in a shop.
+func isCardPresent(payment *apiv1.Decision) bool {
 	return payment.Payment.GetChannel() == "pos" || slices.ContainsFunc(payment.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 	})
@@ -146,7 +146,7 @@ func isPlace(field subjectField, payment *apiv1.Decision) bool {
 	case risk.KindTerminal, risk.KindStore:
 		return field.role != risk.RolePayer.String()
 	case risk.KindMerchant:
-		return field.role != risk.RolePayer.String() && isAtPlace(payment)
+		return field.role != risk.RolePayer.String() && isCardPresent(payment)
 	}
 	return false
 }
@@ -173,7 +173,7 @@ func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []ris
 	othersBlamePlace := slices.ContainsFunc(listings, func(l *apiv1.Listing) bool {
 		return l.Reporter != b.reporter && blame.IsPlaceCode(uint16(l.Code)) && InForce(l, wallclock.Now())
 	})
-	finding := blame.Find(frauds, othersBlamePlace, b.caseLife)
+	finding := blame.Find(frauds, othersBlamePlace, b.caseLifetime)
 	return &finding, nil
 }
 
@@ -222,11 +222,11 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
-			unusual, err := b.isUnusual(ctx, d)
+			isUnusual, err := b.isUnusual(ctx, d)
 			if err != nil {
 				return err
 			}
-			if unusual && d.LastFinding().GetResult() != "confirmed_good" {
+			if isUnusual && d.LastFinding().GetResult() != "confirmed_good" {
 				history.unusual = append(history.unusual, d)
 			}
 		}
@@ -257,8 +257,8 @@ func (b *blamer) isUnusual(ctx context.Context, d *apiv1.Decision) (bool, error)
 
 // amountRulesOf returns the IDs of a rule set's rules that test the amount.
 func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, error) {
-	if list, ok := b.amountRules[version]; ok || version == 0 {
-		return list, nil
+	if ids, ok := b.amountRules[version]; ok || version == 0 {
+		return ids, nil
 	}
 	source, err := b.client.RuleSource(ctx, version)
 	if err != nil {

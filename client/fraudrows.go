@@ -26,11 +26,11 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 		if err != nil {
 			continue
 		}
-		result := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
-		for _, a := range f.keys.ring.ExactTokens(subject) {
-			result.Tokens = append(result.Tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+		hashedSubject := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
+		for _, lookup := range f.keys.ring.ExactTokens(subject) {
+			hashedSubject.Tokens = append(hashedSubject.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
 		}
-		d.Subjects = append(d.Subjects, result)
+		d.Subjects = append(d.Subjects, hashedSubject)
 	}
 	return d
 }
@@ -43,21 +43,21 @@ const (
 	skippedUnclear         = "has the same number as another payment in the file, and the reported fraud has no subject; leave the other payment out"
 )
 
-// numberedFrauds matches the confirmed frauds and the file rows that share one transaction number.
-type numberedFrauds struct {
+// fraudMatcher matches the confirmed frauds and the file rows that share one transaction number.
+type fraudMatcher struct {
 	all         []*apiv1.Decision // empty if it is unclear which payment is the fraud
 	unambiguous []*apiv1.Decision // frauds whose matching rows all belong to one payment
 	hasRow      bool              // at least one row matches one of the frauds
 }
 
-func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrauds {
+func newFraudMatcher(frauds []*apiv1.Decision, rows []*fraudRow) *fraudMatcher {
 	if !apiv1.AreOnePayment(frauds) {
 		// Nodes of the second release recorded a fraud against every payment that had its
-		// transaction number. Such a record may belong to a different payment. It can be recognised
-		// because it has no payment time.
+		// transaction number. Such records have no payment time. Drop them, because they may belong
+		// to a different payment.
 		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
 	}
-	n := &numberedFrauds{all: frauds}
+	m := &fraudMatcher{all: frauds}
 	for _, d := range frauds {
 		var matchingRows []*apiv1.Decision
 		for _, row := range rows {
@@ -65,26 +65,26 @@ func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrau
 				matchingRows = append(matchingRows, row.subjects)
 			}
 		}
-		n.hasRow = n.hasRow || len(matchingRows) > 0
+		m.hasRow = m.hasRow || len(matchingRows) > 0
 		if apiv1.AreOnePayment(matchingRows) {
-			n.unambiguous = append(n.unambiguous, d)
+			m.unambiguous = append(m.unambiguous, d)
 		}
 	}
-	return n
+	return m
 }
 
 // matchRow returns the frauds that match a row, or the reason to skip it.
-func (n *numberedFrauds) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
+func (m *fraudMatcher) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
 	matches := func(d *apiv1.Decision) bool { return !d.IsDifferentPayment(row.subjects) }
 	switch {
-	case len(n.all) == 0:
+	case len(m.all) == 0:
 		return nil, skippedSeveralPayments
-	case !slices.ContainsFunc(n.all, matches) && n.hasRow:
+	case !slices.ContainsFunc(m.all, matches) && m.hasRow:
 		return nil, skippedOtherPayment
-	case !n.hasRow:
+	case !m.hasRow:
 		return nil, skippedNoMatch
 	}
-	if frauds = filterDecisions(n.unambiguous, matches); len(frauds) == 0 {
+	if frauds = filterDecisions(m.unambiguous, matches); len(frauds) == 0 {
 		return nil, skippedUnclear
 	}
 	return frauds, ""

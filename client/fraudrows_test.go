@@ -18,7 +18,7 @@ func decisionAbout(subjects ...string) *apiv1.Decision {
 }
 
 // The file has two payments, A and B, with the same transaction number.
-func TestOnlyFraudAmongSameNumbersIsReported(t *testing.T) {
+func TestMatchRowWithSharedTransactionNumber(t *testing.T) {
 	a, b := decisionAbout("payee.merchant=A", "payer.phone=P"), decisionAbout("payee.merchant=B", "payer.phone=P")
 	withoutTime := func(d *apiv1.Decision) *apiv1.Decision { d.Outcomes[0].PaidFromMs = 0; return d } // as recorded by the second release
 	for name, c := range map[string]struct {
@@ -27,7 +27,7 @@ func TestOnlyFraudAmongSameNumbersIsReported(t *testing.T) {
 	}{
 		"the fraud has the payee of B":                            {[]*apiv1.Decision{decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
 		"both payments are frauds":                                {[]*apiv1.Decision{decisionAbout("payee.merchant=A"), decisionAbout("payee.merchant=B")}, "", ""},
-		"the fraud has only the payer, who is the same":           {[]*apiv1.Decision{decisionAbout("payer.phone=P")}, skippedUnclear, skippedUnclear},
+		"the fraud has only the common payer":                     {[]*apiv1.Decision{decisionAbout("payer.phone=P")}, skippedUnclear, skippedUnclear},
 		"the fraud has no subject":                                {[]*apiv1.Decision{decisionAbout()}, skippedUnclear, skippedUnclear},
 		"the fraud has the payee of a third payment":              {[]*apiv1.Decision{decisionAbout("payee.merchant=C")}, skippedNoMatch, skippedNoMatch},
 		"an earlier release recorded the fraud for both payments": {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), withoutTime(decisionAbout("payee.merchant=B"))}, skippedSeveralPayments, skippedSeveralPayments},
@@ -35,40 +35,40 @@ func TestOnlyFraudAmongSameNumbersIsReported(t *testing.T) {
 		"an earlier release recorded the fraud only for B":        {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=B"))}, skippedOtherPayment, ""},
 	} {
 		rows := []*fraudRow{{number: "42", subjects: a}, {number: "42", subjects: b}}
-		frauds := newNumberedFrauds(c.frauds, rows)
-		_, skippedA := frauds.matchRow(rows[0])
-		_, skippedB := frauds.matchRow(rows[1])
+		matcher := newFraudMatcher(c.frauds, rows)
+		_, skippedA := matcher.matchRow(rows[0])
+		_, skippedB := matcher.matchRow(rows[1])
 		if skippedA != c.skippedA || skippedB != c.skippedB {
-			t.Errorf("%s: A %q, B %q", name, skippedA, skippedB)
+			t.Errorf("%s: got skip reasons %q for A and %q for B", name, skippedA, skippedB)
 		}
 	}
 }
 
-func TestOutcomeNamesShownPayment(t *testing.T) {
+func TestOutcomesForPayment(t *testing.T) {
 	newDecision := func(id string, subjects ...string) *apiv1.Decision {
 		d := decisionAbout(subjects...)
 		d.Id = id
 		return d
 	}
-	shown := newDecision("1", "payee.merchant=A")
+	decision := newDecision("1", "payee.merchant=A")
 	for name, c := range map[string]struct {
 		decisions []*apiv1.Decision
 		want      string
 	}{
-		"one payment has the number":   {[]*apiv1.Decision{shown, newDecision("2", "payer.ip=X")}, "42"},
-		"two payments have the number": {[]*apiv1.Decision{shown, newDecision("2", "payee.merchant=B"), newDecision("3", "payee.merchant=A"), newDecision("4", "payer.ip=X")}, "1 3"},
+		"one payment has the number":   {[]*apiv1.Decision{decision, newDecision("2", "payer.ip=X")}, "42"},
+		"two payments have the number": {[]*apiv1.Decision{decision, newDecision("2", "payee.merchant=B"), newDecision("3", "payee.merchant=A"), newDecision("4", "payer.ip=X")}, "1 3"},
 	} {
 		got := ""
-		for _, o := range OutcomesForPayment(shown, c.decisions, &apiv1.PaymentOutcome{Result: "charged_back"}) {
+		for _, o := range OutcomesForPayment(decision, c.decisions, &apiv1.PaymentOutcome{Result: "charged_back"}) {
 			got += " " + o.TransactionId + o.DecisionId
 		}
 		if got != " "+c.want {
 			t.Errorf("%s: got outcomes for%s", name, got)
 		}
 	}
-	missing := newDecision("1", "payee.merchant=A")
-	missing.Payment.TransactionId = "null"
-	if got := OutcomesForPayment(missing, []*apiv1.Decision{missing}, &apiv1.PaymentOutcome{}); len(got) != 1 || got[0].DecisionId != "1" || got[0].TransactionId != "" {
+	withoutNumber := newDecision("1", "payee.merchant=A")
+	withoutNumber.Payment.TransactionId = "null"
+	if got := OutcomesForPayment(withoutNumber, []*apiv1.Decision{withoutNumber}, &apiv1.PaymentOutcome{}); len(got) != 1 || got[0].DecisionId != "1" || got[0].TransactionId != "" {
 		t.Errorf("a payment without a number: %v", got)
 	}
 }

@@ -17,13 +17,13 @@ import (
 // FraudFinder selects the subjects to report after payments have been confirmed as fraud.
 //
 // Nodes store only tokens (keyed hashes), so the finder reads the raw identifiers from the
-// institution's own payment file. A report needs the raw identifiers in order to normalise them, to
-// hash them under a newer token key, and to reject values that many people share.
+// institution's own payment file. Only a raw identifier can be normalised, hashed with the newest
+// key, or rejected as a value that many people share.
 type FraudFinder struct {
 	Client *Client
 	// Subjects are the fields to be reported, such as payee.account.
 	Subjects []string
-	// Reporter is the reporting institution. Subjects that it has listed since the fraud was
+	// Reporter is the reporting institution. Subjects that it has blacklisted since the fraud was
 	// confirmed are skipped.
 	Reporter risk.ID
 	// UserFields is the set of listing fields, such as "code", that the user specified. The finder
@@ -107,12 +107,12 @@ func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fr
 // chooseFromRows selects subjects from rows whose transaction number matches a fraud. Numbers are
 // not unique, so some of the rows may be unrelated payments.
 func (f *FraudFinder) chooseFromRows(ctx context.Context, columns []Column, rows []*fraudRow, byNumber map[string][]*fraudRow, visit func(Fraud)) error {
-	numbered := map[string]*numberedFrauds{}
+	matchers := map[string]*fraudMatcher{}
 	for number, rowsOfNumber := range byNumber {
-		numbered[number] = newNumberedFrauds(f.frauds[number], rowsOfNumber)
+		matchers[number] = newFraudMatcher(f.frauds[number], rowsOfNumber)
 	}
 	for _, row := range rows {
-		frauds, skipReason := numbered[row.number].matchRow(row)
+		frauds, skipReason := matchers[row.number].matchRow(row)
 		if skipReason != "" {
 			frauds = f.frauds[row.number]
 		}
@@ -142,7 +142,7 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 			err = refuseShared(subject)
 		}
 		if err == nil {
-			handled, err := f.choosePlace(ctx, field, subject, row.Cells[i], decisions, &fraud)
+			handled, err := f.handleCardPresent(ctx, field, subject, row.Cells[i], decisions, &fraud)
 			if err != nil {
 				return err
 			}
@@ -165,45 +165,45 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 }
 
 // reasonToSkip returns the reason why a subject is not reported, or an empty string.
-func (f *FraudFinder) reasonToSkip(ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, confirmed int64) (string, error) {
-	if reason := f.reasonInFile(field, s, decisions); reason != "" {
+func (f *FraudFinder) reasonToSkip(ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, confirmedAt int64) (string, error) {
+	if reason := f.localSkipReason(field, s, decisions); reason != "" {
 		return reason, nil
 	}
 	listings, err := f.Client.listingsOf(ctx, f.keys, s)
 	if err != nil {
 		return "", err
 	}
-	reason := f.reportedSince(listings, confirmed, nil)
+	reason := f.reportedSince(listings, confirmedAt, nil)
 	if reason == "" {
 		f.reported[f.keys.ring.ListSubject(s).Token] = true
 	}
 	return reason, nil
 }
 
-// reasonInFile returns a skip reason that can be determined without querying a node, or "".
-func (f *FraudFinder) reasonInFile(field subjectField, s token.Subject, decisions []*apiv1.Decision) string {
+// localSkipReason returns a skip reason that can be determined without querying a node, or "".
+func (f *FraudFinder) localSkipReason(field subjectField, s token.Subject, decisions []*apiv1.Decision) string {
 	switch {
 	case f.reported[f.keys.ring.ListSubject(s).Token]:
 		return skippedRepeated
-	case f.contradicts(field, s, decisions):
+	case f.differsFromCheck(field, s, decisions):
 		return skippedNoMatch
 	}
 	return ""
 }
 
-// contradicts reports whether the payment was checked with a different subject in this role. Tokens
+// differsFromCheck reports whether the payment was checked with a different subject in this role. Tokens
 // under retired keys are ignored.
-func (f *FraudFinder) contradicts(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
+func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
 	subjectTokens, hasOther := f.keys.ring.ExactTokens(s), false
 	if s.Kind == risk.KindIP || s.Kind == risk.KindDomain {
-		return false // a check records only the ranges in use, so a mismatch proves nothing
+		return false // stored only as ranges, so a mismatch proves nothing
 	}
 	for _, d := range decisions {
-		for _, checked := range d.Subjects {
-			if checked.Kind != field.kind.String() || field.role != "" && checked.Role != field.role {
+		for _, checkedSubject := range d.Subjects {
+			if checkedSubject.Kind != field.kind.String() || field.role != "" && checkedSubject.Role != field.role {
 				continue
 			}
-			for _, t := range checked.Tokens {
+			for _, t := range checkedSubject.Tokens {
 				if t.Kind != "" || !slices.Contains(f.keys.ring.Epochs(), risk.Epoch(t.Epoch)) {
 					continue
 				}

@@ -46,9 +46,9 @@ func personalNumberError(field string) error {
 		"%s: contains a personal number, such as a phone or an ID number, which every member could read; remove it, or import without --strict to have it masked", field)
 }
 
-// countMasked counts a record whose text was masked, or returns an error in a strict import.
-// previousField is the value of report.maskedField before this listing was built, so that a record
-// with several listings counts only once.
+// countMasked counts a record whose text was masked, or returns an error in a strict import. A
+// record may produce several listings, but counts only once. previousField is report.maskedField
+// from before the current listing, and is set if the record was already counted.
 func (run *importRun) countMasked(report *Report, previousField string) error {
 	switch {
 	case report.maskedField == "":

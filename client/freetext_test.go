@@ -28,11 +28,11 @@ func TestPersonalNumbersAreMaskedBeforeSigning(t *testing.T) {
 		"A-13800138000": true, "call 13900139000": true, "案号2026-17": true,
 	} {
 		if bytes.Contains(sent, []byte(text)) != want {
-			t.Errorf("the sent bytes contain %q: %t, want %t", text, !want, want)
+			t.Errorf("sent bytes contain %q: got %t, want %t", text, !want, want)
 		}
 	}
-	if again := importText(t, network, risk.KindIP, recordsWithNumbers, o); again.Unchanged != 3 {
-		t.Errorf("second import of the file: %s", again.counts())
+	if second := importText(t, network, risk.KindIP, recordsWithNumbers, o); second.Unchanged != 3 {
+		t.Errorf("second import of the file: %s", second.counts())
 	}
 }
 
@@ -85,7 +85,7 @@ func TestAllSignedTextsAreMasked(t *testing.T) {
 		}
 		bytesSent := signed.Encode()
 		if bytes.Contains(bytesSent, []byte("13800138000")) || bytes.Contains(bytesSent, []byte("zhang.san")) {
-			t.Errorf("%s: a personal number is signed", command.params.Kind())
+			t.Errorf("%s: the signed command contains a personal number", command.params.Kind())
 		}
 		decoded, err := risk.DecodeCommand(signed.Header)
 		if err != nil {

@@ -23,9 +23,9 @@ type nodeCredentials struct {
 }
 
 func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string, rawConn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	config, file := c.config, ""
+	config, certFile := c.config, ""
 	if c.files != nil {
-		config, file = config.Clone(), c.files.Certificate
+		config, certFile = config.Clone(), c.files.Certificate
 		config.RootCAs = c.files.Current().CAs
 	}
 	conn, info, err := credentials.NewTLS(acceptNodes(config)).ClientHandshake(ctx, authority, rawConn)
@@ -33,7 +33,7 @@ func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string,
 		conn, err = waitForFirstByte(conn)
 	}
 	if err != nil {
-		err = identity.ExplainHandshake(config, file, authority, err)
+		err = identity.ExplainHandshake(config, certFile, authority, err)
 		handshakeErrors.Store(authority, err)
 		return nil, nil, err
 	}
@@ -54,16 +54,16 @@ func waitForFirstByte(conn net.Conn) (net.Conn, error) {
 		_ = conn.Close()
 		return nil, err
 	}
-	return &startedConn{conn, first[:n]}, nil
+	return &replayConn{conn, first[:n]}, nil
 }
 
-// startedConn replays the bytes that waitForFirstByte consumed.
-type startedConn struct {
+// replayConn replays the bytes that waitForFirstByte consumed.
+type replayConn struct {
 	net.Conn
 	readBytes []byte
 }
 
-func (c *startedConn) Read(buf []byte) (int, error) {
+func (c *replayConn) Read(buf []byte) (int, error) {
 	if len(c.readBytes) > 0 {
 		n := copy(buf, c.readBytes)
 		c.readBytes = c.readBytes[n:]
@@ -100,8 +100,8 @@ const handshakeFailed = "authentication handshake failed: "
 // for any other error. Certificate errors need an operator, so they are not worth retrying.
 func handshakeMessage(message string) string {
 	_, desc, _ := strings.Cut(message, "desc = ")
-	if plain, err := strconv.Unquote(desc); err == nil {
-		message = plain
+	if unquoted, err := strconv.Unquote(desc); err == nil {
+		message = unquoted
 	}
 	_, text, _ := strings.Cut(message, handshakeFailed)
 	if strings.HasPrefix(text, "endpoint: ") || strings.HasPrefix(text, "profile: ") {

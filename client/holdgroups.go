@@ -44,12 +44,12 @@ func isUnimplemented(err error) bool {
 	return ok && callErr.Status.Code() == codes.Unimplemented
 }
 
-// AskHolds asks for up to 2,000 holds, and returns one hold for each request. A hold is a request
-// to a partner institution not to pay out an order yet. Orders of one merchant form a group, which
+// AskHolds sends up to 2,000 requests that ask a partner institution to withhold the money for a
+// purchase order. It returns one hold for each request. Orders of one merchant form a group, which
 // the partner answers as a whole. If any request is invalid, none is sent.
 //
-// An older node does not support groups, so the requests are sent to it one by one. If one of them
-// fails, the result contains the holds that were requested successfully.
+// An older node does not support groups, so it gets the requests one by one. If a request then
+// fails, AskHolds returns the earlier holds with the error.
 func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) (holds []*apiv1.Hold, err error) {
 	in := &apiv1.AskHoldsRequest{Holds: make([]*apiv1.AskHoldRequest, len(requests))}
 	for i, request := range requests {
@@ -89,8 +89,8 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 // complaint that our institution has lost. It never calls another institution's node, because the
 // call would reveal which institution lost the complaint.
 func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
-	trusted := c.trustedNodes(nil)
-	ownNode := trusted[len(trusted)-1] // a node specified by the caller comes last
+	trustedNodes := c.trustedNodes(nil)
+	ownNode := trustedNodes[len(trustedNodes)-1] // the pinned node if any, else the profile's
 	defer ownNode.Close()
 	out, err = query(ctx, ownNode, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WithdrawConcededHoldsResponse, error) {
 		return apiv1.NewHoldsClient(conn).WithdrawConcededHolds(ctx, &apiv1.WithdrawConcededHoldsRequest{Complaint: complaint})

@@ -45,8 +45,8 @@ type StoredDraft struct {
 }
 
 // List returns all drafts, earliest expiry first.
-func (k *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
-	out, err := k.call(ctx, &apiv1.DraftsCall{})
+func (s *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
+	out, err := s.call(ctx, &apiv1.DraftsCall{})
 	var drafts []StoredDraft
 	for _, stored := range out.GetDrafts() {
 		draft := StoredDraft{ID: stored.Id}
@@ -59,29 +59,29 @@ func (k *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
 }
 
 // Put saves a draft, replacing any older copy.
-func (k *DraftStore) Put(ctx context.Context, d *CommandDraft) error {
+func (s *DraftStore) Put(ctx context.Context, d *CommandDraft) error {
 	text, err := d.Encode()
 	if err == nil {
-		_, err = k.call(ctx, &apiv1.DraftsCall{Put: &apiv1.KeptDraft{Id: d.ID().String(), EndsAtMs: d.EndsAt().UnixMilli(), Text: text}})
+		_, err = s.call(ctx, &apiv1.DraftsCall{Put: &apiv1.KeptDraft{Id: d.ID().String(), EndsAtMs: d.EndsAt().UnixMilli(), Text: text}})
 	}
 	return err
 }
 
 // Remove deletes a draft.
-func (k *DraftStore) Remove(ctx context.Context, id string) error {
-	_, err := k.call(ctx, &apiv1.DraftsCall{Remove: id})
+func (s *DraftStore) Remove(ctx context.Context, id string) error {
+	_, err := s.call(ctx, &apiv1.DraftsCall{Remove: id})
 	return err
 }
 
-func (k *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
-	call.NetworkId, call.TimeMs = k.network[:], wallclock.Now().UnixMilli()
+func (s *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
+	call.NetworkId, call.TimeMs = s.network[:], wallclock.Now().UnixMilli()
 	data, err := call.MarshalVT()
 	if err != nil {
 		return nil, err
 	}
-	in := &apiv1.KeepDraftsRequest{Call: data, Key: publicKey(k.key.Public().(ed25519.PublicKey)).ID().String(),
-		Signature: ed25519.Sign(k.key, append([]byte(draftsDomain), data...))}
-	node := k.client
+	in := &apiv1.KeepDraftsRequest{Call: data, Key: publicKey(s.key.Public().(ed25519.PublicKey)).ID().String(),
+		Signature: ed25519.Sign(s.key, append([]byte(draftsDomain), data...))}
+	node := s.client
 	if !node.pinned { // drafts are not replicated, so do not fail over
 		node = node.homeClient()
 		defer node.Close()
@@ -93,7 +93,7 @@ func (k *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 
 // Drafts returns the drafts on the profile's node. It signs the request with the profile's first signing key.
 func (c *Client) Drafts(ctx context.Context) ([]StoredDraft, error) {
-	drafts, err := c.ownDrafts(ctx)
+	drafts, err := c.defaultDraftStore(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (c *Client) Drafts(ctx context.Context) ([]StoredDraft, error) {
 
 // PutDraft saves a draft on the profile's node, replacing any older copy.
 func (c *Client) PutDraft(ctx context.Context, d *CommandDraft) error {
-	drafts, err := c.ownDrafts(ctx)
+	drafts, err := c.defaultDraftStore(ctx)
 	if err != nil {
 		return err
 	}
@@ -111,14 +111,14 @@ func (c *Client) PutDraft(ctx context.Context, d *CommandDraft) error {
 
 // RemoveDraft removes a draft from the profile's node.
 func (c *Client) RemoveDraft(ctx context.Context, id string) error {
-	drafts, err := c.ownDrafts(ctx)
+	drafts, err := c.defaultDraftStore(ctx)
 	if err != nil {
 		return err
 	}
 	return drafts.Remove(ctx, id)
 }
 
-func (c *Client) ownDrafts(ctx context.Context) (*DraftStore, error) {
+func (c *Client) defaultDraftStore(ctx context.Context) (*DraftStore, error) {
 	_, keys, err := c.profile.Signers()
 	if err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ type IdentityCheck struct {
 }
 
 // AddIdentityCheck reports an identity check to our nodes. question must contain the subjects of
-// the check that returned step_up.
+// the payment that got the advice step_up.
 //
 // If the subjects include a terminal or store but no device, the result is valid for only one
 // payment. question must then also contain the transaction ID, amount and currency.
@@ -43,7 +43,7 @@ func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, chec
 
 func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
-	if !hasPayersDevice(subjects) { // nodes of earlier releases refuse these fields
+	if !hasPayerDevice(subjects) { // nodes of earlier releases refuse these fields
 		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
 	}
 	if check.Passed {
@@ -54,7 +54,7 @@ func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject
 	})
 }
 
-func hasPayersDevice(subjects []*apiv1.Subject) bool {
+func hasPayerDevice(subjects []*apiv1.Subject) bool {
 	return slices.ContainsFunc(subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == risk.KindDevice.String() && s.Role != risk.RolePayee.String()
 	})

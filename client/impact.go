@@ -22,15 +22,15 @@ import (
 // subjects our institution has recently paid.
 //
 // A record with several identifiers counts as one subject. Subjects that our institution has
-// already listed are not counted in PaidSubjects. Listings that cannot stop payments, such as those
-// of victims, are ignored.
+// already blacklisted are not counted in PaidSubjects. Listings that cannot stop payments, such as
+// those of victims, are ignored.
 type ImportForecast struct {
 	Subjects, PaidSubjects uint64
 	Kind                   risk.Kind // kind of the subjects; zero if there are several kinds
 	Since                  time.Time // the oldest payment still on record
 
-	// IsUnusual is set if at least 20 subjects were paid, and their number, or their share of all
-	// subjects, is ten times that of earlier imports of the list.
+	// IsUnusual is set if PaidSubjects is at least 20 and ten times as high as in earlier imports
+	// of the list, either in absolute terms or relative to Subjects.
 	IsUnusual bool
 	// StopsPrograms is set if the institution has configured unattended imports to stop when they
 	// are unusual.
@@ -81,7 +81,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	forecast := s.finish()
 	forecast.list = im.listName()
 	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
-		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.share())
+		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toImportShare())
 	})
 	forecast.IsUnusual, forecast.StopsPrograms, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
 	return forecast, err
@@ -90,10 +90,10 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 // RecordImport stores a forecast as the baseline for later imports of the list. The import occupies
 // the ledger entries in the range [from, to).
 //
-// confirmed means that a person approved an unusual list. An unusual list without approval creates
-// an inbox entry, whose ID is returned.
+// confirmed means that a person approved the import. If an unusual import was not approved, the
+// node creates an inbox entry, and RecordImport returns its ID.
 func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool) (entry string, err error) {
-	req := &apiv1.NoteImportRequest{Share: forecast.share(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
+	req := &apiv1.NoteImportRequest{Share: forecast.toImportShare(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
 	if forecast.Kind != 0 {
 		req.Kind = forecast.Kind.String()
 	}
@@ -103,8 +103,8 @@ func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, fro
 	return response.GetEntry(), err
 }
 
-func (i *ImportForecast) share() *apiv1.ImportShare {
-	return &apiv1.ImportShare{List: i.list, Subjects: i.Subjects, Paid: i.PaidSubjects}
+func (f *ImportForecast) toImportShare() *apiv1.ImportShare {
+	return &apiv1.ImportShare{List: f.list, Subjects: f.Subjects, Paid: f.PaidSubjects}
 }
 
 // listName returns the key under which nodes group the imports of a list, or "" for an unnamed
@@ -163,7 +163,7 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 		group.Go(func() error { return s.sendBatch(groupCtx, batch) })
 	}
 	if im.AskCodeTable != nil {
-		im.AskCodeTable = askOnce(im.AskCodeTable) // do not prompt again in the real import
+		im.AskCodeTable = promptOnce(im.AskCodeTable) // do not prompt again in the real import
 	}
 	dryRun := *im
 	dryRun.To, dryRun.Standing, dryRun.Sync, dryRun.Own, dryRun.Reject, dryRun.Progress, dryRun.Stage = nil, nil, false, nil, nil, nil, nil
@@ -206,7 +206,7 @@ func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 		s.forecast.Kind = 0
 	}
 	s.forecast.Subjects++
-	number := s.forecast.Subjects
+	subjectNumber := s.forecast.Subjects
 	for i, subject := range subjects {
 		if i > 0 {
 			tokens = s.keys.ring.ListingTokens(subject)
@@ -216,9 +216,9 @@ func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 			batch = &tokenBatch{kind: subject.Kind, tokens: make([]byte, 0, maxBatchTokens*len(risk.Token{}))}
 			s.batches[subject.Kind] = batch
 		}
-		for _, asked := range tokens {
-			batch.tokens = append(batch.tokens, asked.Token[:]...)
-			batch.subjects = append(batch.subjects, number)
+		for _, lookup := range tokens {
+			batch.tokens = append(batch.tokens, lookup.Token[:]...)
+			batch.subjects = append(batch.subjects, subjectNumber)
 		}
 		if len(batch.subjects) >= maxBatchTokens {
 			full = append(full, batch)
@@ -240,20 +240,20 @@ func (s *forecastSearch) sendBatch(ctx context.Context, batch *tokenBatch) error
 	if err != nil {
 		return err
 	}
-	s.addAnswer(batch, response)
+	s.recordResponse(batch, response)
 	return nil
 }
 
-func (s *forecastSearch) addAnswer(batch *tokenBatch, response *apiv1.FindPaidResponse) {
+func (s *forecastSearch) recordResponse(batch *tokenBatch, response *apiv1.FindPaidResponse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, index := range response.Paid {
 		if int(index) >= len(batch.subjects) {
 			continue
 		}
-		number := batch.subjects[index]
-		wasPaid, hasAnswer := s.isPaid[number]
-		s.isPaid[number] = (wasPaid || !hasAnswer) && !slices.Contains(response.Listed, index)
+		subjectNumber := batch.subjects[index]
+		wasPaid, isKnown := s.isPaid[subjectNumber]
+		s.isPaid[subjectNumber] = (wasPaid || !isKnown) && !slices.Contains(response.Listed, index)
 	}
 	if response.SinceMs != 0 {
 		if since := time.UnixMilli(response.SinceMs); s.forecast.Since.IsZero() || since.Before(s.forecast.Since) {
@@ -280,13 +280,13 @@ func (s *forecastSearch) finish() *ImportForecast {
 	return &s.forecast
 }
 
-// askOnce wraps ask so that it runs at most once.
-func askOnce(ask func(*AmbiguousTypeError) (risk.CodeTable, error)) func(*AmbiguousTypeError) (risk.CodeTable, error) {
+// promptOnce wraps prompt so that it runs at most once.
+func promptOnce(prompt func(*AmbiguousTypeError) (risk.CodeTable, error)) func(*AmbiguousTypeError) (risk.CodeTable, error) {
 	var once sync.Once
 	var table risk.CodeTable
 	var err error
 	return func(ambiguity *AmbiguousTypeError) (risk.CodeTable, error) {
-		once.Do(func() { table, err = ask(ambiguity) })
+		once.Do(func() { table, err = prompt(ambiguity) })
 		return table, err
 	}
 }

@@ -12,24 +12,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakePayingNodes simulates an institution's payment history and listings.
-type fakePayingNodes struct {
+// fakePaymentHistory simulates an institution's payment history and listings.
+type fakePaymentHistory struct {
 	keys         *Keyring
 	paid, listed []string // merchants
 }
 
-func (p *fakePayingNodes) find(_ context.Context, req *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error) {
+func (p *fakePaymentHistory) find(_ context.Context, req *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error) {
 	out := &apiv1.FindPaidResponse{SinceMs: 1_000}
 	index := uint32(0)
 	for token := range slices.Chunk(req.Tokens, len(risk.Token{})) {
-		isToken := func(merchant string) bool {
-			asked, err := p.keys.ListingToken(risk.KindMerchant, merchant)
-			return err == nil && req.Kind == "merchant" && asked.Token == risk.Token(token)
+		hasThisToken := func(merchant string) bool {
+			lookup, err := p.keys.ListingToken(risk.KindMerchant, merchant)
+			return err == nil && req.Kind == "merchant" && lookup.Token == risk.Token(token)
 		}
-		if slices.ContainsFunc(p.paid, isToken) {
+		if slices.ContainsFunc(p.paid, hasThisToken) {
 			out.Paid = append(out.Paid, index)
 		}
-		if slices.ContainsFunc(p.listed, isToken) {
+		if slices.ContainsFunc(p.listed, hasThisToken) {
 			out.Listed = append(out.Listed, index)
 		}
 		index++
@@ -47,7 +47,7 @@ func TestForecastCountsPaidSubjects(t *testing.T) {
 	for i := range 2 * maxBatchTokens {
 		fmt.Fprintf(&manyMerchants, "0102/M%d,,,\n", i)
 	}
-	nodes := &fakePayingNodes{keys: keys, paid: []string{"0102/A", "0102/B", "0102/M1", "0102/M9000"}, listed: []string{"0102/B"}}
+	history := &fakePaymentHistory{keys: keys, paid: []string{"0102/A", "0102/B", "0102/M1", "0102/M9000"}, listed: []string{"0102/B"}}
 	for name, c := range map[string]struct {
 		text           string
 		subjects, paid uint64
@@ -70,7 +70,7 @@ func TestForecastCountsPaidSubjects(t *testing.T) {
 				t.Fatal(err)
 			}
 			im := &Importer{Template: template, Keys: keys, Cases: true}
-			s := newForecastSearch(im, nodes.find)
+			s := newForecastSearch(im, history.find)
 			if err := s.readList(t.Context(), im, rows); err != nil {
 				t.Fatal(err)
 			}
@@ -95,16 +95,16 @@ func TestListNameIsStable(t *testing.T) {
 		}
 		return im.listName()
 	}
-	fraud := nameOf("fraud", "black", "own")
-	if fraud == "" || fraud != nameOf("fraud", "black", "own") || strings.Contains(fraud, "fraud") || len(fraud) > 64 {
-		t.Errorf("got list name %q", fraud)
+	fraudListName := nameOf("fraud", "black", "own")
+	if fraudListName == "" || fraudListName != nameOf("fraud", "black", "own") || strings.Contains(fraudListName, "fraud") || len(fraudListName) > 64 {
+		t.Errorf("got list name %q", fraudListName)
 	}
 	for _, otherName := range []string{nameOf("merchants", "black", "own"), nameOf("fraud", "hint", "own"), nameOf("fraud", "black", "authority:court"), nameOf("", "black", "own")} {
-		if otherName == fraud {
+		if otherName == fraudListName {
 			t.Errorf("another list also has the name %q", otherName)
 		}
 	}
 	if name := nameOf("", "black", "own"); name != "" {
-		t.Errorf("a list without a name has the name %q", name)
+		t.Errorf("unnamed list: got name %q, want an empty string", name)
 	}
 }

@@ -229,7 +229,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	}
 	err := run.refuseRoundedFile(rows)
 	if err == nil {
-		err = run.askTypesEarly(rows)
+		err = run.askForTableEarly(rows)
 	}
 	if err == nil {
 		err = run.readAll(rows)

@@ -55,10 +55,10 @@ func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 	return receipt, nil
 }
 
-// finalResult returns the result of the import. It moves the end of the import's range of leaves
-// past the Extend commands, but deliberately does not move the start back to include them. An undo
-// applies to the source of the first change in its range, and a colleague may have reported
-// something from another source while the Extend commands ran.
+// finalResult returns the result of the import. The result has the range of ledger entries that an
+// undo would cover. Extend commands may move the end of that range, but never its start. An undo
+// reverts the source list of the first change in the range, so an earlier start could select a list
+// that someone else imported in the meantime.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	if run.extendedSize > result.Size {

@@ -66,7 +66,7 @@ type EntryHandler interface {
 
 // CloseEntry marks an entry as done. If the caller gives a measure (the action taken) or a finding
 // (request.Result), CloseEntry first publishes them to the network. Publishing cannot be undone, so
-// it is preceded by a dry run that makes sure that the node will accept the update of the entry.
+// CloseEntry checks with a dry run that the node will accept the update.
 func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
 	if measure != 0 || request.Result != "" {
 		dryRun := proto.CloneOf(request)
@@ -105,9 +105,8 @@ var notSharedReasons = func() map[string]string {
 
 // IsSharedEntry reports whether measures and findings on this entry are shared with other
 // institutions. That is the case if it concerns a single current listing of another institution,
-// rather than a whole import. An entry about a link is not shared. A link is the listing of a
-// reported merchant's number at a new acquirer, and sharing would show that acquirer's ID next to
-// the merchant in the ledger.
+// rather than a whole import. Entries with IsLink set are not shared, because the ledger would then
+// reveal the merchant's new acquirer.
 func IsSharedEntry(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
@@ -146,8 +145,8 @@ func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measu
 // maxWatchedTokens is the maximum number of tokens in one message.
 const maxWatchedTokens = 50_000
 
-// WatchSubjects asks our node to create an inbox entry whenever one of these subjects is listed. It
-// replaces all watched subjects of that kind, and returns their new count.
+// WatchSubjects asks our node to create an inbox entry whenever one of these subjects is
+// blacklisted. It replaces all watched subjects of that kind, and returns their new count.
 func (c *Client) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return tokens[i] })
 }
@@ -157,12 +156,12 @@ func (c *Client) WatchTokens(ctx context.Context, kind risk.Kind, tokens []risk.
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return askedToken(tokens[i]) })
 }
 
-func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, token func(i int) *apiv1.AskedToken) (watched uint64, err error) {
+func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt func(i int) *apiv1.AskedToken) (watched uint64, err error) {
 	total := uint64(count)
 	for next, isFirst := 0, true; isFirst || next < count; isFirst = false {
 		batch := make([]*apiv1.AskedToken, min(count-next, maxWatchedTokens))
 		for i := range batch {
-			batch[i] = token(next + i)
+			batch[i] = tokenAt(next + i)
 		}
 		next += len(batch)
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WatchSubjectsResponse, error) {

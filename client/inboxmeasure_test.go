@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An inbox entry about a whole import refers to just one of thousands of listings. Publishing a
-// measure for it would attach the measure to an arbitrary listing.
-func TestMeasureOnWholeImportIsNotReported(t *testing.T) {
+// An inbox entry about a whole import refers to just one of thousands of listings. A measure (the
+// action taken) for such an entry would be published for that arbitrary listing.
+func TestCloseEntryRejectsMeasureForWholeImport(t *testing.T) {
 	inbox := &fakeInbox{InboxEntry: &apiv1.InboxEntry{Id: "payments-1", What: "payments_passed", Listing: "51.7", UndoFrom: 51, UndoTo: 57}}
 	_, err := CloseEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds)
 	if err == nil || !strings.Contains(err.Error(), "action: the entry is about many listings") || inbox.isReported {
-		t.Errorf("reported %v, %v", inbox.isReported, err)
+		t.Errorf("entry about an import: reported %v, %v", inbox.isReported, err)
 	}
 	inbox.UndoFrom, inbox.UndoTo = 0, 0
 	if _, err := CloseEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds); err != nil || !inbox.isReported {

@@ -18,8 +18,8 @@ type inspectedRow struct {
 	result         string
 }
 
-// latestRow identifies the line with a merchant's latest result. If two results conflict,
-// contradicting is the second line.
+// latestRow identifies the line with a merchant's latest result. If two results conflict, line and
+// contradicting are their line numbers.
 type latestRow struct {
 	line, contradicting int
 	hasTime             bool // the line includes an inspection time
@@ -81,15 +81,15 @@ func findLatest(list []inspectedRow) latestRow {
 	if len(list) == 0 {
 		return latestRow{}
 	}
-	haveTimes := !slices.ContainsFunc(list, func(inspected inspectedRow) bool { return inspected.time == 0 })
+	allHaveTimes := !slices.ContainsFunc(list, func(inspected inspectedRow) bool { return inspected.time == 0 })
 	latest := list[0]
 	for _, inspected := range list[1:] {
-		if haveTimes && inspected.time > latest.time || (!haveTimes || inspected.time == latest.time) && inspected.nextInspection >= latest.nextInspection {
+		if allHaveTimes && inspected.time > latest.time || (!allHaveTimes || inspected.time == latest.time) && inspected.nextInspection >= latest.nextInspection {
 			latest = inspected
 		}
 	}
 	for _, inspected := range list {
-		if inspected.result != latest.result && (!haveTimes || inspected.time == latest.time) {
+		if inspected.result != latest.result && (!allHaveTimes || inspected.time == latest.time) {
 			return latestRow{line: min(inspected.line, latest.line), contradicting: max(inspected.line, latest.line)}
 		}
 	}

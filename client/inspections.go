@@ -112,15 +112,15 @@ func (r *Report) setResult(text string) error {
 // setNextInspection parses the date of the next inspection, which also becomes the listing's review
 // date.
 func (r *Report) setNextInspection(text string) error {
-	first, err := r.parseBegin(text)
+	dayStart, err := r.parseBegin(text)
 	if err != nil {
 		return err
 	}
-	last, _ := r.parseEnd(text)
-	r.Body.Review, r.Item.Expiry = first, last+inspectionGrace.Milliseconds()
+	dayEnd, _ := r.parseEnd(text)
+	r.Body.Review, r.Item.Expiry = dayStart, dayEnd+inspectionGrace.Milliseconds()
 	// Once a complaint has ended a listing, the merchant can be listed again only with a new
-	// reference. Including the date gives each inspection its own.
-	r.Body.Reference = "next inspection " + time.UnixMilli(first).In(r.now.Location()).Format(time.DateOnly)
+	// Reference. The date makes the Reference unique to this inspection.
+	r.Body.Reference = "next inspection " + time.UnixMilli(dayStart).In(r.now.Location()).Format(time.DateOnly)
 	return nil
 }
 
@@ -188,7 +188,7 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 	return m.findEarlierResults(ctx)
 }
 
-// inspectedMerchants exports the current listings of the merchants that have passed, so that the import can lift them.
+// inspectedMerchants finds the listings to lift: the current listings of merchants that passed.
 type inspectedMerchants struct {
 	client   *Client
 	importer *Importer
@@ -198,15 +198,15 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(
 	results := m.importer.Template.inspections
 	results.days = map[string]string{}
 	if len(results.passed) > maxSingleLookups {
-		days := map[risk.Token]string{}
+		dateByToken := map[risk.Token]string{}
 		for _, merchant := range results.passed {
-			for _, asked := range m.importer.Keys.ring.ExactTokens(merchant.Subject) {
-				days[asked.Token] = merchant.day
+			for _, lookup := range m.importer.Keys.ring.ExactTokens(merchant.Subject) {
+				dateByToken[lookup.Token] = merchant.day
 			}
 		}
 		return m.client.ExportByReporter(ctx, m.importer.Reporter, ended, func(l *apiv1.Listing) error {
-			if day := days[risk.Token(l.Token)]; day != "" {
-				results.days[l.Id] = day
+			if date := dateByToken[risk.Token(l.Token)]; date != "" {
+				results.days[l.Id] = date
 			}
 			return visit(l)
 		})
@@ -240,19 +240,19 @@ func InspectionRows(list []Inspection) (*RowReader, error) {
 }
 
 // AreInspections returns an error if a file's unused column titles suggest that it contains
-// inspection results. Importing it as a blacklist would also list the merchants that passed.
+// inspection results. Importing it as a blacklist would also blacklist the merchants that passed.
 func AreInspections(unusedTitles []string) error {
-	hints := 0
+	score := 0
 	for _, title := range unusedTitles {
 		title = strings.ToLower(strings.TrimSpace(title))
 		if strings.Contains(title, "巡检结果") || strings.Contains(title, "inspection") {
-			hints = 2
+			score = 2
 		}
 		if title == "result" || title == "next" || strings.Contains(title, "下次巡检") {
-			hints++
+			score++
 		}
 	}
-	if hints < 2 {
+	if score < 2 {
 		return nil
 	}
 	return bilingual.Errorf("文件：内容为巡检结果，若作为名单导入，巡检合格的商户也会被列入，请使用 risknet attest add --file",

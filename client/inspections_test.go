@@ -23,7 +23,7 @@ func TestInspectionTablesAreRead(t *testing.T) {
 		"a next inspection in the year 2207":   {"merchant,result,next\n0102/1,failed,2207-01-15\n", "1 read, 0 listed, 0 ended; line 2: next: is more than five years away; check the date"},
 		"failed, then passed":                  {"merchant,result,next\n0102/1,failed,2027-01-15\n0102/1,passed,\n", "2 read, 1 listed, 0 ended; line 3: result: line 2 has the opposite result for the same merchant; leave out the older one"},
 		"passed, then failed":                  {"merchant,result,next\n0102/1,passed,\n0102/1,failed,2027-01-15\n", "2 read, 0 listed, 1 ended; line 3: result: line 2 has the opposite result for the same merchant; leave out the older one"},
-		"a column that only lists have":        {"merchant,result,next,advice\n0102/1,failed,2027-01-15,deny\n", "1 read, 1 listed, 0 ended"},
+		"a column of blacklist files":          {"merchant,result,next,advice\n0102/1,failed,2027-01-15,deny\n", "1 read, 1 listed, 0 ended"},
 	} {
 		rows, err := OpenInspections(strings.NewReader(c.text), RowOptions{Format: FormatCSV})
 		if err != nil {
@@ -43,13 +43,13 @@ func TestInspectionTablesAreRead(t *testing.T) {
 	if _, err := OpenInspections(strings.NewReader("merchant,next\n"), RowOptions{Format: FormatCSV}); err == nil || !strings.Contains(err.Error(), "none has the result") {
 		t.Error(err)
 	}
-	if _, isListed := risk.RiskTypeOf(InspectionCode); isListed {
-		t.Error("the code of inspections is a code of the PCAC, so other listings may have it")
+	if _, isStandardCode := risk.RiskTypeOf(InspectionCode); isStandardCode {
+		t.Error("InspectionCode collides with a standard risk code")
 	}
 }
 
 // A table may be sorted either way, so only the dates show which result is the latest.
-func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
+func TestLatestInspectionWinsInAnyRowOrder(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct{ text, want string }{
 		"newest first":              {"巡检日期,商户号,巡检结果,下次巡检日期\n2026-12-20,0102/1,合格,\n2026-11-01,0102/1,不合格,2028-01-15\n", "0 listed, 1 ended; line 3: merchant: line 2 has a later result"},

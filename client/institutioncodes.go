@@ -50,10 +50,10 @@ func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 // OtherInstitutionNames maps each name in institutions to the other codes and aliases of the same
 // institution. Retired names are left out.
 func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []string) map[string][]string {
-	entries := map[string][]int{} // directory indexes by name
+	indexesByName := map[string][]int{} // directory indexes by name
 	for i := range directory.List {
 		for _, otherName := range directory.List[i].Names {
-			entries[otherName.Name] = append(entries[otherName.Name], i)
+			indexesByName[otherName.Name] = append(indexesByName[otherName.Name], i)
 		}
 	}
 	otherNames := map[string][]string{}
@@ -62,7 +62,7 @@ func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []stri
 		if err != nil { // not a valid name, so not in the directory
 			continue
 		}
-		for _, i := range entries[name] {
+		for _, i := range indexesByName[name] {
 			for _, otherName := range directory.List[i].Names {
 				if otherName.RetiredAt == 0 && otherName.Name != name && !slices.Contains(otherNames[institution], otherName.Name) {
 					otherNames[institution] = append(otherNames[institution], otherName.Name)
@@ -126,8 +126,8 @@ func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s (%s); %s", code.Kind, code, records, code.Suggestion(keys.codes)))
 	}
-	if others := len(codes) - maxShown; others > 0 {
-		lines = append(lines, fmt.Sprintf("%d other codes are not in the directory of institution codes either", others))
+	if remaining := len(codes) - maxShown; remaining > 0 {
+		lines = append(lines, fmt.Sprintf("%d other codes are not in the directory of institution codes either", remaining))
 	}
 	return lines
 }

@@ -37,7 +37,7 @@ func directoryText(d *risk.InstitutionCodes) string {
 }
 
 // Each edit is sent to the network, and the resulting directory is read back.
-func TestInstitutionCodesAreChanged(t *testing.T) {
+func TestCodesChange(t *testing.T) {
 	const acquirers, banks = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindStore), risk.KindSet(1 << risk.KindAccount)
 	network := newNetwork(t)
 	add := func(kinds risk.KindSet, names ...string) func(*client.CodesChange) error {
@@ -46,33 +46,33 @@ func TestInstitutionCodesAreChanged(t *testing.T) {
 	retire := func(name string) func(*client.CodesChange) error {
 		return func(c *client.CodesChange) error { _, err := c.Retire(name, 1); return err }
 	}
-	forget := func(name string) func(*client.CodesChange) error {
+	remove := func(name string) func(*client.CodesChange) error {
 		return func(c *client.CodesChange) error { _, err := c.Remove(name); return err }
 	}
-	succeed := func(old, successor string) func(*client.CodesChange) error {
+	moveToSuccessor := func(old, successor string) func(*client.CodesChange) error {
 		return func(c *client.CodesChange) error { return c.MoveToSuccessor(old, successor) }
 	}
-	const start = "1 嘉联 JIALIAN"
+	const initial = "1 嘉联 JIALIAN"
 	for _, step := range []struct {
 		edit func(*client.CodesChange) error
 		want string // the directory after the change, or the error
 	}{
 		{add(acquirers, "1", "嘉联"), "1 嘉联"},
-		{add(0, "嘉联", " jialian "), start},
-		{add(0, "jialian"), start},
+		{add(0, "嘉联", " jialian "), initial},
+		{add(0, "jialian"), initial},
 		{add(0, "2"), `kind: is missing; "2" is a new code`},
 		{add(banks, "314"), `name: stands for many banks`},
 		{add(acquirers), `name: is missing`},
-		{add(banks, "2", "嘉联"), start + " | 2 嘉联"},
+		{add(banks, "2", "嘉联"), initial + " | 2 嘉联"},
 		{retire("嘉联"), `name: "嘉联" belongs to both 1 and 2; give the code of the institution`},
 		{retire("jialian"), "1 嘉联 (JIALIAN) | 2 嘉联"},
-		{add(0, "jialian"), start + " | 2 嘉联"},
-		{retire("2"), start + " | (2) 嘉联"},
-		{forget("2"), start},
-		{forget("nobody"), `no institution has the code or name "NOBODY"`},
-		{succeed("1", "3"), "3 1 嘉联 JIALIAN"},
-		{succeed("3", "jialian"), "JIALIAN 3 1 嘉联"},
-		{forget("嘉联"), "JIALIAN 3 1"},
+		{add(0, "jialian"), initial + " | 2 嘉联"},
+		{retire("2"), initial + " | (2) 嘉联"},
+		{remove("2"), initial},
+		{remove("nobody"), `no institution has the code or name "NOBODY"`},
+		{moveToSuccessor("1", "3"), "3 1 嘉联 JIALIAN"},
+		{moveToSuccessor("3", "jialian"), "JIALIAN 3 1 嘉联"},
+		{remove("嘉联"), "JIALIAN 3 1"},
 		{add(0, strings.Fields("3 a b c d e f g h i j")...), "name: JIALIAN would have 13 names; at most 12 are allowed"},
 	} {
 		change := client.NewCodesChange(network.directory(t))
@@ -138,39 +138,40 @@ merchant: the institution code "嘉联" is retired (1 record); use 48021000`
 
 func TestClosedDirectoryRejectsUnknownCodes(t *testing.T) {
 	source := newAcquirerSource(t, true)
-	var refused []string
-	source.importer.Reject = func(r client.Reject) error { refused = append(refused, r.Reason); return nil }
+	var rejectReasons []string
+	source.importer.Reject = func(r client.Reject) error { rejectReasons = append(rejectReasons, r.Reason); return nil }
 	got := source.importList("jialian/1\njialan/1\n嘉联/3\nwent/4\n")
 	want := []string{`merchant: no institution has the code "JIALAN"; see risknet institution code list; did you mean "JIALIAN"?`,
 		`merchant: the institution code "WENT" is retired; see risknet institution code list`}
-	if got.err != nil || got.Accepted != 2 || got.Unlisted == nil || len(got.Unlisted.Records) != 1 || strings.Join(refused, "\n") != strings.Join(want, "\n") {
-		t.Errorf("%s, refused %q: %v", got.counts(), refused, got.err)
+	if got.err != nil || got.Accepted != 2 || got.Unlisted == nil || len(got.Unlisted.Records) != 1 || strings.Join(rejectReasons, "\n") != strings.Join(want, "\n") {
+		t.Errorf("%s, refused %q: %v", got.counts(), rejectReasons, got.err)
 	}
 }
 
-// The conformance test vectors use institution codes that are not in the directory.
-func TestConformanceVectorsAreListedUnderAClosedDirectory(t *testing.T) {
+// A closed directory rejects unknown institution codes. The conformance test vectors use such
+// codes, and must be accepted anyway.
+func TestPublishConformanceIgnoresClosedDirectory(t *testing.T) {
 	source := newAcquirerSource(t, true)
-	if listed, err := client.PublishConformance(t.Context(), source.n.author(), source.keys); err != nil || listed < int(risk.Kinds)-1 {
-		t.Errorf("%d vectors are listed, %v", listed, err)
+	if count, err := client.PublishConformance(t.Context(), source.n.author(), source.keys); err != nil || count < int(risk.Kinds)-1 {
+		t.Errorf("%d vectors are listed, %v", count, err)
 	}
 }
 
 // Republishing the vectors under a new hashing key leaves no listings under the old key.
-func TestConformanceVectorsMoveToTheNewerTokenKey(t *testing.T) {
+func TestPublishConformanceAfterKeyRotation(t *testing.T) {
 	network := newNetwork(t)
 	keys, err := client.NewKeyring(keyringResponse(1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed, err := client.PublishConformance(t.Context(), network.author(), keys)
-	if err != nil || listed < int(risk.Kinds)-1 || network.countListings(t, 1) != listed {
-		t.Fatalf("%d vectors are listed, and %d listings are current (%v)", listed, network.countListings(t, 1), err)
+	count, err := client.PublishConformance(t.Context(), network.author(), keys)
+	if err != nil || count < int(risk.Kinds)-1 || network.countListings(t, 1) != count {
+		t.Fatalf("%d vectors are listed, and %d listings are current (%v)", count, network.countListings(t, 1), err)
 	}
 	keys = network.newKey(t)
 	for range 2 {
-		if again, err := client.PublishConformance(t.Context(), network.author(), keys); err != nil || again != listed || network.countListings(t, 1) != 0 || network.countListings(t, 2) != listed {
-			t.Errorf("%d vectors are listed, and %d listings are current under the old key and %d under the new key (%v)", again, network.countListings(t, 1), network.countListings(t, 2), err)
+		if newCount, err := client.PublishConformance(t.Context(), network.author(), keys); err != nil || newCount != count || network.countListings(t, 1) != 0 || network.countListings(t, 2) != count {
+			t.Errorf("%d vectors are listed, and %d listings are current under the old key and %d under the new key (%v)", newCount, network.countListings(t, 1), network.countListings(t, 2), err)
 		}
 	}
 }

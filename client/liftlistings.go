@@ -12,16 +12,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// liftWithdrawn lifts listings, or just counts them in a dry run. Listings that have already ended
-// are ignored.
+// liftWithdrawn lifts (ends) listings with the reason "withdrawn", or just counts them in a dry
+// run. Listings that have already ended are ignored.
 func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, note string) error {
-	return run.liftFor(ctx, risk.LiftWithdrawn, ids, note)
+	return run.liftWithReason(ctx, risk.LiftWithdrawn, ids, note)
 }
 
-// liftFor lifts listings using concurrent commands. LiftAlone commands are sent one at a time,
-// because each removes a listing from its case (a group of listings) and so affects the next
-// command.
-func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
+// liftWithReason lifts listings using concurrent commands. Commands with the reason LiftAlone are
+// sent one at a time, because they change groups of listings that the next command may refer to.
+func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
 	if run.To == nil || len(ids) == 0 {
 		run.result.Lifted += len(ids)
 		return nil
@@ -35,7 +34,7 @@ func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids [
 	if reason == risk.LiftAlone {
 		group.SetLimit(1)
 	}
-	addDone := run.beginStage("lift", len(ids))
+	reportProgress := run.beginStage("lift", len(ids))
 	for batch := range slices.Chunk(ids, risk.MaxItems) {
 		if groupCtx.Err() != nil {
 			break
@@ -46,7 +45,7 @@ func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids [
 			if err != nil {
 				return fmt.Errorf("lift: %w", err)
 			}
-			return run.countLifted(batch, receipt, addDone)
+			return run.countLifted(batch, receipt, reportProgress)
 		})
 	}
 	if err := group.Wait(); err != nil {
@@ -56,7 +55,7 @@ func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids [
 }
 
 // countLifted counts the outcomes of one command.
-func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, addDone func(int)) error {
+func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, reportProgress func(int)) error {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	for i, outcome := range receipt.Outcomes {
@@ -69,12 +68,12 @@ func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, 
 		}
 	}
 	run.result.addLeaf(receipt.Leaf)
-	addDone(len(ids))
+	reportProgress(len(ids))
 	return nil
 }
 
 // beginStage announces a new import stage for progress reporting. Call the returned function with
-// the number of newly finished items. It is not safe for concurrent use.
+// the number of newly finished items. That function is not safe for concurrent use.
 func (run *importRun) beginStage(name string, total int) func(finished int) {
 	if run.Stage == nil {
 		return func(int) {}

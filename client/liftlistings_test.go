@@ -29,16 +29,16 @@ func TestImportReportsProgressOfLift(t *testing.T) {
 	if got := source.importList(deviceNames(count)); got.err != nil || got.Accepted != count {
 		t.Fatal(got.counts(), got.err)
 	}
-	var reported []string
+	var progress []string
 	source.importer.Stage = func(name string, total int) func(int) {
-		return func(done int) { reported = append(reported, fmt.Sprintf("%s %d of %d", name, done, total)) }
+		return func(done int) { progress = append(progress, fmt.Sprintf("%s %d of %d", name, done, total)) }
 	}
 	if got := source.importList(""); got.err != nil || got.Lifted != count || len(source.n.currentListings(t)) != 0 {
 		t.Fatal(got.Lifted, got.err, len(source.n.currentListings(t)))
 	}
 	for _, want := range []string{"compare 1536 of 0", "lift 1543 of 1543"} {
-		if !slices.Contains(reported, want) {
-			t.Errorf("the progress %q is missing in %q", want, reported)
+		if !slices.Contains(progress, want) {
+			t.Errorf("want progress report %q, got %q", want, progress)
 		}
 	}
 }

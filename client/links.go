@@ -13,11 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A merchant that was reported may move to another acquirer, where it gets a new merchant number.
-// The earlier report is a case, a group of listings for the merchant's identifiers. The new
-// acquirer receives a question: does the new number belong to the merchant in that case? If the
-// acquirer answers yes, its answer becomes a request to the hub (the network operator), which then
-// lists the new number. That listing is called a link; see [risk.LinkOrigin].
+// A blacklisted merchant may move to another acquirer, where it gets a new merchant number. The new
+// acquirer is then asked whether it is the same merchant. A yes becomes a request to the hub (the
+// network operator) to blacklist the new number. The resulting listing is called a link, because it
+// refers to the earlier report (the "case"); see [risk.LinkOrigin].
 
 // These notes explain a link in the answer to a check.
 const (
@@ -41,22 +40,22 @@ func (c *Client) listLinks(ctx context.Context, in *apiv1.ListLinksRequest) ([]*
 // LinkQuestions returns the open questions about the merchants of a check. If the check names no merchant, it
 // returns all open questions.
 func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.MerchantLink, error) {
-	list, err := c.Links(ctx, "asked")
-	if err != nil || len(list) == 0 {
+	links, err := c.Links(ctx, "asked")
+	if err != nil || len(links) == 0 {
 		return nil, err
 	}
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var numbers []risk.TokenLookup
+	var merchantTokens []risk.TokenLookup
 	for _, s := range q.subjects {
 		if s.subject.Kind == risk.KindMerchant && s.err == nil {
-			numbers = append(numbers, keys.ring.ExactTokens(s.subject)...)
+			merchantTokens = append(merchantTokens, keys.ring.ExactTokens(s.subject)...)
 		}
 	}
-	return slices.DeleteFunc(list, func(link *apiv1.MerchantLink) bool {
-		return len(numbers) > 0 && !slices.ContainsFunc(numbers, func(a risk.TokenLookup) bool { return slices.Equal(a.Token[:], link.Merchant.GetToken()) })
+	return slices.DeleteFunc(links, func(link *apiv1.MerchantLink) bool {
+		return len(merchantTokens) > 0 && !slices.ContainsFunc(merchantTokens, func(lookup risk.TokenLookup) bool { return slices.Equal(lookup.Token[:], link.Merchant.GetToken()) })
 	}), nil
 }
 
@@ -80,19 +79,19 @@ func (c *Client) RefuseLink(ctx context.Context, id, reason string) (*apiv1.Merc
 	})
 }
 
-// EnterLink grants an acquirer's request: it lists the merchant's new number as a link to the
+// EnterLink grants an acquirer's request: it blacklists the merchant's new number as a link to the
 // earlier case. Only the hub may call it. If the link was entered before, EnterLink changes
 // nothing.
 func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
-	list, err := c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
+	links, err := c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
 	if err != nil {
 		return nil, err
 	}
-	if len(list) != 1 || list[0].Institution == "" {
+	if len(links) != 1 || links[0].Institution == "" {
 		return nil, bilingual.Errorf("这不是收单机构的申请；仅清算机构可登记关联，收单机构请用 risknet link yes 答复",
 			"id: this is not a request from an acquirer; only the hub enters links, and an acquirer answers with risknet link yes")
 	}
-	request := list[0]
+	request := links[0]
 	if request.State == "entered" {
 		return request, nil
 	}
@@ -112,38 +111,38 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 		return nil, err
 	}
 	if outcome := receipt.Outcomes[0]; outcome.Status == risk.Refused.String() {
-		return nil, linkRefusal(outcome.Refusal, request)
+		return nil, linkRefusalError(outcome.Refusal, request)
 	}
-	if list, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id}); err == nil && len(list) == 1 && list[0].State == "entered" {
-		return list[0], nil
+	if links, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id}); err == nil && len(links) == 1 && links[0].State == "entered" {
+		return links[0], nil
 	}
 	if receipt.Outcomes[0].Status != risk.Created.String() { // the hub has too many listings for this merchant
-		return nil, linkRefusal(risk.TooMany.String(), request)
+		return nil, linkRefusalError(risk.TooMany.String(), request)
 	}
 	request.State, request.Listing = "entered", receipt.Outcomes[0].Listing
 	return request, nil
 }
 
-// newLinkItem returns the item that lists the merchant of a request. It does not copy the earlier
-// case's notes or appeal instructions (Exit), because they may name the institution that reported
-// the case.
+// newLinkItem returns the command item that creates the requested link. It does not copy the
+// earlier case's notes or appeal instructions (Exit), because they may name the institution that
+// reported the case.
 func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (item risk.Item, body risk.Body, err error) {
 	listings, err := c.ListingsOf(ctx, risk.KindCompany.String(), []*apiv1.AskedToken{request.Company})
 	if err != nil {
 		return item, body, err
 	}
-	at := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == request.CaseListing })
-	if at < 0 {
-		return item, body, linkRefusal(risk.Ended.String(), request)
+	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == request.CaseListing })
+	if index < 0 {
+		return item, body, linkRefusalError(risk.Ended.String(), request)
 	}
-	source := listings[at]
-	item, reported, err := itemAndBody(source)
+	source := listings[index]
+	item, sourceBody, err := itemAndBody(source)
 	sourceID, idErr := risk.ParseItemID(source.Id)
 	if err = cmp.Or(err, idErr); err != nil {
 		return item, body, fmt.Errorf("listing %s: %w", source.Id, err)
 	}
-	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: reported.Part, Action: risk.StepUp, Phases: reported.Phases, Purposes: reported.Purposes,
-		OccurredFrom: reported.OccurredFrom, OccurredTo: reported.OccurredTo, Effective: reported.Effective, Tier: reported.Tier,
+	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: sourceBody.Part, Action: risk.StepUp, Phases: sourceBody.Phases, Purposes: sourceBody.Purposes,
+		OccurredFrom: sourceBody.OccurredFrom, OccurredTo: sourceBody.OccurredTo, Effective: sourceBody.Effective, Tier: sourceBody.Tier,
 		Exit: risk.DefaultExit(), Note: linkNote, NoteZH: linkNoteZH}
 	copy(content.Token[:], request.Merchant.GetToken())
 	data, err := content.Encode()
@@ -156,8 +155,8 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	return item, body, nil
 }
 
-// linkRefusal explains why the network has refused a link.
-func linkRefusal(refusal string, request *apiv1.MerchantLink) error {
+// linkRefusalError explains why the network has refused a link.
+func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	switch refusal {
 	case risk.Ended.String(), risk.NotFound.String(), risk.BadExpiry.String():
 		return bilingual.Errorf("名单记录 %s 的案件已结束或已暂停，不能关联", "id: the case of listing %s has ended or is suspended, so nothing can be linked to it", request.CaseListing)

@@ -21,8 +21,8 @@ type ListingOutcomes struct {
 // IsRefusedAsEnded reports whether a command was refused because the listing had already ended.
 func IsRefusedAsEnded(outcome *apiv1.Outcome) bool { return outcome.Refusal == risk.Ended.String() }
 
-// isWithoutEffect reports whether a command was refused because the listing had ended or needed no change.
-func isWithoutEffect(outcome *apiv1.Outcome) bool {
+// isRefusedAsNoOp reports whether a command was refused because the listing had ended or needed no change.
+func isRefusedAsNoOp(outcome *apiv1.Outcome) bool {
 	return IsRefusedAsEnded(outcome) || outcome.Refusal == risk.NothingToDo.String()
 }
 
@@ -31,8 +31,8 @@ func isWithoutEffect(outcome *apiv1.Outcome) bool {
 // the number of listings processed so far.
 //
 // A listing that has already ended or needs no change is not an error, so an interrupted call can
-// be repeated. If ids has only one element, it is an error, because scripts rely on the exit code
-// in that case. Any other refusal stops the call, which then returns the outcomes so far.
+// be repeated. The exception is a call with a single ID, where scripts rely on the error. Any other
+// refusal stops the call, which then returns the outcomes so far.
 func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
 	result := &ListingOutcomes{}
 	var draftErr error
@@ -53,7 +53,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 		}
 		result.Outcomes, result.Size = append(result.Outcomes, receipt.Outcomes...), receipt.Leaf+1
 		for i, outcome := range receipt.Outcomes {
-			if outcome.Status == risk.Refused.String() && (len(ids) == 1 || !isWithoutEffect(outcome)) {
+			if outcome.Status == risk.Refused.String() && (len(ids) == 1 || !isRefusedAsNoOp(outcome)) {
 				return result, refusalOf(batch[i], outcome)
 			}
 		}

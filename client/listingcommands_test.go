@@ -50,16 +50,16 @@ func TestListingsAreSplitIntoCommands(t *testing.T) {
 		"the second command gets no answer":          {refusingSender{failAt: 2}, []int{4, 4}, 4, "the node is gone"},
 	} {
 		done := 0
-		all, err := SendInCommands(ids, 4, c.send, func(count int) { done = count })
-		if !slices.Equal(c.refusingSender.commands, c.commands) || len(all.Outcomes) != c.outcomes || (err == nil) != (c.wantError == "") || err != nil && !strings.HasPrefix(err.Error(), c.wantError) {
-			t.Errorf("%s: commands of %v, %d outcomes, %v", name, c.refusingSender.commands, len(all.Outcomes), err)
+		result, err := SendInCommands(ids, 4, c.send, func(count int) { done = count })
+		if !slices.Equal(c.refusingSender.commands, c.commands) || len(result.Outcomes) != c.outcomes || (err == nil) != (c.wantError == "") || err != nil && !strings.HasPrefix(err.Error(), c.wantError) {
+			t.Errorf("%s: got command sizes %v, %d outcomes, %v", name, c.refusingSender.commands, len(result.Outcomes), err)
 		}
-		if err == nil && (done != len(ids) || all.Size != 104) {
-			t.Errorf("%s: %d are done, and the ledger has size %d", name, done, all.Size)
+		if err == nil && (done != len(ids) || result.Size != 104) {
+			t.Errorf("%s: got progress %d and ledger size %d, want 10 and 104", name, done, result.Size)
 		}
 	}
-	single := refusingSender{refusals: map[uint16]risk.Refusal{0: risk.Ended}}
-	if _, err := SendInCommands(ids[:1], 4, single.send, nil); err == nil || !strings.HasPrefix(err.Error(), "listing 41.0: ended: ") {
+	sender := refusingSender{refusals: map[uint16]risk.Refusal{0: risk.Ended}}
+	if _, err := SendInCommands(ids[:1], 4, sender.send, nil); err == nil || !strings.HasPrefix(err.Error(), "listing 41.0: ended: ") {
 		t.Errorf("single ended listing: got error %v", err)
 	}
 	if got := fmt.Sprint(refusalOf(ids[3], &apiv1.Outcome{Refusal: risk.NotFound.String()})); got != "listing 41.3: not_found: there is no such listing" {

@@ -11,12 +11,10 @@ import (
 )
 
 // AddMembersWithoutDays completes an auditor's monthly report with the institutions that run nodes
-// but submitted no daily figures. It leaves the hub's own report unchanged, since that already
-// includes them.
+// but submitted no daily figures. It does nothing unless the profile is an auditor's.
 //
-// The hub submits no figures, so it must not be counted among these institutions. The network
-// identifies the hub only by its reporter ID. The hub's name is therefore looked up in openings,
-// the auditor's list of IDs and names.
+// The hub (the network operator) submits no figures and is left out. openings maps reporter IDs to
+// institution names, and is needed to find the hub's name.
 func AddMembersWithoutDays(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)

@@ -14,12 +14,12 @@ import (
 
 var (
 	commaGrouped = regexp.MustCompile(`^[0-9]{1,3}(,[0-9]{3})+(\.[0-9]+)?$`)
-	// moneySign splits an amount into a leading currency code, the number and a trailing code.
-	moneySign    = regexp.MustCompile(`^(?:[¥$€£]|([A-Za-z]{3}))? *([0-9][0-9.,]*) *(?:元|([A-Za-z]{3}))?$`)
-	currencyWord = regexp.MustCompile(`[A-Za-z]{3,}`)
+	// amountWithCurrency splits an amount into a leading currency code, the number and a trailing code.
+	amountWithCurrency = regexp.MustCompile(`^(?:[¥$€£]|([A-Za-z]{3}))? *([0-9][0-9.,]*) *(?:元|([A-Za-z]{3}))?$`)
+	currencyWord       = regexp.MustCompile(`[A-Za-z]{3,}`)
 )
 
-// currencySigns maps each sign to the currencies that it can mean.
+// currencySigns maps each sign to the currencies that it can stand for.
 var currencySigns = map[string][]string{"$": {"USD", "HKD", "SGD", "AUD", "CAD", "NZD", "TWD", "MOP"}, "€": {"EUR"}, "£": {"GBP"}, "¥": {"CNY", "JPY"}, "元": {"CNY"}}
 
 // CurrencyCode returns the ISO 4217 code for a currency name. For example, "cny" and "RMB" yield
@@ -47,10 +47,10 @@ func Money(text, currency string) (int64, error) {
 	if err := validateSign(normalised, currency); err != nil {
 		return 0, err
 	}
-	if match := moneySign.FindStringSubmatch(normalised); match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
+	if match := amountWithCurrency.FindStringSubmatch(normalised); match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
 		normalised = match[2]
 	}
-	return risk.ParseAmount(removeZeros(listfile.RemoveRoundingError(normalised), currency), currency)
+	return risk.ParseAmount(simplifyAmount(listfile.RemoveRoundingError(normalised), currency), currency)
 }
 
 // isCurrency reports whether word is empty or names the given currency.
@@ -59,9 +59,9 @@ func isCurrency(word, currency string) bool {
 	return word == "" || code == currency
 }
 
-// removeZeros removes thousands separators and surplus zero decimals: 5000.00 yen becomes 5000. It
+// simplifyAmount removes thousands separators and surplus zero decimals: 5000.00 yen becomes 5000. It
 // leaves 5.000 alone, because that could mean five thousand.
-func removeZeros(amount, currency string) string {
+func simplifyAmount(amount, currency string) string {
 	hasCommas := commaGrouped.MatchString(amount)
 	if hasCommas {
 		amount = strings.ReplaceAll(amount, ",", "")

@@ -30,7 +30,7 @@ func TestMoneyUsesDecimalsOfCurrency(t *testing.T) {
 			t.Errorf("%s in %s: got %d, %v; want %d", c.text, c.currency, got, err, c.want)
 		}
 	}
-	for text, currency := range map[string]string{"5.000": "JPY", "12.500": "CNY", "5000.50": "JPY", "1.255": "CNY"} { // can mean five thousand or five
+	for text, currency := range map[string]string{"5.000": "JPY", "12.500": "CNY", "5000.50": "JPY", "1.255": "CNY"} { // ambiguous, or too many decimals
 		if got, err := Money(text, currency); err == nil || !strings.Contains(err.Error(), "decimals") {
 			t.Errorf("%s in %s: got %d, %v", text, currency, got, err)
 		}

@@ -37,10 +37,10 @@ type monthCounter struct {
 // and complaints. For the hub and auditors, it counts the listings and complaints of all
 // institutions.
 func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures.RiskStatistic, error) {
-	return knownOf(ctx, node, month, node.Profile().Role() == "member")
+	return riskStatistics(ctx, node, month, node.Profile().Role() == "member")
 }
 
-func knownOf(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
+func riskStatistics(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
 	start, err := time.ParseInLocation("2006-01", month, time.Local)
 	if err != nil {
 		return nil, bilingual.Errorf("月份请按 2026-12 填写", "month: must be a year and a month, like 2026-12")
@@ -61,10 +61,10 @@ func knownOf(ctx context.Context, node RiskNode, month string, isMember bool) ([
 	return counter.counts, nil
 }
 
-func (counter *monthCounter) isInMonth(ms int64) bool { return ms >= counter.from && ms < counter.to }
+func (m *monthCounter) isInMonth(ms int64) bool { return ms >= m.from && ms < m.to }
 
-// runWithLimit runs count with a timeout, and reports whether it timed out.
-func runWithLimit(ctx context.Context, count func(context.Context) error) (timedOut bool, err error) {
+// runWithCountTimeout runs count with a timeout, and reports whether it timed out.
+func runWithCountTimeout(ctx context.Context, count func(context.Context) error) (timedOut bool, err error) {
 	limitedCtx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	err = count(limitedCtx)
@@ -74,32 +74,32 @@ func runWithLimit(ctx context.Context, count func(context.Context) error) (timed
 	return false, err
 }
 
-func (counter *monthCounter) countChecks(ctx context.Context) error {
-	hits, err := counter.node.CountHits(ctx, &apiv1.CountHitsRequest{FromMs: counter.from, ToMs: min(counter.to, wallclock.Now().UnixMilli()), Seconds: uint32(countTimeout / time.Second)})
+func (m *monthCounter) countChecks(ctx context.Context) error {
+	hits, err := m.node.CountHits(ctx, &apiv1.CountHitsRequest{FromMs: m.from, ToMs: min(m.to, wallclock.Now().UnixMilli()), Seconds: uint32(countTimeout / time.Second)})
 	if err != nil {
 		return err
 	}
 	reach := hits.GetReach()
 	n := int64(reach.GetPayments().GetPayments() + reach.GetLeftOut())
-	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: reach.GetCut() != "" || len(reach.GetMissing()) > 0})
+	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: reach.GetCut() != "" || len(reach.GetMissing()) > 0})
 	return nil
 }
 
-func (counter *monthCounter) countStopped(ctx context.Context) error {
-	return counter.countDecisions(ctx, figures.Stopped, &apiv1.ListDecisionsRequest{Advice: risk.Limit.String()})
+func (m *monthCounter) countStopped(ctx context.Context) error {
+	return m.countDecisions(ctx, figures.Stopped, &apiv1.ListDecisionsRequest{Advice: risk.Limit.String()})
 }
 
-func (counter *monthCounter) countFrauds(ctx context.Context) error {
-	return counter.countDecisions(ctx, figures.Frauds, &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud"})
+func (m *monthCounter) countFrauds(ctx context.Context) error {
+	return m.countDecisions(ctx, figures.Frauds, &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud"})
 }
 
 // countDecisions counts the distinct payments among the matching decisions.
-func (counter *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
+func (m *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
 	// Different payments may share a transaction ID.
 	payments, count, isIncomplete := map[string][]*apiv1.Decision{}, int64(0), false // keyed by transaction ID
-	filter.FromMs, filter.ToMs = counter.from, counter.to
-	timedOut, err := runWithLimit(ctx, func(ctx context.Context) error {
-		_, err := counter.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
+	filter.FromMs, filter.ToMs = m.from, m.to
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
 			for _, d := range page.Decisions {
 				id := d.Payment.GetTransactionId()
 				if id == "" || token.IsMissingNumber(id) {
@@ -110,25 +110,25 @@ func (counter *monthCounter) countDecisions(ctx context.Context, label string, f
 					count++
 				}
 			}
-			isIncomplete = isIncomplete || len(page.Unreachable) > 0 || page.KeptFromMs > counter.from
+			isIncomplete = isIncomplete || len(page.Unreachable) > 0 || page.KeptFromMs > m.from
 			return nil
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.RiskStatistic{What: label, Count: count, Least: timedOut || isIncomplete})
+	m.counts = append(m.counts, figures.RiskStatistic{What: label, Count: count, Least: timedOut || isIncomplete})
 	return err
 }
 
-func (counter *monthCounter) countListings(ctx context.Context) error {
+func (m *monthCounter) countListings(ctx context.Context) error {
 	var listed, ended, undone int64
-	timedOut, err := runWithLimit(ctx, func(ctx context.Context) error {
-		_, err := counter.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: counter.reporter, ChangedSinceMs: counter.from, Ended: true}, func(page *apiv1.FindListingsResponse) error {
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: m.reporter, ChangedSinceMs: m.from, Ended: true}, func(page *apiv1.FindListingsResponse) error {
 			for _, l := range page.Listings {
-				if counter.isInMonth(l.ReportedAtMs) {
+				if m.isInMonth(l.ReportedAtMs) {
 					listed++
 				}
 				switch {
-				case l.EndedAtMs == 0 || !counter.isInMonth(l.EndedAtMs):
+				case l.EndedAtMs == 0 || !m.isInMonth(l.EndedAtMs):
 				case l.State == risk.Undone.String():
 					undone++
 				default:
@@ -139,33 +139,33 @@ func (counter *monthCounter) countListings(ctx context.Context) error {
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut}, figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut})
+	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut}, figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut})
 	if undone > 0 {
-		counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Undone, Count: undone, Least: timedOut})
+		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Undone, Count: undone, Least: timedOut})
 	}
 	return err
 }
 
 // countComplaints counts the complaints opened in the month, and how many of them the reporter
 // answered on time. A request for documents counts as an answer.
-func (counter *monthCounter) countComplaints(ctx context.Context) error {
+func (m *monthCounter) countComplaints(ctx context.Context) error {
 	states := []string{}
 	for s := risk.Open; s <= risk.Void; s++ {
 		states = append(states, s.String())
 	}
 	var opened, answered int64
-	timedOut, err := runWithLimit(ctx, func(ctx context.Context) error {
-		_, err := counter.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: counter.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
-			days := &risk.Holidays{}
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: m.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
+			holidays := &risk.Holidays{}
 			for _, p := range page.Closed {
-				days.Periods = append(days.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
+				holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 			}
 			for _, c := range page.Complaints {
-				if len(c.Steps) == 0 || !counter.isInMonth(c.Steps[0].AtMs) {
+				if len(c.Steps) == 0 || !m.isInMonth(c.Steps[0].AtMs) {
 					continue
 				}
 				opened++
-				if due := days.AddDays(c.Steps[0].AtMs, risk.AnswerDays); slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
+				if due := holidays.AddDays(c.Steps[0].AtMs, risk.AnswerDays); slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
 					answered++
 				}
 			}
@@ -173,7 +173,7 @@ func (counter *monthCounter) countComplaints(ctx context.Context) error {
 		})
 		return err
 	})
-	counter.counts = append(counter.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredDue, Count: answered, Least: timedOut})
+	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredDue, Count: answered, Least: timedOut})
 	return err
 }
 

@@ -13,21 +13,21 @@ import (
 // fakeRiskNode serves fixed listings, complaints and decisions in and around March 2026.
 type fakeRiskNode struct{ profile Profile }
 
-func noonOf(day int) int64 { return time.Date(2026, 3, day, 12, 0, 0, 0, time.Local).UnixMilli() }
+func noonInMarch(day int) int64 { return time.Date(2026, 3, day, 12, 0, 0, 0, time.Local).UnixMilli() }
 
 func (n *fakeRiskNode) Profile() *Profile { return &n.profile }
 
 func (n *fakeRiskNode) Find(_ context.Context, _ *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (string, error) {
-	return "", visit(&apiv1.FindListingsResponse{Listings: []*apiv1.Listing{{ReportedAtMs: noonOf(2)}, {ReportedAtMs: noonOf(-20), EndedAtMs: noonOf(3)}, {ReportedAtMs: noonOf(4), EndedAtMs: noonOf(40)},
-		{ReportedAtMs: noonOf(5), EndedAtMs: noonOf(6), State: "undone"}, {ReportedAtMs: noonOf(-5), EndedAtMs: noonOf(7), State: "undone"}}})
+	return "", visit(&apiv1.FindListingsResponse{Listings: []*apiv1.Listing{{ReportedAtMs: noonInMarch(2)}, {ReportedAtMs: noonInMarch(-20), EndedAtMs: noonInMarch(3)}, {ReportedAtMs: noonInMarch(4), EndedAtMs: noonInMarch(40)},
+		{ReportedAtMs: noonInMarch(5), EndedAtMs: noonInMarch(6), State: "undone"}, {ReportedAtMs: noonInMarch(-5), EndedAtMs: noonInMarch(7), State: "undone"}}})
 }
 
 func (n *fakeRiskNode) Complaints(_ context.Context, _ *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (string, error) {
 	newComplaint := func(opened, answered int) *apiv1.Complaint {
-		return &apiv1.Complaint{Steps: []*apiv1.ComplaintStep{{Act: "open", AtMs: noonOf(opened)}, {Act: "share", AtMs: noonOf(opened)}, {Act: "confirm", AtMs: noonOf(answered)}}}
+		return &apiv1.Complaint{Steps: []*apiv1.ComplaintStep{{Act: "open", AtMs: noonInMarch(opened)}, {Act: "share", AtMs: noonInMarch(opened)}, {Act: "confirm", AtMs: noonInMarch(answered)}}}
 	}
 	return "", visit(&apiv1.ListComplaintsResponse{Complaints: []*apiv1.Complaint{newComplaint(1, 7), newComplaint(1, 9), newComplaint(20, 28), newComplaint(-10, -9)},
-		Closed: []*apiv1.ClosedPeriod{{FromMs: noonOf(22), ToMs: noonOf(24)}}})
+		Closed: []*apiv1.ClosedPeriod{{FromMs: noonInMarch(22), ToMs: noonInMarch(24)}}})
 }
 
 func (n *fakeRiskNode) Decisions(_ context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error) {
@@ -43,10 +43,10 @@ func (n *fakeRiskNode) CountHits(context.Context, *apiv1.CountHitsRequest) (*api
 	return &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: &apiv1.Count{Payments: 90}, LeftOut: 10}}, nil
 }
 
-func TestRecordsOfMonthAreCounted(t *testing.T) {
+func TestRiskStatistics(t *testing.T) {
 	want := []figures.RiskStatistic{{What: figures.Checked, Count: 100}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
 		{What: figures.Listed, Count: 3}, {What: figures.Lifted, Count: 1}, {What: figures.Undone, Count: 2}, {What: figures.Complained, Count: 3}, {What: figures.AnsweredDue, Count: 2}}
-	got, err := knownOf(t.Context(), &fakeRiskNode{Profile{Reporter: "r"}}, "2026-03", true)
+	got, err := riskStatistics(t.Context(), &fakeRiskNode{Profile{Reporter: "r"}}, "2026-03", true)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v (%v)\nwant %+v", got, err, want)
 	}

@@ -55,9 +55,9 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 
 func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 	profile, public := newReader(t)
-	words := figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
-	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: words, Count: 2, Amount: 300}}}
-	committed := risk.CommitDay(day.CommitmentText())
+	dimensions := figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
+	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: dimensions, Count: 2, Amount: 300}}}
+	committedHash := risk.CommitDay(day.CommitmentText())
 	for _, c := range []struct {
 		name   string
 		amount int64
@@ -72,10 +72,10 @@ func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := &fakeFigureNode{profile, &apiv1.ClosedDay{Institution: "acme", Date: day.Date, Version: 1, ClosedAtMs: 1, Sealed: sealedDay}, map[risk.Hash]bool{committed: true}}
+		n := &fakeFigureNode{profile, &apiv1.ClosedDay{Institution: "acme", Date: day.Date, Version: 1, ClosedAtMs: 1, Sealed: sealedDay}, map[risk.Hash]bool{committedHash: true}}
 		m, err := BuildMonthReport(t.Context(), n, "2026-03", time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
 		if err != nil || len(m.Uncommitted) != c.want || len(m.Institutions) != 1 {
-			t.Errorf("%s: %+v (%v), want %d days that differ", c.name, m, err, c.want)
+			t.Errorf("%s: %+v (%v), want %d uncommitted days", c.name, m, err, c.want)
 		}
 	}
 }

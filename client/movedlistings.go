@@ -12,8 +12,8 @@ import (
 // Listings are stored under tokens, which are keyed hashes of identifiers. A subject's token
 // changes when the key is rotated or the identifier's normal form changes. Reporting the subject
 // again then creates a second listing, and only the reporter knows that the two are related. So an
-// import lifts the old listing once the new one exists; this is called moving the listing. Listings
-// still under an old key are lost when that key is retired.
+// import "moves" the listing: it lifts (ends) the old one once the new one exists. Listings still
+// under an old key are lost when that key is retired.
 
 // moves maps an older listing to the new token of its subject.
 type moves map[listingKey]risk.Token
@@ -46,9 +46,9 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 		return nil
 	}
 	current, olderListings := map[listingKey]bool{}, map[listingKey]risk.ListingID{}
-	cases, countDone := ownCases{}, run.beginStage("compare", 0)
+	cases, reportProgress := ownCases{}, run.beginStage("compare", 0)
 	err := run.exportOwn(ctx, run.Past, false, func(l *apiv1.Listing) error {
-		countDone(1)
+		reportProgress(1)
 		_, key, err := run.claimAndKey(l)
 		if err != nil {
 			return err
@@ -65,14 +65,14 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for older listings of the same subjects: %w", err)
 	}
-	ended := cases.replaced(run.moves, current)
+	toLift := cases.replaced(run.moves, current)
 	for key, id := range olderListings {
 		if current[run.moves.newest(key)] {
-			ended = append(ended, id)
+			toLift = append(toLift, id)
 		}
 	}
-	lifted := run.result.Lifted
-	err = run.liftWithdrawn(ctx, ended, "It was replaced by a listing under the newer token key or normal form.")
-	run.result.Moved, run.result.Lifted = run.result.Lifted-lifted, lifted
+	liftedBefore := run.result.Lifted
+	err = run.liftWithdrawn(ctx, toLift, "It was replaced by a listing under the newer token key or normal form.")
+	run.result.Moved, run.result.Lifted = run.result.Lifted-liftedBefore, liftedBefore
 	return err
 }

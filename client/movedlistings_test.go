@@ -15,14 +15,14 @@ func TestImportMovesListingsToNewerKey(t *testing.T) {
 	source := newSource(t, network, risk.KindDevice)
 	source.importList("a\nb\nc\n")
 	source.keys = network.newKey(t)
-	countUnder := func(epoch uint32) int { return network.countListings(t, epoch) }
+	countInEpoch := func(epoch uint32) int { return network.countListings(t, epoch) }
 	got := source.importList("b\nc\nd\ne\n")
-	if got.err != nil || got.Accepted != 4 || got.Moved != 2 || got.Lifted != 0 || countUnder(1) != 1 || countUnder(2) != 4 {
+	if got.err != nil || got.Accepted != 4 || got.Moved != 2 || got.Lifted != 0 || countInEpoch(1) != 1 || countInEpoch(2) != 4 {
 		t.Fatalf("%s moved %d lifted %d (%v); %d listings are under the old key and %d under the new key",
-			got.counts(), got.Moved, got.Lifted, got.err, countUnder(1), countUnder(2))
+			got.counts(), got.Moved, got.Lifted, got.err, countInEpoch(1), countInEpoch(2))
 	}
-	if got = source.importList("a\nb\n"); got.err != nil || got.Moved != 1 || countUnder(1) != 0 || countUnder(2) != 5 {
-		t.Errorf("%s moved %d (%v); %d listings are under the old key", got.counts(), got.Moved, got.err, countUnder(1))
+	if got = source.importList("a\nb\n"); got.err != nil || got.Moved != 1 || countInEpoch(1) != 0 || countInEpoch(2) != 5 {
+		t.Errorf("%s moved %d (%v); %d listings are under the old key", got.counts(), got.Moved, got.err, countInEpoch(1))
 	}
 }
 
@@ -59,9 +59,9 @@ func TestWholeCaseMovesToNewerKey(t *testing.T) {
 	source := newCaseSource(t, network)
 	source.importList("merchant,phone\nacq/1,13800138000\n")
 	source.keys = network.newKey(t)
-	phones := newSource(t, network, risk.KindPhone)
-	phones.keys = source.keys
-	if got := phones.importList("13800138000\n"); got.err != nil || got.Moved != 0 || network.countListings(t, 1) != 2 {
+	phoneSource := newSource(t, network, risk.KindPhone)
+	phoneSource.keys = source.keys
+	if got := phoneSource.importList("13800138000\n"); got.err != nil || got.Moved != 0 || network.countListings(t, 1) != 2 {
 		t.Errorf("import of one identifier: moved %d, %d listings are under the old key (%v)", got.Moved, network.countListings(t, 1), got.err)
 	}
 	if got := source.importList("merchant,phone\nacq/1,13800138000\n"); got.err != nil || got.Moved != 1 || network.countListings(t, 1) != 0 || network.countListings(t, 2) != 2 {

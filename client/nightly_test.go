@@ -25,7 +25,9 @@ type nightlyImport struct {
 	err                 error
 }
 
-// importNightly imports the rows of a table with --sync and --here. If comparer is nil, every record is sent.
+// importNightly imports rows, lifts the listings that are no longer among them, and records the
+// exceptions that the import sets. With a comparer, unchanged listings are only extended. If
+// comparer is nil, every record is sent in full.
 func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer, rows []string) (got nightlyImport) {
 	t.Helper()
 	report := client.NewReport(0, time.Now())
@@ -127,7 +129,7 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 			atNoon(t, func(t *testing.T) {
 				n, rows, random := newNetwork(t), makeRows(records, c.row), rand.New(rand.NewPCG(1, 2))
 				importNightly(t, n, n.comparer(), rows)
-				before := n.leafBytes
+				bytesBefore := n.leafBytes
 				for night := 1; night <= nights; night++ {
 					time.Sleep(day)
 					for i := range c.replaced {
@@ -138,7 +140,7 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 						t.Fatalf("night %d: %s", night, got.counts())
 					}
 				}
-				bytes := float64(n.leafBytes-before) / records / nights
+				bytes := float64(n.leafBytes-bytesBefore) / records / nights
 				t.Logf("%.2f bytes for each record and night: %.2f GB a year for a million records", bytes, bytes*365/1000)
 				if bytes > c.limit {
 					t.Errorf("the ledger grows by %.2f bytes for each record and night, want at most %.1f", bytes, c.limit)
@@ -162,7 +164,7 @@ func randomRow(random *rand.Rand) string {
 	return strings.Join([]string{device, email, pick(level), pick(expires)}, ",")
 }
 
-func TestExtensionsGiveTheSameListingsAsReports(t *testing.T) {
+func TestExtendingMatchesResending(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			if seed == 1 {
@@ -173,10 +175,10 @@ func TestExtensionsGiveTheSameListingsAsReports(t *testing.T) {
 	}
 }
 
-func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
-	extending, reporting := newNetwork(t), newNetwork(t)
+func compareRandomNights(t *testing.T, random *rand.Rand, hasLongFile bool) {
+	withComparer, withoutComparer := newNetwork(t), newNetwork(t)
 	rows := makeRows(700, func(int) string { return randomRow(random) })
-	if isLong { // long enough that commands are sent before the file ends
+	if hasLongFile { // long enough that commands are sent before the file ends
 		rows = append(rows, makeRows(2200, func(i int) string { return deviceRow(2000 + i) })...)
 	}
 	for night := range 6 {
@@ -187,12 +189,12 @@ func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
 		if night%2 == 0 {
 			random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 		}
-		got, want := importNightly(t, extending, extending.comparer(), rows), importNightly(t, reporting, nil, rows)
+		got, want := importNightly(t, withComparer, withComparer.comparer(), rows), importNightly(t, withoutComparer, nil, rows)
 		if got.counts() != want.counts() || !slices.Equal(got.rejects, want.rejects) || !slices.Equal(got.exceptions, want.exceptions) {
 			t.Fatalf("night %d: the counts, the rejects or the exceptions differ:\n got %s\nwant %s", night, got.counts(), want.counts())
 		}
-		gotListings, gotIDs := extending.describeListings(t)
-		wantListings, wantIDs := reporting.describeListings(t)
+		gotListings, gotIDs := withComparer.describeListings(t)
+		wantListings, wantIDs := withoutComparer.describeListings(t)
 		if !slices.Equal(gotListings, wantListings) {
 			t.Fatalf("night %d: the listings differ", night)
 		}
@@ -200,12 +202,12 @@ func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
 		for range 10 {
 			listing, op := gotListings[random.IntN(len(gotListings))], []risk.ItemOp{risk.ItemSuspend, risk.ItemLift}[random.IntN(2)]
 			reason := []risk.LiftReason{risk.LiftWithdrawn, risk.LiftError, risk.LiftAlone}[random.IntN(3)]
-			extending.changeListing(t, op, reason, gotIDs[listing])
-			reporting.changeListing(t, op, reason, wantIDs[listing])
+			withComparer.changeListing(t, op, reason, gotIDs[listing])
+			withoutComparer.changeListing(t, op, reason, wantIDs[listing])
 		}
 	}
-	if extending.leafBytes > reporting.leafBytes*9/10 {
-		t.Errorf("the ledgers have %d and %d bytes, so too few listings were extended", extending.leafBytes, reporting.leafBytes)
+	if withComparer.leafBytes > withoutComparer.leafBytes*9/10 {
+		t.Errorf("the ledgers have %d and %d bytes, so too few listings were extended", withComparer.leafBytes, withoutComparer.leafBytes)
 	}
 }
 
@@ -217,17 +219,17 @@ func (f comparerFunc) CompareReports(ctx context.Context, c *risk.Comparison) (r
 
 func (n *fakeNetwork) comparer() client.ReportComparer { return comparerFunc(n.compareReports) }
 
-func TestListingThatChangesAfterTheComparisonIsReported(t *testing.T) {
+func TestListingChangedAfterComparisonIsResent(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		n, rows := newNetwork(t), makeRows(600, deviceRow)
-		first := importNightly(t, n, n.comparer(), rows).From
+		firstLeaf := importNightly(t, n, n.comparer(), rows).From
 		time.Sleep(day)
 		got := importNightly(t, n, comparerFunc(func(ctx context.Context, c *risk.Comparison) (risk.Compared, error) {
 			result, err := n.compareReports(ctx, c)
 			if len(c.Items) == risk.MaxItems {
-				n.changeListing(t, risk.ItemLift, risk.LiftWithdrawn, risk.ListingID{Leaf: first, Item: 3})
-				n.changeListing(t, risk.ItemLift, risk.LiftError, risk.ListingID{Leaf: first, Item: 5})
-				n.changeListing(t, risk.ItemSuspend, 0, risk.ListingID{Leaf: first, Item: 7})
+				n.changeListing(t, risk.ItemLift, risk.LiftWithdrawn, risk.ListingID{Leaf: firstLeaf, Item: 3})
+				n.changeListing(t, risk.ItemLift, risk.LiftError, risk.ListingID{Leaf: firstLeaf, Item: 5})
+				n.changeListing(t, risk.ItemSuspend, 0, risk.ListingID{Leaf: firstLeaf, Item: 7})
 			}
 			return result, err
 		}), rows)
@@ -257,7 +259,7 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 				n, rows := newNetwork(t), makeRows(c.records, deviceRow)
 				importNightly(t, n, n.comparer(), rows)
 				time.Sleep(day)
-				before := n.leafBytes
+				bytesBefore := n.leafBytes
 				comparer := comparerFunc(func(ctx context.Context, comparison *risk.Comparison) (risk.Compared, error) {
 					if c.isNodeOlder {
 						return risk.Compared{}, errors.New("unknown method")
@@ -268,8 +270,8 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 					}
 					return result, err
 				})
-				if got := importNightly(t, n, comparer, rows); got.err != nil || got.Extended != c.records || n.leafBytes-before < 84*c.records {
-					t.Errorf("%s, with %d bytes of leaves; want a report for each record", got.counts(), n.leafBytes-before)
+				if got := importNightly(t, n, comparer, rows); got.err != nil || got.Extended != c.records || n.leafBytes-bytesBefore < 84*c.records {
+					t.Errorf("%s, with %d ledger bytes; want a report for each record", got.counts(), n.leafBytes-bytesBefore)
 				}
 			})
 		})
@@ -282,15 +284,15 @@ func TestUnchangedRecordsAfterManyNewRecordsAreExtended(t *testing.T) {
 		n, rows := newNetwork(t), makeRows(added+old, deviceRow)
 		importNightly(t, n, nil, rows[added:])
 		time.Sleep(day)
-		before := n.leafBytes
+		bytesBefore := n.leafBytes
 		got := importNightly(t, n, n.comparer(), rows)
-		if bytes := n.leafBytes - before; got.err != nil || got.Extended != old || got.Accepted != added || bytes > 75*added+85*old/2 {
-			t.Errorf("%s, with %d bytes of leaves; want reports for less than half of the old records", got.counts(), bytes)
+		if bytes := n.leafBytes - bytesBefore; got.err != nil || got.Extended != old || got.Accepted != added || bytes > 75*added+85*old/2 {
+			t.Errorf("%s, with %d ledger bytes; want reports for less than half of the old records", got.counts(), bytes)
 		}
 	})
 }
 
-func TestFailedExtensionEndsTheImportAndLeavesNoFile(t *testing.T) {
+func TestFailedExtensionAbortsImport(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	atNoon(t, func(t *testing.T) {
@@ -310,7 +312,7 @@ func TestFailedExtensionEndsTheImportAndLeavesNoFile(t *testing.T) {
 	})
 }
 
-func TestRepublishExtendsTheListingsThatWereNotLost(t *testing.T) {
+func TestRepublishExtendsSurvivingListings(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		n := newNetwork(t)
 		survivor := risk.ListingID{Leaf: importNightly(t, n, nil, makeRows(1, deviceRow)).From}

@@ -60,8 +60,8 @@ func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
 	firstConn.Connect()
 }
 
-// attemptConn is the connection for one attempt. It routes each call to a node that is permitted to
-// serve it.
+// attemptConn is the connection for one attempt. Some methods may be sent only to our own
+// institution's nodes, so it chooses a ring for each call.
 type attemptConn struct {
 	client       *Client
 	mayUseOthers bool // failover is allowed
@@ -125,13 +125,13 @@ func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.C
 	return conn, err
 }
 
-// refusingNodes lists the nodes that could not be reached during one request because of a
+// certFailures lists the nodes that could not be reached during one request because of a
 // certificate error.
-type refusingNodes []string
+type certFailures []string
 
 // addFailed records the node if err is a certificate error. It reports whether every eligible node
 // has now failed that way, in which case retrying is pointless.
-func (r *refusingNodes) addFailed(conn *attemptConn, err error) bool {
+func (r *certFailures) addFailed(conn *attemptConn, err error) bool {
 	if handshakeMessage(status.Convert(err).Message()) == "" {
 		return false
 	}

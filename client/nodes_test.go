@@ -18,7 +18,7 @@ import (
 )
 
 // answeringNode sends a request that any node may serve, and returns the address of the node that
-// did.
+// answered.
 func answeringNode(t *testing.T, c *client.Client) string {
 	t.Helper()
 	var answeredBy peer.Peer
@@ -32,7 +32,7 @@ func answeringNode(t *testing.T, c *client.Client) string {
 	return answeredBy.Addr.String()
 }
 
-func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
+func TestPrivateRequestsGoOnlyToOwnNodes(t *testing.T) {
 	p := newPKI(t)
 	ownNode, hubNode := p.startNode(t, nil), p.startNode(t, nil)
 	ownNode.isOwn, ownNode.peers = true, []string{hubNode.address}
@@ -67,7 +67,7 @@ func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
 }
 
 // Our node's certificate is untrusted, and other institutions' nodes may not serve the request.
-func TestOwnRequestFailsIfNoNodeIsTrusted(t *testing.T) {
+func TestPrivateRequestFailsIfOwnNodeIsUntrusted(t *testing.T) {
 	p, otherCA := newPKI(t), newPKI(t)
 	ownNode, hubNode := p.startNode(t, nil), p.startNode(t, nil)
 	ownNode.isOwn, ownNode.peers = true, []string{hubNode.address}

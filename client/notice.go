@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Notice informs a person that their payment was stopped. It states the measure, the reasons, the
-// responsible institution and how to object. It never reveals who reported a listing.
+// Notice informs a person that their payment was stopped. It states the action taken, the reasons,
+// the responsible institution and how to object. It never reveals who reported a listing.
 type Notice struct {
 	Title    string          `json:"title"`
 	Sections []NoticeSection `json:"sections"`
@@ -127,9 +127,9 @@ var measuresInChinese = map[string]string{"step_up": "要求重新核实身份",
 var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "its amount was limited", "delay_settlement": "its settlement was delayed",
 	"hold_funds": "its money was held", "deny": "it was refused"}
 
-// nameMeasures returns the texts for the measures in an answer: the advice and, if it is a separate
-// measure, the settlement advice about the payee's money.
-func nameMeasures(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
+// measureTexts returns the texts for an answer's advice and, if it adds anything, for its
+// settlement advice.
+func measureTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
 	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
 		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))
 	}
@@ -153,7 +153,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 		if transactionID != "" {
 			text += "，交易号 " + transactionID
 		}
-		return text + "：" + strings.Join(nameMeasures(d.Answer, measuresInChinese), "，并") + "。"
+		return text + "：" + strings.Join(measureTexts(d.Answer, measuresInChinese), "，并") + "。"
 	}
 	text := "The payment of " + timestamp
 	if amount != "" {
@@ -162,7 +162,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	if transactionID != "" {
 		text += " (" + transactionID + ")"
 	}
-	return text + ": " + strings.Join(nameMeasures(d.Answer, measures), ", and ") + "."
+	return text + ": " + strings.Join(measureTexts(d.Answer, measures), ", and ") + "."
 }
 
 // describeReasons returns one line per distinct reason. A rule is described by its own text, and a
@@ -171,10 +171,10 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 	for _, r := range reasons {
 		line := w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
 		if r.Listing != "" {
-			name, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
+			riskType, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
 			line = w.choose("Risk information is on record", "存在风险信息记录")
 			if ok {
-				line += w.choose(": "+name.English, "："+name.Chinese)
+				line += w.choose(": "+riskType.English, "："+riskType.Chinese)
 			}
 			line += w.choose(" (record "+r.Listing+").", "（记录编号 "+r.Listing+"）。")
 		}

@@ -14,7 +14,7 @@ func newStoppedDecision(reasons ...*apiv1.Reason) *apiv1.Decision {
 		Answer: &apiv1.CheckResponse{Advice: "deny", Reasons: reasons}}
 }
 
-func TestNoticeNamesNextStepsAndNoReporter(t *testing.T) {
+func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 	exit := risk.DefaultExit()
 	listing := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny", Text: "merchant is on the black list", Reporter: "5a386e6b68a2007898b5d3ce4845ae65",
 		Exit: &apiv1.Exit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom, Days: 7}}
@@ -35,7 +35,7 @@ func TestNoticeNamesNextStepsAndNoReporter(t *testing.T) {
 			}
 		}
 		if strings.Contains(n.String(), listing.Reporter) {
-			t.Errorf("the notice names the reporter:\n%s", n)
+			t.Errorf("the notice reveals the reporter:\n%s", n)
 		}
 	}
 }

@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// AskOffline is like [Client.Check], but calls ask instead of a node. Identifiers are hashed with
-// keys, so an old keyring can be used to query old data.
+// AskOffline is like [Client.Check], but calls ask instead of a node. keys is the keyring for
+// hashing identifiers. To query old data, pass the keyring of that time.
 func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ type NamedOpening struct {
 
 // LoadOpenings reads the hub's file of admitted institutions, with one line "REPORTER SALT NAME"
 // for each. A missing file yields an empty list.
-func LoadOpenings(path string) (list []NamedOpening, err error) {
+func LoadOpenings(path string) (openings []NamedOpening, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -33,39 +33,39 @@ func LoadOpenings(path string) (list []NamedOpening, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("openings: %w; make sure that the file is readable", err)
 	}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	for n := 1; lines.Scan(); n++ {
-		line := strings.TrimSpace(lines.Text())
+	scanner := bufio.NewScanner(bytes.NewReader(text))
+	for lineNumber := 1; scanner.Scan(); lineNumber++ {
+		line := strings.TrimSpace(scanner.Text())
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		opening, ok := readOpening(line)
+		opening, ok := parseOpening(line)
 		if !ok {
-			return nil, fmt.Errorf("openings: %s:%d: write REPORTER SALT NAME, as `institution admit` prints them", path, n)
+			return nil, fmt.Errorf("openings: %s:%d: write REPORTER SALT NAME, as `institution admit` prints them", path, lineNumber)
 		}
-		list = append(list, opening)
+		openings = append(openings, opening)
 	}
-	return list, lines.Err()
+	return openings, scanner.Err()
 }
 
 // ParseOpenings splits a draft's comment into openings and remaining text. The openings are
 // unverified; see [NamedOpening.Matches].
-func ParseOpenings(comment string) (list []NamedOpening, rest string) {
+func ParseOpenings(comment string) (openings []NamedOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {
-		if opening, ok := readOpening(strings.TrimSpace(line)); ok {
-			list = append(list, opening)
+		if opening, ok := parseOpening(strings.TrimSpace(line)); ok {
+			openings = append(openings, opening)
 		} else {
 			otherLines = append(otherLines, line)
 		}
 	}
-	return list, strings.Join(otherLines, "\n")
+	return openings, strings.Join(otherLines, "\n")
 }
 
 // String returns the line that [LoadOpenings] reads.
 func (o *NamedOpening) String() string { return fmt.Sprintf("%s %x %s", o.Reporter, o.Salt, o.Name) }
 
-func readOpening(line string) (opening NamedOpening, ok bool) {
+func parseOpening(line string) (opening NamedOpening, ok bool) {
 	reporter, rest, _ := strings.Cut(line, " ")
 	salt, name, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	id, err := risk.ParseID(reporter)

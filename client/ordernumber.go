@@ -13,7 +13,7 @@ import (
 
 var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 
-// orderNumber normalises a payment number, so that it matches across files. It rejects a number
+// orderNumber normalises a transaction ID, so that it matches across files. It rejects a number
 // that a spreadsheet has rounded, because many payments would share it.
 func orderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)
@@ -23,8 +23,8 @@ func orderNumber(text string) (string, error) {
 	return number, nil
 }
 
-// minRoundedLength is the minimum length of a number that isRounded treats as rounded because all
-// its digits after the 15th are zero.
+// Spreadsheets keep 15 digits and replace the rest with zeros. A number with such zeros counts as
+// rounded only if it has at least minRoundedLength digits.
 const minRoundedLength = 20
 
 // isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
@@ -33,9 +33,9 @@ func isRounded(number string) bool {
 	return roundedNumber.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
-// RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number or e-mail
-// address. Order numbers are sent to other institutions, and nodes apply the same rule. Card and
-// account numbers pass, because many order numbers look like them.
+// RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number
+// or e-mail address. Order numbers are sent to other institutions, and nodes apply the same rule.
+// Card and account numbers are accepted, because many order numbers look like them.
 func RefusePersonalOrderNumber(order string) error {
 	found := mask.Find(order)
 	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
@@ -47,6 +47,6 @@ func RefusePersonalOrderNumber(order string) error {
 
 // MaskRequestText returns a request's text and reference as a node would store them, with personal
 // numbers masked.
-func MaskRequestText(words, reference string) (string, string) {
-	return mask.Text(strings.TrimSpace(words)), mask.WholeNumber(strings.TrimSpace(reference))
+func MaskRequestText(text, reference string) (string, string) {
+	return mask.Text(strings.TrimSpace(text)), mask.WholeNumber(strings.TrimSpace(reference))
 }

@@ -8,12 +8,12 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestOrderNumbersOfSpreadsheetsAreNormalised(t *testing.T) {
+func TestOrderNumberNormalisation(t *testing.T) {
 	for text, want := range map[string]string{"4200001": "4200001", "'4200001": "4200001", "`4200001": "4200001", `="4200001"`: "4200001", "４２００００１": "4200001",
 		"4200001.0": "4200001", " T-1 ": "T-1", "-": "", "null": "", "0": "", "无": "", "/": "", "——": "", "1E5X": "1E5X",
 		"4200002817202612231234567890": "4200002817202612231234567890", "1000000000000000000": "1000000000000000000", "A4200002817202610000000000000": "A4200002817202610000000000000"} {
 		if got, err := orderNumber(text); err != nil || got != want {
-			t.Errorf("%q is read as %q (%v), want %q", text, got, err, want)
+			t.Errorf("%q: got %q (%v), want %q", text, got, err, want)
 		}
 	}
 }
@@ -22,10 +22,10 @@ func TestOrderNumbersOfSpreadsheetsAreNormalised(t *testing.T) {
 func TestRoundedOrderNumberIsRefused(t *testing.T) {
 	for _, text := range []string{"4.20000E+27", "4200002817202610000000000000", "'4200002817202610000000000000", "４２００００２８１７２０２６１０００００００００００００", "42000028172026100000.0", "42000028172026100000"} {
 		if got, err := orderNumber(text); err == nil || !strings.Contains(err.Error(), "rounded") {
-			t.Errorf("%q is read as %q: %v", text, got, err)
+			t.Errorf("%q: got %q, %v", text, got, err)
 		}
 		if _, err := OrderNumber(text); err == nil || !strings.Contains(err.Error(), "copy the whole number from the payment") {
-			t.Errorf("a hold with the number %q: %v", text, err)
+			t.Errorf("OrderNumber(%q): got %v, want a rounding error", text, err)
 		}
 	}
 	if got, err := OrderNumber("########"); err == nil || !strings.Contains(err.Error(), "widen the column") { // the column was too narrow for the number
@@ -38,7 +38,7 @@ func TestOutcomeNumberIsNormalised(t *testing.T) {
 		o := &apiv1.PaymentOutcome{}
 		err := SetOutcome(o, "transaction_id", text)
 		if o.TransactionId != want && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q is read as %q: %v", text, o.TransactionId, err)
+			t.Errorf("%q: got %q, %v", text, o.TransactionId, err)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func TestPersonalNumberIsNotAnOrderNumber(t *testing.T) {
 
 // Checks and outcomes must normalise a number identically, or the outcome would not find its
 // payment.
-func TestOutcomeAndCheckHaveSameNumber(t *testing.T) {
+func TestOutcomeAndCheckNormaliseAlike(t *testing.T) {
 	for _, text := range []string{"'4200002817202612", `="4200002817202612"`, "4200002817202612.0", "４２００００２８１７２０２６１２", " T-1 "} {
 		var q Question
 		o := &apiv1.PaymentOutcome{}
@@ -61,7 +61,7 @@ func TestOutcomeAndCheckHaveSameNumber(t *testing.T) {
 			t.Error(err)
 		}
 		if id := q.Payment.GetTransactionId(); id != o.TransactionId || strings.ContainsAny(id, `'="`) {
-			t.Errorf("%s is checked as %q, and its outcome has %q", text, id, o.TransactionId)
+			t.Errorf("%s: got %q in the check and %q in the outcome, want the same plain number", text, id, o.TransactionId)
 		}
 	}
 }

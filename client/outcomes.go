@@ -58,27 +58,26 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 	return results, nil
 }
 
-// OutcomesForPayment returns the outcomes to report for the payment of decision d. sameNumber must
+// OutcomesForPayment returns the outcomes to report for the payment of decision d. withSameID must
 // hold all decisions with d's transaction ID. Normally the result is one outcome that refers to
 // that ID. If the ID is missing or shared by several payments, there is instead one outcome for
 // each decision about the payment.
-func OutcomesForPayment(d *apiv1.Decision, sameNumber []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (list []*apiv1.PaymentOutcome) {
+func OutcomesForPayment(d *apiv1.Decision, withSameID []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (outcomes []*apiv1.PaymentOutcome) {
 	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
 	if number != "" && !token.IsMissingNumber(number) {
-		if decisions = d.FilterSamePayment(sameNumber); len(decisions) == len(sameNumber) {
+		if decisions = d.FilterSamePayment(withSameID); len(decisions) == len(withSameID) {
 			outcome.TransactionId = number
 			return []*apiv1.PaymentOutcome{outcome}
 		}
 	}
 	for _, decision := range decisions {
-		list = append(list, &apiv1.PaymentOutcome{DecisionId: decision.Id, Result: outcome.Result, AtMs: outcome.AtMs, Note: outcome.Note})
+		outcomes = append(outcomes, &apiv1.PaymentOutcome{DecisionId: decision.Id, Result: outcome.Result, AtMs: outcome.AtMs, Note: outcome.Note})
 	}
-	return list
+	return outcomes
 }
 
 // replaceIdentifiers replaces the identifiers of an outcome with their hashes. It drops invalid
-// identifiers, since the transaction number is usually enough, and returns the reason in
-// dropReason.
+// identifiers, since the transaction number is usually enough, and says why in dropReason.
 func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (dropReason string, err error) {
 	var subjects []*apiv1.Subject
 	for _, s := range o.Subjects {
@@ -90,11 +89,11 @@ func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome
 			}
 			continue
 		}
-		tokens, err := c.DecisionSubject(ctx, strings.TrimPrefix(s.Role+"."+s.Kind, "."), s.Value)
+		hashedSubject, err := c.DecisionSubject(ctx, strings.TrimPrefix(s.Role+"."+s.Kind, "."), s.Value)
 		if err != nil {
 			return "", err
 		}
-		subjects = append(subjects, tokens)
+		subjects = append(subjects, hashedSubject)
 	}
 	o.Subjects = subjects
 	return dropReason, nil
@@ -172,9 +171,9 @@ func parsePaymentTime(text string) (from, to int64, err error) {
 var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
 
 func parseResult(text string) (string, error) {
-	word := listfile.ParsePaymentResult(text)
-	if !slices.Contains(PaymentResults, word) {
+	result := listfile.ParsePaymentResult(text)
+	if !slices.Contains(PaymentResults, result) {
 		return "", bilingual.Errorf("%q 无法识别，请使用 %s", "%q is not known; use %s", text, strings.Join(PaymentResults, ", "))
 	}
-	return word, nil
+	return result, nil
 }

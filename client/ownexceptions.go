@@ -96,12 +96,12 @@ type exceptionCopier struct {
 }
 
 const (
-	// copyEvery is the minimum interval between refreshes. Nodes use the same interval among
+	// minRefreshInterval is the minimum interval between refreshes. Nodes use the same interval among
 	// themselves.
-	copyEvery = time.Second
-	// copyPauseFactor makes the pause after a refresh this many times as long as the refresh took.
-	// Otherwise a long import would trigger a full download every second.
-	copyPauseFactor = 10
+	minRefreshInterval = time.Second
+	// refreshPauseFactor is the ratio of the pause after a refresh to the duration of the refresh. It
+	// keeps a long import from triggering a full download every second.
+	refreshPauseFactor = 10
 )
 
 // ownNodes returns a client for each of our institution's nodes.
@@ -143,26 +143,26 @@ func (a *Asker) copyOwnExceptions(nodes []*Client) {
 	}
 }
 
-func (f *exceptionCopier) run(ctx context.Context) {
+func (c *exceptionCopier) run(ctx context.Context) {
 	defer func() {
-		for _, node := range f.nodes {
+		for _, node := range c.nodes {
 			node.Close()
 		}
 	}()
-	for wait := copyEvery; pause(ctx, wait); {
+	for wait := minRefreshInterval; pause(ctx, wait); {
 		start := time.Now()
-		f.update(ctx)
-		wait = max(copyEvery, copyPauseFactor*time.Since(start))
+		c.update(ctx)
+		wait = max(minRefreshInterval, refreshPauseFactor*time.Since(start))
 	}
 }
 
 // update copies the exceptions from the first node that answers.
-func (f *exceptionCopier) update(ctx context.Context) {
-	for i, node := range f.nodes {
-		next, err := node.copyExceptions(ctx, f.target.Load())
+func (c *exceptionCopier) update(ctx context.Context) {
+	for i, node := range c.nodes {
+		snapshot, err := node.copyExceptions(ctx, c.target.Load())
 		if err == nil {
-			f.target.Store(next)
-			f.nodes[0], f.nodes[i] = f.nodes[i], f.nodes[0]
+			c.target.Store(snapshot)
+			c.nodes[0], c.nodes[i] = c.nodes[i], c.nodes[0]
 			return
 		}
 	}

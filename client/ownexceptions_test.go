@@ -39,7 +39,7 @@ func adviceOfRule(a *apiv1.CheckResponse, rule string) string {
 
 // Until the client has loaded our exceptions (private advice overrides), it must not pass on an
 // "allow" from another institution's node.
-func TestForeignAllowIsRaisedWhileExceptionsAreUnknown(t *testing.T) {
+func TestErrorAdviceAppliesWhileExceptionsAreUnknown(t *testing.T) {
 	exception := &apiv1.Reason{Rule: risk.ReasonOverride, Advice: "allow"}
 	for name, c := range map[string]struct {
 		adviceForErrors risk.Advice
@@ -49,9 +49,9 @@ func TestForeignAllowIsRaisedWhileExceptionsAreUnknown(t *testing.T) {
 	}{
 		"no advice for errors is configured":   {want: "step_up"},
 		"the caller has configured the advice": {adviceForErrors: risk.HoldFunds, want: "hold_funds"},
-		"the rule set has the advice": {adviceForErrors: risk.HoldFunds, want: "limit",
+		"the rule set configures the advice": {adviceForErrors: risk.HoldFunds, want: "limit",
 			changeAnswer: func(a *apiv1.CheckResponse) { a.OtherInstitution = &apiv1.OtherInstitution{OnError: "limit"} }},
-		"a node of an old version has applied an exception of its institution": {want: "step_up", ownExceptions: []*apiv1.Override{},
+		"an old node applied its own exception": {want: "step_up", ownExceptions: []*apiv1.Override{},
 			changeAnswer: func(a *apiv1.CheckResponse) { a.Listed, a.Reasons = true, []*apiv1.Reason{exception} }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestExceptionsOfOldNodeAreCopied(t *testing.T) {
 // All exceptions are copied once. After that, only changes are fetched, within a second or two.
 func TestOnlyChangedExceptionsAreFetched(t *testing.T) {
 	runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
-		changes, requests := 0, 0
+		downloads, requests := 0, 0
 		checksums := make([]uint64, 1024)
 		part := &apiv1.ExceptionsPart{Sums: checksums}
 		changeException := func(value string) {
@@ -101,7 +101,7 @@ func TestOnlyChangedExceptionsAreFetched(t *testing.T) {
 			if requests++; slices.Equal(in.Sums, checksums) {
 				return &apiv1.ExceptionsPart{}
 			}
-			changes++
+			downloads++
 			return part
 		}
 		changeException("first")
@@ -118,8 +118,8 @@ func TestOnlyChangedExceptionsAreFetched(t *testing.T) {
 		synctest.Wait()
 		fake.nodes[0].mu.Lock()
 		defer fake.nodes[0].mu.Unlock()
-		if changes != 3 || requests < 50 {
-			t.Errorf("got %d requests and %d downloads, want at least 50 and exactly 3", requests, changes)
+		if downloads != 3 || requests < 50 {
+			t.Errorf("got %d requests and %d downloads, want at least 50 and exactly 3", requests, downloads)
 		}
 	})
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// partnerCall runs an RPC about holds or order warnings, and rewords the error from a node too old
-// to support them. A hold asks another institution to delay paying out an order.
-func partnerCall[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
+// callPartnerService runs an RPC about holds or order warnings, and rewords the error from a node too old
+// to support them. A hold asks another institution to withhold the money for a purchase order.
+func callPartnerService[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	response, err := query(ctx, c, call)
 	if isUnimplemented(err) {
 		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node does not support holds and warnings; update it")
@@ -36,28 +36,28 @@ func OrderNumber(text string) (string, error) {
 	return number, nil
 }
 
-// AskHold asks another institution to hold the money of an order. Repeating the request returns the
-// same hold.
+// AskHold asks another institution to withhold the money for a purchase order. Repeating the
+// request returns the same hold.
 func (c *Client) AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
 	request, err := c.prepareHoldRequest(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).AskHold(ctx, request)
 	})
 }
 
 // ChangeHold withdraws or extends a hold that we requested.
 func (c *Client) ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).ChangeHold(ctx, request)
 	})
 }
 
 // AnswerHold responds to a hold that a partner requested.
 func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).AnswerHold(ctx, request)
 	})
 }
@@ -67,7 +67,7 @@ func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldReques
 func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
 	request, isSeen := proto.CloneOf(filter), map[string]bool{}
 	for {
-		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
+		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
 			return apiv1.NewHoldsClient(conn).ListHolds(ctx, request)
 		})
 		if err != nil {
@@ -101,7 +101,7 @@ func (c *Client) FollowHolds(ctx context.Context, filter *apiv1.ListHoldsRequest
 
 // HoldNotice returns the text of the notice to the merchant about a hold.
 func (c *Client) HoldNotice(ctx context.Context, request *apiv1.GetHoldNoticeRequest) (string, error) {
-	response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
+	response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
 		return apiv1.NewHoldsClient(conn).GetHoldNotice(ctx, request)
 	})
 	return response.GetText(), err
@@ -117,14 +117,14 @@ func (c *Client) SendWarning(ctx context.Context, request *apiv1.SendWarningRequ
 		}
 		request.Orders[i] = number
 	}
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
 		return apiv1.NewWarningsClient(conn).SendWarning(ctx, request)
 	})
 }
 
-// AnswerWarning answers a warning of another institution.
+// AnswerWarning replies to a warning from another institution.
 func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
 		return apiv1.NewWarningsClient(conn).AnswerWarning(ctx, request)
 	})
 }
@@ -133,7 +133,7 @@ func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarning
 func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error) error {
 	request, isSeen := proto.CloneOf(filter), map[string]bool{}
 	for {
-		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
+		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
 			return apiv1.NewWarningsClient(conn).ListWarnings(ctx, request)
 		})
 		if err != nil {
@@ -157,7 +157,7 @@ func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest
 // Partners returns the other institutions that run a node, with the number of requests exchanged
 // with each.
 func (c *Client) Partners(ctx context.Context) ([]*apiv1.Partner, error) {
-	response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
+	response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
 		return apiv1.NewPartnersClient(conn).ListPartners(ctx, &apiv1.ListPartnersRequest{})
 	})
 	return response.GetPartners(), err
@@ -165,17 +165,17 @@ func (c *Client) Partners(ctx context.Context) ([]*apiv1.Partner, error) {
 
 // SetAcceptance sets the limits within which a partner's holds are accepted automatically.
 func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error) {
-	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Partner, error) {
+	return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Partner, error) {
 		return apiv1.NewPartnersClient(conn).SetAcceptance(ctx, request)
 	})
 }
 
-// PartnerMessages calls visit for each signed message, with its receipt, about the hold or warning
-// with the given ID. An empty id selects all messages.
+// PartnerMessages calls visit for each signed message about the hold or warning with the given ID.
+// Each message includes its receipt. An empty id selects all messages.
 func (c *Client) PartnerMessages(ctx context.Context, id string, visit func(*apiv1.KeptMessage) error) error {
 	request := &apiv1.ListMessagesRequest{About: id}
 	for {
-		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
+		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
 			return apiv1.NewPartnersClient(conn).ListMessages(ctx, request)
 		})
 		if err != nil {

@@ -21,7 +21,7 @@ func TestPastedOrderNumbersAreNormalised(t *testing.T) {
 	}
 }
 
-func TestMoneyIsParsed(t *testing.T) {
+func TestMoney(t *testing.T) {
 	for _, c := range []struct{ text, currency, want string }{
 		{"500", "CNY", "50000"}, {"500.00", "CNY", "50000"}, {"1,250.00", "CNY", "125000"}, {"¥500", "CNY", "50000"}, {"500元", "CNY", "50000"}, {" ５００ ", "CNY", "50000"}, {"CNY 12.5", "CNY", "1250"},
 		{"500", "JPY", "500"}, {"1.234", "KWD", "1234"}, {"$5", "CNY", "currency: "}, {"500,00", "CNY", "\"500,00\" is not an amount"}, {"-5", "CNY", "\"-5\" is not an amount"}, {"5.001", "CNY", "\"5.001\" has 3 decimals"}, {"", "CNY", "\"\" is not an amount"},

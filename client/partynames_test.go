@@ -38,7 +38,7 @@ func listedValues(t *testing.T, format client.Format, text string) string {
 	return strings.Join(rows, "|")
 }
 
-func TestNamesOfPublishedListAreRead(t *testing.T) {
+func TestOFACNames(t *testing.T) {
 	for _, c := range []struct{ name, partyType, aliases, want string }{
 		{"EXAMPLE, Testa", "individual", "a.k.a. 'SAMPLE, Nik'; alt. a.k.a. 'NIK'.", "Testa EXAMPLE|(Nik SAMPLE)"},
 		{"EXAMPLE, Testa (Tea)", "individual", "", "Testa (Tea) EXAMPLE|Testa EXAMPLE"},
@@ -58,7 +58,7 @@ func TestNamesOfPublishedListAreRead(t *testing.T) {
 	}
 }
 
-func TestUNAliasOfLowQualityIsPutOnWatchList(t *testing.T) {
+func TestLowQualityUNAliasGoesOnWatchList(t *testing.T) {
 	alias := func(quality, name string) string {
 		return "<INDIVIDUAL_ALIAS><QUALITY>" + quality + "</QUALITY><ALIAS_NAME>" + name + "</ALIAS_NAME></INDIVIDUAL_ALIAS>"
 	}
@@ -80,7 +80,7 @@ func TestDelistedUNRecordIsNotListed(t *testing.T) {
 	}
 }
 
-func TestAliasFileOfTreasuryIsRead(t *testing.T) {
+func TestOFACAliasFile(t *testing.T) {
 	sdn, alt := fixture(t, "sdn.csv"), fixture(t, "alt.csv")
 	want := []string{
 		"1 person=name/Nik SAMPLE reference=2",
@@ -96,7 +96,7 @@ func TestAliasFileOfTreasuryIsRead(t *testing.T) {
 		}
 	}
 	if _, err := partyRows(t, client.FormatOFAC, alt); err == nil || !strings.Contains(err.Error(), "import both: sdn.csv alt.csv") {
-		t.Errorf("only the file of aliases: %v", err)
+		t.Errorf("alias file alone: got %v, want an error", err)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestImportReportsOmittedIdentifiers(t *testing.T) {
 	}
 }
 
-func TestNumbersOfPublishedListAreRead(t *testing.T) {
+func TestOFACRegistrationNumbers(t *testing.T) {
 	for _, c := range []struct{ partyType, remarks, want string }{
 		{"-0- ", "Unified Social Credit Code (USCC) 91350100M000100Y43 (China)", "91350100M000100Y43"},
 		{"-0- ", "Registration Number 91350100M000100Y43 (China)", "91350100M000100Y43"},

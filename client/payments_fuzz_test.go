@@ -46,7 +46,7 @@ func FuzzPayments(f *testing.F) {
 		count := len(b.rows)
 		run.prepare(b)
 		if b.end == nil && len(b.answers) != count {
-			t.Fatalf("%d answers to %d rows", len(b.answers), count)
+			t.Fatalf("got %d answers, want %d", len(b.answers), count)
 		}
 		invalid, lastLine := 0, 0
 		for _, a := range b.answers {
@@ -58,13 +58,13 @@ func FuzzPayments(f *testing.F) {
 			}
 		}
 		if invalid+len(b.questions) != len(b.answers) {
-			t.Fatalf("%d rows have %d errors and %d questions", len(b.answers), invalid, len(b.questions))
+			t.Fatalf("%d rows: got %d errors and %d requests, want one of either per row", len(b.answers), invalid, len(b.questions))
 		}
 		for i := range b.questions {
-			sent, in := Encode(&b.questions[i], keys)
-			want, err := (&apiv1.CheckBatchRequest{Checks: []*apiv1.CheckRequest{in}}).MarshalVT()
-			if err != nil || !bytes.Equal(sent, want) || len(in.Subjects) == 0 {
-				t.Fatalf("the question is encoded as %x\nwant %x, %v", sent, want, err)
+			encoded, request := Encode(&b.questions[i], keys)
+			want, err := (&apiv1.CheckBatchRequest{Checks: []*apiv1.CheckRequest{request}}).MarshalVT()
+			if err != nil || !bytes.Equal(encoded, want) || len(request.Subjects) == 0 {
+				t.Fatalf("got encoding %x\nwant %x, %v", encoded, want, err)
 			}
 		}
 	})

@@ -25,7 +25,7 @@ func (run *importRun) submitNext(isLast bool) error {
 }
 
 // send sends a command in the background. It blocks while too many commands are in flight, or while
-// another command affects the same listing.
+// a command in flight affects one of the same listings (blacklist entries).
 func (run *importRun) send(command *pendingCommand) {
 	if len(command.items) == 0 {
 		return
@@ -132,19 +132,19 @@ func newPendingCommand() *pendingCommand {
 		lines: make([]Row, 0, risk.MaxItems), keys: make([]listingKey, 0, risk.MaxItems)}
 }
 
-func (s *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.Body) {
+func (c *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.Body) {
 	row.Cells = nil
-	s.items, s.bodies = append(s.items, item), append(s.bodies, body)
-	s.lines, s.keys = append(s.lines, row), append(s.keys, key)
-	s.bytes += len(body.Data) + 24
+	c.items, c.bodies = append(c.items, item), append(c.bodies, body)
+	c.lines, c.keys = append(c.lines, row), append(c.keys, key)
+	c.bytes += len(body.Data) + 24
 }
 
 // hasSpaceFor reports whether the parts of one record, one for each identifier, fit into the
 // command.
-func (s *pendingCommand) hasSpaceFor(parts []casePart) bool {
-	size := s.bytes
+func (c *pendingCommand) hasSpaceFor(parts []casePart) bool {
+	size := c.bytes
 	for i := range parts {
 		size += len(parts[i].body.Data) + 24
 	}
-	return len(s.items)+len(parts) <= risk.MaxItems && size <= batchBytes
+	return len(c.items)+len(parts) <= risk.MaxItems && size <= batchBytes
 }

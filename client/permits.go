@@ -146,8 +146,8 @@ func PermittedProducts(ctx context.Context, node PermitsNode, institution string
 	return code, products, err
 }
 
-// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger. In the
-// ledger, it would link the institution's pseudonymous reporter ID to its public acquirer code.
+// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger, where
+// it would link the institution's pseudonym to its public acquirer code.
 type PermitRequest struct {
 	Version  int    `json:"risknet_permit_request"`
 	Network  string `json:"network"`
@@ -171,15 +171,15 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	if err != nil {
 		return "", err
 	}
-	node, err = c.sendLetter(ctx, network.Hub, text, &apiv1.PassToHubRequest{About: aboutPermit, Product: product, Acquirer: acquirer})
+	node, err = c.sendSealedToHub(ctx, network.Hub, text, &apiv1.PassToHubRequest{About: topicPermit, Product: product, Acquirer: acquirer})
 	if errors.Is(err, ErrNoHubKey) {
 		err = bilingual.Errorf("%v；请清算机构执行 risknet key seal", "%w; ask the hub to run risknet key seal", err)
 	}
 	return node, err
 }
 
-// aboutPermit tags permit requests among the encrypted requests to the hub.
-const aboutPermit = "permit"
+// topicPermit tags permit requests among the encrypted requests to the hub.
+const topicPermit = "permit"
 
 // WaitingPermit is a request that the hub has not decided yet.
 type WaitingPermit struct {
@@ -199,25 +199,25 @@ func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err er
 		}
 		return nil
 	})
-	if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.PermissionDenied {
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.PermissionDenied {
 		return nil, nil
 	}
 	return list, err
 }
 
-// WaitingPermits removes the requests whose IDs are in handled, and returns those still pending.
+// WaitingPermits removes the requests whose IDs are in handledIDs, and returns those still pending.
 // Only the hub may call it.
-func (c *Client) WaitingPermits(ctx context.Context, handled ...string) (list []WaitingPermit, err error) {
-	passed, err := c.passedToHub(ctx, aboutPermit, handled)
-	for _, request := range passed {
-		waitingPermit := WaitingPermit{ID: request.ID, Institution: request.Institution, At: request.sentAt, Err: request.Err}
-		if waitingPermit.Err == nil {
-			waitingPermit.Err = json.Unmarshal(request.Text, &waitingPermit.PermitRequest)
+func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list []WaitingPermit, err error) {
+	requests, err := c.passedToHub(ctx, topicPermit, handledIDs)
+	for _, request := range requests {
+		permit := WaitingPermit{ID: request.ID, Institution: request.Institution, At: request.sentAt, Err: request.Err}
+		if permit.Err == nil {
+			permit.Err = json.Unmarshal(request.Text, &permit.PermitRequest)
 		}
-		if waitingPermit.Err == nil && waitingPermit.Version != 1 {
-			waitingPermit.Err = errors.New("request: has a newer format; use a newer program")
+		if permit.Err == nil && permit.Version != 1 {
+			permit.Err = errors.New("request: has a newer format; use a newer program")
 		}
-		list = append(list, waitingPermit)
+		list = append(list, permit)
 	}
 	return list, err
 }
@@ -240,10 +240,10 @@ func (c *Client) DropAnswered(ctx context.Context, changes []risk.PermitChange) 
 		return fmt.Errorf("the permits were changed, but their requests may still be shown as waiting: %w", err)
 	}
 	var answeredIDs []string
-	for _, waitingPermit := range waiting {
+	for _, permit := range waiting {
 		for _, change := range changes {
-			if waitingPermit.Err == nil && waitingPermit.Product == change.Product && waitingPermit.Acquirer == change.Acquirer {
-				answeredIDs = append(answeredIDs, waitingPermit.ID)
+			if permit.Err == nil && permit.Product == change.Product && permit.Acquirer == change.Acquirer {
+				answeredIDs = append(answeredIDs, permit.ID)
 			}
 		}
 	}

@@ -19,11 +19,11 @@ func TestLastDayIsInverseOfParseUntil(t *testing.T) {
 	}
 	noon := time.Date(2027, 12, 31, 12, 0, 0, 0, time.Local).UnixMilli()
 	if parsed, err := client.ParseUntil(client.LastDay(noon)); err != nil || parsed != noon {
-		t.Errorf("noon is written as %s (%v)", client.LastDay(noon), err)
+		t.Errorf("noon does not round-trip: got %s (%v)", client.LastDay(noon), err)
 	}
 }
 
-func TestDayIsParsedInAnyForm(t *testing.T) {
+func TestParseUntilDateFormats(t *testing.T) {
 	want, err := client.ParseUntil("2027-03-31")
 	if err != nil {
 		t.Fatal(err)
@@ -34,6 +34,6 @@ func TestDayIsParsedInAnyForm(t *testing.T) {
 		}
 	}
 	if got, err := client.ParseUntil("  "); err == nil {
-		t.Errorf("blanks are read as %d", got)
+		t.Errorf("blank input: got %d, want an error", got)
 	}
 }

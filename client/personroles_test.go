@@ -10,11 +10,11 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// rowsAsText formats each row as field=cell pairs. It returns "stops: …" for a file error and
+// rowsAsText formats each row as field=cell pairs. It returns "file error: …" for a file error and
 // "line: …" for a row error.
 func rowsAsText(rows *client.RowReader, err error) string {
 	if err != nil {
-		return "stops: " + err.Error()
+		return "file error: " + err.Error()
 	}
 	var values []string
 	for {
@@ -57,46 +57,46 @@ func readPayments(text string, o client.RowOptions) string {
 	return rowsAsText(client.NewRowReader(strings.NewReader(text), client.QuestionRows(o)))
 }
 
-func TestListUsesIdentifiersOfSuspects(t *testing.T) {
+func TestImportPicksSuspectColumns(t *testing.T) {
 	for name, c := range map[string]struct{ table, want string }{
-		"groups above the titles":                            {"受害人,嫌疑人\n手机号,手机号\n13700109005,13700109006\n", "phone=13700109006"},
-		"a suspect, a victim, an officer and a contact":      {"案件编号,嫌疑人手机号,受害人手机号,承办民警,联系电话\nA1,13700137001,13700137002,李警官,13700137003\n", "reference=A1 phone=13700137001"},
+		"a two-row header": {"受害人,嫌疑人\n手机号,手机号\n13700109005,13700109006\n", "phone=13700109006"},
+		"a suspect, a victim, an officer and a contact": {"案件编号,嫌疑人手机号,受害人手机号,承办民警,联系电话\nA1,13700137001,13700137002,李警官,13700137003\n", "reference=A1 phone=13700137001"},
 		"English titles":                                     {"victim_phone,suspect_phone,officer_phone\n13700109005,13700109006,13700109007\n", "phone=13700109006"},
-		"the account of the other side":                      {"姓名,身份证号,手机号,被骗金额,对方账号\n张三,11010519491231002X,13700136051,5000,6228480402564890018\n", "account=6228480402564890018"},
+		"the counterparty's account":                         {"姓名,身份证号,手机号,被骗金额,对方账号\n张三,11010519491231002X,13700136051,5000,6228480402564890018\n", "account=6228480402564890018"},
 		"a column with the role":                             {"手机号,角色\n13700109007,受害人\n", "phone=13700109007 role=受害人"},
 		"only victims":                                       {"受害人手机号,备注\n13700109005,a\n", "phone=13700109005 note=a role=victim"},
 		"merchants and victims":                              {"商户号,受害人手机号\n0102/7101,13700109005\n", "merchant=0102/7101"},
-		"the name of a victim and a phone without a role":    {"受害人姓名,手机号\n张三,13700109005\n", "stops"},
-		"the name of a suspect and the phone of a contact":   {"嫌疑人姓名,联系电话\n张三,13700109005\n", "stops"},
-		"a payer and a payee":                                {"付款手机号,收款账号\n13700109005,6228480402564890018\n", "stops"},
+		"the name of a victim and a phone without a role":    {"受害人姓名,手机号\n张三,13700109005\n", "file error"},
+		"the name of a suspect and the phone of a contact":   {"嫌疑人姓名,联系电话\n张三,13700109005\n", "file error"},
+		"a payer and a payee":                                {"付款手机号,收款账号\n13700109005,6228480402564890018\n", "file error"},
 		"a phone without a role and the phone of an officer": {"手机号,民警电话\n13700109005,13700109006\n", "phone=13700109005"},
 		"the name of a suspect and numbers without a role":   {"嫌疑人姓名,身份证号,手机号\n张三,11010519491231002X,13700136051\n", "person=11010519491231002X phone=13700136051"},
-		"numbers about the case":                             {"手机号,涉案金额,受害人数\n13700109005,500,2\n", "phone=13700109005"},
+		"amounts and counts":                                 {"手机号,涉案金额,受害人数\n13700109005,500,2\n", "phone=13700109005"},
 		"merchants and contacts":                             {"商户号,联系人手机号\n0102/7101,13700109005\n", "merchant=0102/7101 phone=13700109005"},
 	} {
-		if got := readList(c.table, csvOptions(t)); got != c.want && (c.want != "stops" || !strings.HasPrefix(got, "stops: line 1: header: ")) {
+		if got := readList(c.table, csvOptions(t)); got != c.want && (c.want != "file error" || !strings.HasPrefix(got, "file error: line 1: header: ")) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 	for _, c := range [][]string{
 		{"受害人手机号,嫌疑人手机号\n13700109005,13700109006\n", "phone=13700109005 role=victim", "受害人手机号=phone"},
 		{"受害人姓名,手机号\n张三,13700109005\n", "phone=13700109005", "手机号=phone"},
-		{"受害人手机号,嫌疑人账号\n13700109005,6228480402564890018\n", `stops: column: "受害人手机号" has identifiers of victims, but "嫌疑人账号" does not; import the file once for each of the two columns`, "受害人手机号=phone", "嫌疑人账号=account"},
+		{"受害人手机号,嫌疑人账号\n13700109005,6228480402564890018\n", `file error: column: "受害人手机号" has identifiers of victims, but "嫌疑人账号" does not; import the file once for each of the two columns`, "受害人手机号=phone", "嫌疑人账号=account"},
 	} {
 		if got := readList(c[0], csvOptions(t, c[2:]...)); got != c[1] {
 			t.Errorf("%s with %q: got %s, want %s", c[0], c[2:], got, c[1])
 		}
 	}
-	json := client.RowOptions{Format: client.FormatNDJSON}
-	if got := readList(`{"victim_phone":"13700109005","suspect_phone":"13700109006"}`, json); got != "phone=13700109006" {
+	jsonOptions := client.RowOptions{Format: client.FormatNDJSON}
+	if got := readList(`{"victim_phone":"13700109005","suspect_phone":"13700109006"}`, jsonOptions); got != "phone=13700109006" {
 		t.Error("JSON:", got)
 	}
-	if got := readList(`{"受害人手机号":"13700109005"}`, json); got != "phone=13700109005 role=victim" && got != "role=victim phone=13700109005" {
+	if got := readList(`{"受害人手机号":"13700109005"}`, jsonOptions); got != "phone=13700109005 role=victim" && got != "role=victim phone=13700109005" {
 		t.Error("JSON with only victims:", got)
 	}
 }
 
-func TestPaymentHasPayerAndPayee(t *testing.T) {
+func TestPayerAndPayeeColumnsAreRecognised(t *testing.T) {
 	for table, want := range map[string]string{
 		"转出账号,转入账号\n1,2\n":                    "payer.account=1 payee.account=2",
 		"汇款人账号,收款人账号\n1,2\n":                  "payer.account=1 payee.account=2",
@@ -127,15 +127,15 @@ func TestTableWithUnclearPartyIsRefused(t *testing.T) {
 		"订单号,商户号,付款手机号,订单金额(元),实付金额(元)\n1,0102/7101,13700109005,5,4\n": "订单金额(元)=amount",
 	} {
 		got := readPayments(table, csvOptions(t))
-		if !strings.HasPrefix(got, "stops: ") || !strings.Contains(got, "--column '"+mapping+"'") {
+		if !strings.HasPrefix(got, "file error: ") || !strings.Contains(got, "--column '"+mapping+"'") {
 			t.Errorf("%s: got %s", table, got)
 		}
-		if got := readPayments(table, csvOptions(t, mapping)); strings.HasPrefix(got, "stops: ") || !strings.Contains(got, mapping[strings.IndexByte(mapping, '=')+1:]+"=") {
-			t.Errorf("%s with the column that the error names: %s", table, got)
+		if got := readPayments(table, csvOptions(t, mapping)); strings.HasPrefix(got, "file error: ") || !strings.Contains(got, mapping[strings.IndexByte(mapping, '=')+1:]+"=") {
+			t.Errorf("%s with the suggested mapping: got %s", table, got)
 		}
 	}
 	for _, table := range []string{"商户号,付款手机号,店员手机号,金额,优惠金额\n1,2,3,4,5\n", "商户号,终端号,金额\n1,2,3\n"} {
-		if got := readPayments(table, csvOptions(t)); strings.HasPrefix(got, "stops: ") {
+		if got := readPayments(table, csvOptions(t)); strings.HasPrefix(got, "file error: ") {
 			t.Errorf("%s: got %s", table, got)
 		}
 	}

@@ -10,8 +10,7 @@ import (
 
 // reportPlaceholders adds a reason to the answer for each identifier that is a placeholder such as
 // NULL, so that the user notices a column of bogus values. The client must do this because the node
-// sees only hashes. The node tests whether a hash belongs to a placeholder only when it finds a
-// listing for it.
+// sees only hashes. The node notices a placeholder only if its hash is blacklisted.
 func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
@@ -21,14 +20,14 @@ func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 		if s.unread != "" {
 			continue
 		}
-		placeholder := token.WhyNonIdentifying(s.subject)
-		if placeholder == token.Identifying || s.subject.Kind == risk.KindDomain { // a mail provider's domain is shared, yet may be listed
+		reason := token.WhyNonIdentifying(s.subject)
+		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // a mail provider's domain is shared, yet may be listed
 			continue
 		}
-		isAboutSubject := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
-		if !slices.ContainsFunc(answer.Reasons, isAboutSubject) {
+		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
+		if !slices.ContainsFunc(answer.Reasons, isInputReason) {
 			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
-				Text: "the value " + placeholder.String() + ", so it counts as not listed", TextZh: "该值" + placeholder.Chinese() + "，视为未列入名单"})
+				Text: "the value " + reason.String() + ", so it counts as not listed", TextZh: "该值" + reason.Chinese() + "，视为未列入名单"})
 		}
 	}
 }

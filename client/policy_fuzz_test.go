@@ -33,14 +33,14 @@ func FuzzPolicy(f *testing.F) {
 			return
 		}
 		if err := p.Check(); err != nil {
-			t.Fatalf("a policy is accepted that the network refuses: %v", err)
+			t.Fatalf("ReadPolicy accepted an invalid policy: %v", err)
 		}
 		encoded, err := yaml.Marshal(client.WritePolicy(p))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if decoded, err := client.ReadPolicy(bytes.NewReader(encoded)); err != nil || !bytes.Equal(decoded.Encode(), p.Encode()) {
-			t.Fatalf("%s\nis read back as\n%+v, %v\nand was\n%+v", encoded, decoded, err, p)
+			t.Fatalf("round trip of\n%s\ngot %+v, %v\nwant %+v", encoded, decoded, err, p)
 		}
 	})
 }

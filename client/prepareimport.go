@@ -28,7 +28,7 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 		return err
 	}
 	im.Keys, im.Cases, im.types.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
-	if err := needsProtocol(im.Template.Item.Code, network.Protocol); err != nil {
+	if err := validateCodeProtocol(im.Template.Item.Code, network.Protocol); err != nil {
 		return err
 	}
 	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
@@ -56,7 +56,7 @@ func (e *LifetimeError) Chinese() string {
 }
 
 // FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
-// late, it returns a [LifetimeError] when the user requested that expiry, and otherwise shortens it.
+// late, FitLife moves it earlier, or returns a [LifetimeError] if the user chose it (isRequested).
 func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
 	lifetimes, _, err := c.Lives(ctx)
 	if err != nil {

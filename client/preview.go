@@ -30,7 +30,7 @@ func PreviewRows(rows *RowReader, limit int) (lines []string) {
 	return lines
 }
 
-// maskCell masks personal numbers in a cell. If the raw text does not match, it tries the
+// maskCell masks personal numbers in a cell. If it finds none in the raw text, it tries the
 // normalised identifier, because package mask does not recognise every notation.
 func maskCell(field, cell string) string {
 	masked := mask.Text(field + " " + cell)

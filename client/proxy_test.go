@@ -45,9 +45,9 @@ func callNodeWithProxySet(t *testing.T) {
 			close(proxyUsed)
 		}
 	}()
-	program := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-	program.Env = append(os.Environ(), "RISKNET_TEST_OWN_ADDRESS="+closedPort(t), "HTTPS_PROXY=http://"+proxy.Addr().String(), "NO_PROXY=")
-	if output, err := program.CombinedOutput(); err != nil {
+	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), "RISKNET_TEST_OWN_ADDRESS="+closedPort(t), "HTTPS_PROXY=http://"+proxy.Addr().String(), "NO_PROXY=")
+	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
 	select {

@@ -34,7 +34,7 @@ func publishedLists(t *testing.T) (sdn, un string) {
 	read := func(pattern string) string {
 		paths, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil || len(paths) != 1 {
-			t.Fatalf("%d files %s in %s (%v)", len(paths), pattern, dir, err)
+			t.Fatalf("got %d files matching %s in %s, want 1 (%v)", len(paths), pattern, dir, err)
 		}
 		data, err := os.ReadFile(paths[0])
 		if err != nil {
@@ -120,8 +120,8 @@ func importPublished(t *testing.T, network *fakeNetwork, format client.Format, t
 	return got
 }
 
-// checkKeyring returns a keyring for lookups, with the same keys that newSource lists under.
-func checkKeyring(t *testing.T) *token.Keyring {
+// lookupKeyring returns a keyring for lookups, with the same keys that newSource uses for imports.
+func lookupKeyring(t *testing.T) *token.Keyring {
 	t.Helper()
 	keys, err := token.NewKeyring(token.NewKey(1, [32]byte([]byte("0123456789abcdef0123456789abcdef"))))
 	if err != nil {
@@ -136,8 +136,8 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 	if err != nil {
 		return false
 	}
-	for _, asked := range keys.AskSubject(nil, token.SubstituteNonIdentifying(s), token.ScopesInUse{}) {
-		if listings[asked.Token] != nil {
+	for _, lookup := range keys.AskSubject(nil, token.SubstituteNonIdentifying(s), token.ScopesInUse{}) {
+		if listings[lookup.Token] != nil {
 			return true
 		}
 	}
@@ -148,7 +148,7 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 // each of its numbers.
 func TestEachPartyOfPublishedListIsFound(t *testing.T) {
 	sdn, un := publishedLists(t)
-	keys := checkKeyring(t)
+	keys := lookupKeyring(t)
 	for _, list := range []struct {
 		format  client.Format
 		text    string
@@ -247,7 +247,7 @@ func TestRemovalFromOneListKeepsOtherListing(t *testing.T) {
 		if got := importPublished(t, network, c.changed, c.withoutPerson, true); got.Lifted < 2 {
 			t.Errorf("%s removes the person: %d listings are lifted", c.name, got.Lifted)
 		}
-		keys := checkKeyring(t)
+		keys := lookupKeyring(t)
 		for _, value := range []string{"name/Testa de Exemplo", "GW/PASSPORT/TX000123"} {
 			if !isListed(t, network.currentListings(t), keys, risk.KindPerson, value) {
 				t.Errorf("%s removes the person: a check no longer finds %s", c.name, value)
@@ -262,10 +262,10 @@ func TestPublishedListsKeepSeparateListings(t *testing.T) {
 	sdn, un := publishedLists(t)
 	network := newNetwork(t)
 	importPublished(t, network, client.FormatOFAC, sdn, true)
-	treasuryOnly := len(network.currentListings(t))
+	treasuryCount := len(network.currentListings(t))
 	before := network.currentListings(t)
 	secondImport := importPublished(t, network, client.FormatUN, un, true)
-	onBothLists := treasuryOnly + secondImport.Accepted - len(network.currentListings(t))
+	onBothLists := treasuryCount + secondImport.Accepted - len(network.currentListings(t))
 	if secondImport.Revised != 0 || secondImport.Lifted != 0 {
 		t.Errorf("the UN's list revises %d listings of the Treasury's list and lifts %d", secondImport.Revised, secondImport.Lifted)
 	}

@@ -8,10 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
-// Under protocols 3 to 7 they can still read the state, and stop only when they meet a record that
-// they do not know. So RaiseProtocol adds such a record, the stop record. From protocol 8 on, the
-// new storage format stops them anyway.
+// Old programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
+// Under protocols 3 to 7 they stop only at a record that they cannot parse, so RaiseProtocol
+// deliberately adds one: the stop record. From protocol 8 on, the new storage format stops them.
 const (
 	firstWithStopRecord = 3
 	lastWithStopRecord  = 7

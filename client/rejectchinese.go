@@ -84,14 +84,16 @@ var rejectsInChinese = map[string]string{
 	"is not known":                                                                        "填写的值无法识别，请核对",
 }
 
-// placeholderCure tells the user, in both languages, what to do about a value that matches too many
+// placeholderHint tells the user, in both languages, what to do about a value that matches too many
 // subjects, such as a placeholder.
-type placeholderCure token.NonIdentifyingReason
+type placeholderHint token.NonIdentifyingReason
 
-func (c placeholderCure) String() string  { return token.NonIdentifyingReason(c).Suggestion() }
-func (c placeholderCure) Chinese() string { return placeholderCures[token.NonIdentifyingReason(c)] }
+func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderHint) Chinese() string {
+	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
+}
 
-var placeholderCures = map[token.NonIdentifyingReason]string{
+var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
 	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
 	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
 }
@@ -101,11 +103,11 @@ var placeholderCures = map[token.NonIdentifyingReason]string{
 // Chinese.
 func RejectInChinese(reason string) string {
 	field, text, hasField := strings.Cut(reason, ": ")
-	if name, err := risk.ParseRefusal(field); err == nil {
-		return refusalsInChinese[name]
+	if refusal, err := risk.ParseRefusal(field); err == nil {
+		return refusalsInChinese[refusal]
 	}
 	field = cmp.Or(listfile.FieldName(field).Chinese(), field)
-	for placeholder, advice := range placeholderCures {
+	for placeholder, advice := range placeholderHintsInChinese {
 		if strings.HasPrefix(text, placeholder.String()) {
 			return field + "：" + placeholder.Chinese() + "，" + advice
 		}

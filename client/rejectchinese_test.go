@@ -36,10 +36,10 @@ func TestEachRecordErrorHasChineseText(t *testing.T) {
 			_, err = report.subject()
 		}
 		if got := bilingual.Chinese(err); got != c.want {
-			t.Errorf("%s %s: %v is %q in Chinese, want %q", c.field, c.text, err, got, c.want)
+			t.Errorf("%s %s: %v: got Chinese text %q, want %q", c.field, c.text, err, got, c.want)
 		}
 	}
 	if _, err := ParseAmounts("pounds"); bilingual.Chinese(err) == "" {
-		t.Errorf("%v has no Chinese sentence", err)
+		t.Errorf("%v has no Chinese text", err)
 	}
 }

@@ -13,16 +13,16 @@ import (
 // starts at the file's timestamp and advances in fixed steps as time passes. A second import within
 // the same step changes nothing, and an import in a later step renews the listings.
 
-// longestStep is just under a day, in milliseconds. Two files get the same source date if their
-// timestamps differ by a whole number of steps. Timestamps often differ by whole hours or days, so
-// the step is a prime, which does not divide such differences.
-const longestStep = 86_399_993
+// maxRenewalStep is just under a day, in milliseconds. Two files would get the same source date if
+// their timestamps differed by a whole number of steps. The step is a prime, so that this does not
+// happen for the common differences of whole hours or days.
+const maxRenewalStep = 86_399_993
 
 // renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves
-// longestStep until the step is at most an eighth of the lifetime. Simply using lifetime/8 would
+// maxRenewalStep until the step is at most an eighth of the lifetime. Simply using lifetime/8 would
 // change the step whenever the lifetime varies slightly between imports.
 func renewalStepFor(lifetime int64) int64 {
-	step := int64(longestStep)
+	step := int64(maxRenewalStep)
 	for step > 1 && step > lifetime/8 {
 		step /= 2
 	}
@@ -81,8 +81,8 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	return run.ended[key], nil
 }
 
-// readEnded looks at our listings from copied lists whose source date is not before this file's
-// timestamp. In the result, a key is true if all such listings with that key have ended.
+// readEnded reports, for each key, whether all our listings with that key have ended. It considers
+// only listings that were copied from another list, and are at least as new as this file.
 func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 	ended := map[listingKey]bool{}
 	now := report.now.UnixMilli()
@@ -94,8 +94,8 @@ func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 		if err != nil {
 			return err
 		}
-		hadEnded, isFound := ended[key]
-		ended[key] = (hadEnded || !isFound) && (l.EndedAtMs != 0 || l.ExpiresAtMs <= now)
+		allEnded, wasSeen := ended[key]
+		ended[key] = (allEnded || !wasSeen) && (l.EndedAtMs != 0 || l.ExpiresAtMs <= now)
 		return nil
 	})
 	return ended, err

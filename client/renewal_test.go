@@ -26,7 +26,7 @@ func nextMonth(now time.Time) time.Time { return now.AddDate(0, 1, 0) }
 
 func TestRegularImportKeepsListingsInForce(t *testing.T) {
 	noon := time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
-	lines := client.RowOptions{Format: client.FormatValues}
+	valueOptions := client.RowOptions{Format: client.FormatValues}
 	for _, c := range []struct {
 		name       string
 		nextImport func(time.Time) time.Time
@@ -35,17 +35,17 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 		options    client.RowOptions
 		fields     []string
 	}{
-		{"weekly, with the default time", nextWeek, "a\nb\n", noon.Add(-time.Hour), lines, nil},
-		{"monthly, for 32 days", nextMonth, "a\nb\n", noon.Add(-time.Hour), lines, []string{"expires", "32d"}},
-		{"weekly, for 8 days", nextWeek, "a\nb\n", noon, lines, []string{"expires", "8d"}},
-		{"each night", nextDay, "a\nb\n", noon, lines, nil},
-		{"each night, for 30 hours", nextDay, "a\nb\n", noon, lines, []string{"expires", "30h"}},
-		{"a file that is two years old", nextWeek, "a\nb\n", noon.AddDate(-2, 0, 0), lines, nil},
-		{"a file with a time in half a year", nextWeek, "a\nb\n", noon.AddDate(0, 6, 0), lines, nil},
-		{"standard input", nextWeek, "a\nb\n", time.Time{}, lines, nil},
-		{"a copy that is fetched again", nextWeek, "a\nb\n", noon, lines, []string{"origin", "copy:feed"}},
+		{"weekly, with the default lifetime", nextWeek, "a\nb\n", noon.Add(-time.Hour), valueOptions, nil},
+		{"monthly, for 32 days", nextMonth, "a\nb\n", noon.Add(-time.Hour), valueOptions, []string{"expires", "32d"}},
+		{"weekly, for 8 days", nextWeek, "a\nb\n", noon, valueOptions, []string{"expires", "8d"}},
+		{"each night", nextDay, "a\nb\n", noon, valueOptions, nil},
+		{"each night, for 30 hours", nextDay, "a\nb\n", noon, valueOptions, []string{"expires", "30h"}},
+		{"a file that is two years old", nextWeek, "a\nb\n", noon.AddDate(-2, 0, 0), valueOptions, nil},
+		{"a file dated six months ahead", nextWeek, "a\nb\n", noon.AddDate(0, 6, 0), valueOptions, nil},
+		{"standard input", nextWeek, "a\nb\n", time.Time{}, valueOptions, nil},
+		{"a copy that is fetched again", nextWeek, "a\nb\n", noon, valueOptions, []string{"origin", "copy:feed"}},
 		{"ipsum", nextWeek, "a\t3\nb\t1\n", noon, client.RowOptions{Format: client.FormatIPsum}, nil},
-		{"csv with days of listing", nextWeek, "device,listed\na,2026-12-01\nb,2020-01-01\n", noon, client.RowOptions{Format: client.FormatCSV}, nil},
+		{"csv with listing dates", nextWeek, "device,listed\na,2026-12-01\nb,2020-01-01\n", noon, client.RowOptions{Format: client.FormatCSV}, nil},
 		{"ndjson", nextWeek, `{"device":"a"}` + "\n" + `{"device":"b"}`, noon, client.RowOptions{Format: client.FormatNDJSON}, nil},
 		{"the Treasury's list", nextWeek, fixture(t, "sdn.csv"), noon, client.RowOptions{Format: client.FormatOFAC}, nil},
 		{"the Security Council's list, made in February", nextWeek, fixture(t, "consolidated.xml"), noon, client.RowOptions{Format: client.FormatUN}, nil},
@@ -56,13 +56,13 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 				if source.options = c.options; c.options.Format.Source() != "" {
 					source.kind = 0
 				}
-				listed := 0
+				maxAccepted := 0
 				for end := time.Now().AddDate(1, 0, 0); time.Now().Before(end); {
 					if source.changed = c.changed; strings.HasPrefix(c.name, "a copy") {
 						source.changed = time.Now()
 					}
 					got := source.importList(c.text)
-					if listed = max(listed, got.Accepted); got.err != nil || listed == 0 || got.Accepted > 0 && got.Accepted != listed {
+					if maxAccepted = max(maxAccepted, got.Accepted); got.err != nil || maxAccepted == 0 || got.Accepted > 0 && got.Accepted != maxAccepted {
 						t.Fatalf("%s: %s (%v)", time.Now().Format(time.DateOnly), got.counts(), got.err)
 					}
 					for _, l := range source.n.currentListings(t) {
@@ -71,8 +71,8 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 						}
 					}
 					time.Sleep(time.Until(c.nextImport(time.Now())) - time.Second)
-					if current := len(source.n.currentListings(t)); current != listed {
-						t.Fatalf("%s: %d of %d listings are current a second before the next import", time.Now().Format(time.DateOnly), current, listed)
+					if current := len(source.n.currentListings(t)); current != maxAccepted {
+						t.Fatalf("%s: %d of %d listings are current a second before the next import", time.Now().Format(time.DateOnly), current, maxAccepted)
 					}
 					time.Sleep(time.Second)
 				}
@@ -86,11 +86,11 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 func TestListingWithFileTimeIsRenewed(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		network := newNetwork(t)
-		changed := time.Now().Add(-40 * day)
-		newSource(t, network, risk.KindDevice, "source_date", changed.Format(time.RFC3339)).importList("a\nb\n")
+		modTime := time.Now().Add(-40 * day)
+		newSource(t, network, risk.KindDevice, "source_date", modTime.Format(time.RFC3339)).importList("a\nb\n")
 		time.Sleep(day)
 		source := newSource(t, network, risk.KindDevice)
-		source.changed = changed
+		source.changed = modTime
 		if got := source.importList("a\nb\n"); got.Extended != 2 {
 			t.Errorf("got %s (%v)", got.counts(), got.err)
 		}
@@ -159,7 +159,7 @@ func TestSyncRecognisesOlderFile(t *testing.T) {
 		{"two new files", 2 * time.Minute, time.Minute, 1, 0},
 		{"an older second file", time.Minute, time.Hour, 0, 1},
 		{"an older second file, with a difference of whole days", 30 * day, 40 * day, 0, 1},
-		{"two old files of the same time", 30 * day, 30 * day, 1, 0},
+		{"two old files with the same timestamp", 30 * day, 30 * day, 1, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			atNoon(t, func(t *testing.T) {

@@ -329,7 +329,7 @@ func refuseShared(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
 	switch {
 	case why != token.Identifying:
-		return bilingual.Errorf("%s：%s，%s", "%s: %s; %s", s.Kind, why, placeholderCure(why))
+		return bilingual.Errorf("%s：%s，%s", "%s: %s; %s", s.Kind, why, placeholderHint(why))
 	case s.Scope.Broad(): // a top-level domain is a public suffix
 		return bilingual.Errorf("%s：网段过大，涉及众多机构和家庭，请报送更小的网段（/%d 及以上，IPv6 为 /%d 及以上）",
 			"%s: is a range with the addresses of many institutions and households; list smaller ones, /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)

@@ -22,8 +22,7 @@ type RepublishResult struct {
 	Refused  int `json:"refused"`
 	// Ended counts listings that were skipped because a later lost command lifted them.
 	Ended int `json:"ended"`
-	// NotSendable counts items whose body was erased, or that refer to a lost listing whose ID is
-	// no longer valid.
+	// NotSendable counts items whose body was erased, or that refer to a listing that was lost too.
 	NotSendable int `json:"left"`
 }
 
@@ -45,13 +44,13 @@ func Republish(ctx context.Context, author *Author, lost []LostCommand) (Republi
 		var items []risk.Item
 		var bodies []risk.Body
 		count := 0
-		switch p := command.Params.(type) {
+		switch params := command.Params.(type) {
 		case *risk.Listings:
 			items, bodies = run.itemsToSend(lostCommand, &result)
 			count = len(items)
 		case *risk.Extend:
-			run.removeLostListings(p, &result)
-			count = len(p.Listings)
+			run.removeLostListings(params, &result)
+			count = len(params.Listings)
 		}
 		if count == 0 {
 			continue
@@ -79,7 +78,7 @@ func Republish(ctx context.Context, author *Author, lost []LostCommand) (Republi
 type republishRun struct {
 	firstLeaf uint64                   // ledger index of the earliest lost command
 	commands  map[uint64]*risk.Command // by ledger index
-	lifted    map[risk.ListingID]bool  // first item of each lost report that was lifted
+	lifted    map[risk.ListingID]bool  // lifted lost reports, by their first item
 }
 
 func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
@@ -113,17 +112,17 @@ func (r *republishRun) recordCommand(leaf uint64, command *risk.Command) {
 // itemsToSend returns the items of a command that should be resent, and counts the rest in result.
 func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishResult) (items []risk.Item, bodies []risk.Body) {
 	command := r.commands[lostCommand.Leaf]
-	for n, item := range command.Items {
+	for i, item := range command.Items {
 		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
-		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(n))}]
+		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(i))}]
 		switch {
-		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // the lost listing that it lifts is not resent either
+		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // skip: its target is not resent
 		case hasEnded:
 			result.Ended++
-		case lostCommand.Signed.Bodies[n].Erased() || !isReport && item.Target.Leaf >= r.firstLeaf:
+		case lostCommand.Signed.Bodies[i].Erased() || !isReport && item.Target.Leaf >= r.firstLeaf:
 			result.NotSendable++
 		default:
-			items, bodies = append(items, item), append(bodies, lostCommand.Signed.Bodies[n])
+			items, bodies = append(items, item), append(bodies, lostCommand.Signed.Bodies[i])
 		}
 	}
 	return items, bodies
@@ -131,11 +130,11 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 
 // removeLostListings removes lost listings from an Extend command, because their IDs may since have
 // been reused. It also limits p.Size to the size of the ledger before the first lost command.
-func (r *republishRun) removeLostListings(p *risk.Extend, result *RepublishResult) {
-	countBefore := len(p.Listings)
-	p.Listings = slices.DeleteFunc(p.Listings, func(id risk.ListingID) bool { return id.Leaf >= r.firstLeaf })
-	result.NotSendable += countBefore - len(p.Listings)
-	p.Size = min(p.Size, r.firstLeaf)
+func (r *republishRun) removeLostListings(params *risk.Extend, result *RepublishResult) {
+	countBefore := len(params.Listings)
+	params.Listings = slices.DeleteFunc(params.Listings, func(id risk.ListingID) bool { return id.Leaf >= r.firstLeaf })
+	result.NotSendable += countBefore - len(params.Listings)
+	params.Size = min(params.Size, r.firstLeaf)
 }
 
 // firstOfReport returns the index of the first item of the report that contains item.

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Command 20 contains three reports, the first with two identifiers. Command 21 lifts three
-// listings: the first report (by its second identifier), a listing from before the loss, and
-// another institution's lost listing.
+// A restore from a backup has lost commands 20 and 21. Command 20 contains three reports, the first
+// with two identifiers. Command 21 lifts (ends) three listings: the first report, by its second
+// identifier; a listing that was not lost; and a lost listing of another institution.
 func TestRepublishOmitsLiftedListings(t *testing.T) {
 	reports := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{{Op: risk.ItemPublish}, {Op: risk.ItemAddIdentifier}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}}}
 	lifts := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{
@@ -25,15 +25,15 @@ func TestRepublishOmitsLiftedListings(t *testing.T) {
 	r := republishRun{commands: map[uint64]*risk.Command{}, lifted: map[risk.ListingID]bool{}}
 	r.recordCommand(20, reports)
 	r.recordCommand(21, lifts)
-	first, second := LostCommand{20, newSigned(4)}, LostCommand{21, newSigned(3)}
-	first.Signed.Bodies[3].Data = nil // the body was erased
+	lostReports, lostLifts := LostCommand{20, newSigned(4)}, LostCommand{21, newSigned(3)}
+	lostReports.Signed.Bodies[3].Data = nil // the body was erased
 
 	var result RepublishResult
-	items, bodies := r.itemsToSend(first, &result)
-	if len(items) != 1 || len(bodies) != 1 || items[0].Op != risk.ItemPublish || bodies[0].Salt != first.Signed.Bodies[2].Salt {
+	items, bodies := r.itemsToSend(lostReports, &result)
+	if len(items) != 1 || len(bodies) != 1 || items[0].Op != risk.ItemPublish || bodies[0].Salt != lostReports.Signed.Bodies[2].Salt {
 		t.Errorf("reports: sent items %v, want one", items)
 	}
-	items, _ = r.itemsToSend(second, &result)
+	items, _ = r.itemsToSend(lostLifts, &result)
 	if len(items) != 1 || items[0].Target.Leaf != 4 {
 		t.Errorf("lifts: sent items %v, want one", items)
 	}

@@ -34,8 +34,8 @@ type RescueNode struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
-	// Spared is set if the node need not sign. The hub's own nodes are spared if the other nodes
-	// form a majority.
+	// Spared is set if the node need not sign. That applies to the hub's own nodes if the other
+	// nodes form a majority.
 	Spared    bool   `json:"spared,omitempty"`
 	Signature []byte `json:"signature,omitempty"`
 }
@@ -156,8 +156,8 @@ func (r *Rescue) consentBytes() ([]byte, error) {
 	return params.ConsentBytes(network), nil
 }
 
-// Code returns a short fingerprint of the request. The hub reads it out to each operator, who
-// compares it to detect tampering.
+// Code returns a short fingerprint of the request. The hub reads it out to each node's operator,
+// who compares it with their copy to detect tampering.
 func (r *Rescue) Code() (string, error) {
 	message, err := r.consentBytes()
 	if err != nil {
@@ -172,7 +172,7 @@ func (r *Rescue) Code() (string, error) {
 	return strings.Join(groups, " "), nil
 }
 
-// Sign signs the request on behalf of a node, using the node's log key.
+// Sign signs the request on behalf of a node, using the key with which the node signs its log.
 func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) error {
 	index := slices.IndexFunc(r.Nodes, func(n RescueNode) bool { return n.ID == node })
 	message, err := r.consentBytes()

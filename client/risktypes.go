@@ -71,8 +71,8 @@ func (r *Report) setRole(text string) error {
 func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	if len(kinds) == 0 {
 		kinds = append(kinds, r.Kind)
-		for _, other := range r.others {
-			kinds = append(kinds, other.kind)
+		for _, merchantItem := range r.others {
+			kinds = append(kinds, merchantItem.kind)
 		}
 	}
 	if r.unsureType != "" && r.CodeTable == 0 && AreKindsOfPersons(kinds...) {
@@ -88,10 +88,10 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 		return nil
 	}
 	if r.hasRole && body.Part != risk.PartVictim {
-		name, _ := risk.RiskTypeOf(r.Item.Code)
+		riskType, _ := risk.RiskTypeOf(r.Item.Code)
 		return bilingual.Errorf("涉案角色：填写为 %[1]s，而风险类型 %[2]d（%[4]s）为受害人类型，请去掉涉案角色，或改用嫌疑人类型",
 			"role: is %s, but risk type %d describes victims: %s (%s); leave the role out, or give the type of a suspect",
-			body.Part, r.Item.Code, name.English, name.Chinese)
+			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
 	body.Part, body.Action = risk.PartVictim, min(body.Action, risk.StepUp)
 	return nil
@@ -105,9 +105,9 @@ type typeCheck struct {
 	askError error
 }
 
-// askTypesEarly scans the first rows, so that the user is asked for a table before anything is
+// askForTableEarly scans the first rows, so that the user is asked for a table before anything is
 // sent.
-func (run *importRun) askTypesEarly(rows *RowReader) error {
+func (run *importRun) askForTableEarly(rows *RowReader) error {
 	if run.types.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
 		return nil
 	}
@@ -154,7 +154,7 @@ func (r *Report) useTable(table risk.CodeTable) error {
 // validateType rejects a risk type that the network does not support yet. It also counts the
 // records whose risk type is ambiguous.
 func (run *importRun) validateType(r *Report) error {
-	if err := needsProtocol(r.Item.Code, run.types.protocol); err != nil {
+	if err := validateCodeProtocol(r.Item.Code, run.types.protocol); err != nil {
 		return err
 	}
 	if r.AmbiguousType(run.types.kinds...) == nil {
@@ -167,9 +167,9 @@ func (run *importRun) validateType(r *Report) error {
 	return nil
 }
 
-// needsProtocol returns an error if code is a person risk type and the protocol predates those
+// validateCodeProtocol returns an error if code is a person risk type and the protocol predates those
 // types.
-func needsProtocol(code uint16, protocol uint32) error {
+func validateCodeProtocol(code uint16, protocol uint32) error {
 	if code <= risk.PersonCodeOffset || protocol == 0 || protocol >= risk.ProtocolOfPersonTypes {
 		return nil
 	}
@@ -182,17 +182,16 @@ func needsProtocol(code uint16, protocol uint32) error {
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
-// claimOtherTable lets [Importer.Sync] clean up after an earlier import that wrongly used the
-// merchant table. Sync lifts only listings whose claim (kind, list, code and origin) occurs in the
-// file. So claimOtherTable adds a claim for the code that the item's number has in the merchant
-// table.
+// claimOtherTable lets [Importer.Sync] end the listings of an earlier import that wrongly used the
+// merchant table. Sync ends only listings whose code occurs in the file, so claimOtherTable
+// registers the item's code from the merchant table too.
 func (run *importRun) claimOtherTable(kind risk.Kind, item *risk.Item) {
 	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
 	}
-	other := *item
-	other.Code -= risk.PersonCodeOffset
-	run.subjects.claimNumber(claimOf(kind, &other))
+	merchantItem := *item
+	merchantItem.Code -= risk.PersonCodeOffset
+	run.subjects.claimNumber(claimOf(kind, &merchantItem))
 }
 
 // isListedForPerson reports whether the file lists the subject with the same risk type number as c,

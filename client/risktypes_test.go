@@ -13,14 +13,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// importTyped imports a table with risk codes, and returns the current listings as "KIND CODE ROLE
+// importWithRiskTypes imports a table with risk codes, and returns the current listings as "KIND CODE ROLE
 // ADVICE".
-func importTyped(t *testing.T, network *fakeNetwork, table risk.CodeTable, answer string, text string, set ...string) (importOutcome, []string) {
+func importWithRiskTypes(t *testing.T, network *fakeNetwork, table risk.CodeTable, answer string, text string, fields ...string) (importOutcome, []string) {
 	t.Helper()
 	report := client.NewReport(0, time.Now())
 	report.CodeTable = table
-	for i := 0; i < len(set); i += 2 {
-		if err := report.Set(set[i], set[i+1]); err != nil {
+	for i := 0; i < len(fields); i += 2 {
+		if err := report.Set(fields[i], fields[i+1]); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -79,23 +79,23 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "say which types are meant"},
 		"the user chooses the table for persons": {answer: "person", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n,13800138002,8\n",
 			listings: "card 46 suspect deny, phone 1008 victim step_up, phone 1009 suspect deny, phone 99 suspect deny"},
-		"the user chooses the table for merchants":                 {answer: "merchant", text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny"},
-		"the user chooses the table for a type that all rows have": {answer: "person", text: "card\n" + card + "\n", fields: []string{"code", "8"}, listings: "card 1008 victim step_up"},
-		"the name of two types in the table for persons":           {answer: "person", text: "card,code\n" + card + ",虚假申请\n", wantError: "write 虚假申请（受害人信息） or 虚假申请（嫌疑人信息）"},
-		"the table for merchants":                                  {table: risk.MerchantTable, answer: "nothing", text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny"},
-		"the table for persons":                                    {table: risk.PersonTable, answer: "nothing", text: "card,code\n" + card + ",04\n", listings: "card 1004 victim step_up"},
-		"the name of a type":                                       {answer: "nothing", text: "card,code\n" + card + ",失窃卡（受害人信息）\n", listings: "card 1004 victim step_up"},
+		"the user chooses the table for merchants":      {answer: "merchant", text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny"},
+		"the user chooses the table for a default type": {answer: "person", text: "card\n" + card + "\n", fields: []string{"code", "8"}, listings: "card 1008 victim step_up"},
+		"an ambiguous name in the table for persons":    {answer: "person", text: "card,code\n" + card + ",虚假申请\n", wantError: "write 虚假申请（受害人信息） or 虚假申请（嫌疑人信息）"},
+		"the table for merchants":                       {table: risk.MerchantTable, answer: "nothing", text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny"},
+		"the table for persons":                         {table: risk.PersonTable, answer: "nothing", text: "card,code\n" + card + ",04\n", listings: "card 1004 victim step_up"},
+		"the name of a type":                            {answer: "nothing", text: "card,code\n" + card + ",失窃卡（受害人信息）\n", listings: "card 1004 victim step_up"},
 		"a case with two identifiers of one person": {table: risk.PersonTable, text: "card,phone,code\n" + card + ",13800138000,10\n",
 			listings: "card 1010 victim step_up, phone 1010 victim step_up"},
 		"a type for suspects":                        {table: risk.PersonTable, text: "card,code\n" + card + ",07\n", listings: "card 1007 suspect deny"},
 		"a merchant with a phone":                    {answer: "nothing", text: "merchant,phone,code\n48021000/898440358120181,13800138000,04\n", listings: "merchant 4 suspect deny, phone 4 suspect deny"},
 		"a number that only merchants have":          {answer: "nothing", text: "card,code\n" + card + ",46\n", listings: "card 46 suspect deny"},
 		"no type":                                    {answer: "nothing", text: "card\n" + card + "\n", listings: "card 99 suspect deny"},
-		"a type that all rows have":                  {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "say which types are meant"},
+		"a default type":                             {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "say which types are meant"},
 		"a stricter advice for a victim":             {table: risk.PersonTable, text: "card,code\n" + card + ",04\n", fields: []string{"advice", "hold_funds", "level", "1"}, listings: "card 1004 victim step_up"},
 		"the type of a victim with the role suspect": {table: risk.PersonTable, text: "card,code,role\n" + card + ",04,suspect\n", wantError: "role: is suspect, but risk type 1004 describes victims"},
 	} {
-		got, listings := importTyped(t, newNetwork(t), c.table, c.answer, c.text, c.fields...)
+		got, listings := importWithRiskTypes(t, newNetwork(t), c.table, c.answer, c.text, c.fields...)
 		errText, chinese := "", ""
 		if got.err != nil {
 			errText, chinese = got.err.Error(), bilingual.Chinese(got.err)
@@ -111,12 +111,12 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		if errText != "" && chinese == "" {
 			t.Errorf("%s: the error %q has no Chinese text", name, errText)
 		}
-		unsure := 0
+		ambiguous := 0
 		if got.Unsure != nil {
-			unsure = got.Unsure.Records[4]
+			ambiguous = got.Unsure.Records[4]
 		}
-		if unsure != c.unsure {
-			t.Errorf("%s: %d records are counted as unsure, want %d", name, unsure, c.unsure)
+		if ambiguous != c.unsure {
+			t.Errorf("%s: got %d ambiguous records, want %d", name, ambiguous, c.unsure)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func TestSyncEndsListingsOfOtherRiskTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Join(codes, " ") != c.want {
-			t.Errorf("numbers of table %d: the codes %s are listed, want %s", c.table, codes, c.want)
+			t.Errorf("table %d: got codes %s, want %s", c.table, codes, c.want)
 		}
 	}
 }

@@ -55,10 +55,10 @@ func (run *importRun) refuseRounded(s token.Subject) error {
 	return listfile.AddFieldName(s.Kind.String(), errRounded)
 }
 
-// refuseRoundedFile examines the long numbers in the first rows. It returns an error if those that
-// appear to be rounded make up at least half, and there are at least minRoundedToRefuse of them.
+// refuseRoundedFile examines the long numbers in the first rows. It returns an error if at least
+// half of them, and at least minRoundedToRefuse, appear to be rounded.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
-	longNumbers, rounded := 0, 0
+	longCount, roundedCount := 0, 0
 	for _, row := range rows.Peek() {
 		for i, c := range rows.Columns {
 			if row.Fault != "" || !run.mayBeRounded(c) {
@@ -66,18 +66,18 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 			}
 			switch length, zeros, _ := countZeros(stripSeparators.Replace(row.Cells[i])); {
 			case zeros > 0:
-				longNumbers, rounded = longNumbers+1, rounded+1
+				longCount, roundedCount = longCount+1, roundedCount+1
 			case length > sheetDigits:
-				longNumbers++
+				longCount++
 			}
 		}
 	}
-	run.hasExactNumbers = longNumbers > rounded
-	if run.Exact || rounded < minRoundedToRefuse || 2*rounded < longNumbers {
+	run.hasExactNumbers = longCount > roundedCount
+	if run.Exact || roundedCount < minRoundedToRefuse || 2*roundedCount < longCount {
 		return nil
 	}
 	return bilingual.Errorf("文件：前 %[2]d 个长号码中有 %[1]d 个第 15 位之后均为零，可能已被表格软件舍入。如确为真实号码，请使用 --exact；否则请将该列设为文本后重新导出",
-		"file: %d of its first %d long numbers end in zeros after the 15th digit, as spreadsheets round them: are they real? If so, say --exact; if not, export the list again with the column as text", rounded, longNumbers)
+		"file: %d of its first %d long numbers end in zeros after the 15th digit, as spreadsheets round them: are they real? If so, say --exact; if not, export the list again with the column as text", roundedCount, longCount)
 }
 
 func (run *importRun) mayBeRounded(c Column) bool {

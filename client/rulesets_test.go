@@ -39,13 +39,13 @@ func (r fakeRegistry) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.
 // hookedNetwork runs a hook once, just before the next command.
 type hookedNetwork struct {
 	*fakeNetwork
-	before func()
+	beforeSubmit func()
 }
 
 func (f *hookedNetwork) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
-	if before := f.before; before != nil {
-		f.before = nil
-		before()
+	if hook := f.beforeSubmit; hook != nil {
+		f.beforeSubmit = nil
+		hook()
 	}
 	return f.fakeNetwork.Submit(ctx, in)
 }
@@ -92,20 +92,20 @@ func TestReplaceRulesKeepsNewerRuleSet(t *testing.T) {
 			activate(1)
 			activate(2)
 		} else {
-			hooked.before = func() { activate(2) }
+			hooked.beforeSubmit = func() { activate(2) }
 		}
 		err := c.ReplaceRules(t.Context(), author, 3, 1)
 		if err == nil || !strings.Contains(err.Error(), "rule set 2 was put in force in place of 1 meanwhile") {
 			t.Errorf("%s: got %v", when, err)
 		}
 		if sets, err := c.RuleSets(t.Context()); err != nil || sets.Active != 2 {
-			t.Errorf("%s: rule set %d is in force (%v), want 2", when, sets.GetActive(), err)
+			t.Errorf("%s: rule set %d is active (%v), want 2", when, sets.GetActive(), err)
 		}
 	}
 	if err := c.ReplaceRules(t.Context(), colleague, 3, 2); err != nil {
 		t.Error(err)
 	}
 	if sets, err := c.RuleSets(t.Context()); err != nil || sets.Active != 3 {
-		t.Errorf("rule set %d is in force (%v), want 3", sets.GetActive(), err)
+		t.Errorf("rule set %d is active (%v), want 3", sets.GetActive(), err)
 	}
 }

@@ -87,7 +87,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(min(cmp.Or(seconds, trialSeconds), trialSeconds))*time.Second+trialSlack)
 	defer cancel()
 	var firstErr error
-	var refusing refusingNodes
+	var failures certFailures
 	for attempt := 1; ; attempt++ {
 		conn, err := c.try(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			out, err = call(ctx, apiv1.NewTrialsClient(conn))
@@ -98,7 +98,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
 		firstErr = cmp.Or(firstErr, explainTrials(explain(conn.address, err)))
-		if err == nil || isTimeout || !retryable(err) || refusing.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, firstWait) {
+		if err == nil || isTimeout || !retryable(err) || failures.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, firstWait) {
 			return out, explainTrials(explain(conn.address, err))
 		}
 	}

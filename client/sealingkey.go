@@ -64,7 +64,7 @@ func publicSealingKey(file string) ([]byte, error) {
 
 // addKeyToProfile prepends a file name to a profile's sealing_keys. The profile is replaced
 // atomically.
-func addKeyToProfile(path, key string) error {
+func addKeyToProfile(path, keyFile string) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return fmt.Errorf("profile: %w", err)
@@ -73,13 +73,13 @@ func addKeyToProfile(path, key string) error {
 	if err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
-	changed, err := withSealingKey(text, key)
+	newText, err := withSealingKey(text, keyFile)
 	if err != nil {
 		return err
 	}
 	info, err := os.Stat(path)
 	if err == nil {
-		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, changed)
+		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, newText)
 	}
 	if err != nil {
 		return fmt.Errorf("profile: cannot be written, so no sealing key was made: %w", err)
@@ -89,28 +89,28 @@ func addKeyToProfile(path, key string) error {
 
 // The two YAML forms of sealing_keys: a flow sequence and a block sequence.
 var (
-	keysOnOneLine  = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*\[[ \t]*`)
-	keysOnOwnLines = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*(?:#.*)?\r?\n(?:[ \t]*(?:#.*)?\r?\n)*([ \t]*-[ \t]+)`)
+	flowKeysPattern  = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*\[[ \t]*`)
+	blockKeysPattern = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*(?:#.*)?\r?\n(?:[ \t]*(?:#.*)?\r?\n)*([ \t]*-[ \t]+)`)
 )
 
 // withSealingKey edits the profile text to add a key, preserving comments. It reparses the result
 // and returns an error if anything else changed.
-func withSealingKey(text []byte, key string) ([]byte, error) {
+func withSealingKey(text []byte, keyFile string) ([]byte, error) {
 	before, after := &Profile{}, &Profile{}
 	if err := settings.Decode(text, before); err != nil {
 		return nil, fmt.Errorf("profile: %w", err)
 	}
-	name, lineEnd := "'"+strings.ReplaceAll(key, "'", "''")+"'", "\n"
+	name, lineEnd := "'"+strings.ReplaceAll(keyFile, "'", "''")+"'", "\n"
 	if bytes.Contains(text, []byte("\r\n")) {
 		lineEnd = "\r\n"
 	}
 	var out []byte
-	if match := keysOnOneLine.FindIndex(text); match != nil {
+	if match := flowKeysPattern.FindIndex(text); match != nil {
 		if len(before.SealingKeys) > 0 {
 			name += ", "
 		}
 		out = slices.Concat(text[:match[1]], []byte(name), text[match[1]:])
-	} else if match := keysOnOwnLines.FindSubmatchIndex(text); match != nil {
+	} else if match := blockKeysPattern.FindSubmatchIndex(text); match != nil {
 		out = slices.Concat(text[:match[2]], text[match[2]:match[3]], []byte(name+lineEnd), text[match[2]:])
 	} else {
 		out = slices.Clone(text)
@@ -120,9 +120,9 @@ func withSealingKey(text []byte, key string) ([]byte, error) {
 		out = append(out, "sealing_keys: ["+name+"]"+lineEnd...)
 	}
 	want := *before
-	want.SealingKeys = append([]string{key}, before.SealingKeys...)
+	want.SealingKeys = append([]string{keyFile}, before.SealingKeys...)
 	if err := settings.Decode(out, after); err != nil || !reflect.DeepEqual(&want, after) {
-		return nil, fmt.Errorf("profile: has a layout that this program cannot edit; run risknet key seal --out %s, and add the file to sealing_keys yourself", key)
+		return nil, fmt.Errorf("profile: has a layout that this program cannot edit; run risknet key seal --out %s, and add the file to sealing_keys yourself", keyFile)
 	}
 	return out, nil
 }

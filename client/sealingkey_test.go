@@ -13,7 +13,7 @@ func TestSealingKeyIsAddedToProfile(t *testing.T) {
 	for _, c := range []struct{ name, before, after string }{
 		{"no key yet", "# ours\nendpoint: a:1 # node\n", "# ours\nendpoint: a:1 # node\nsealing_keys: ['b.seal']\n"},
 		{"last line without a line feed", "endpoint: a:1", "endpoint: a:1\nsealing_keys: ['b.seal']\n"},
-		{"line ends of Windows", "endpoint: a:1\r\n", "endpoint: a:1\r\nsealing_keys: ['b.seal']\r\n"},
+		{"CRLF line endings", "endpoint: a:1\r\n", "endpoint: a:1\r\nsealing_keys: ['b.seal']\r\n"},
 		{"one key in brackets", "sealing_keys: [a.seal] # old\nendpoint: a:1\n", "sealing_keys: ['b.seal', a.seal] # old\nendpoint: a:1\n"},
 		{"empty brackets", "sealing_keys: []\n", "sealing_keys: ['b.seal']\n"},
 		{"keys on lines of their own", "sealing_keys: # ours\n  - a.seal\n  - o.seal\nendpoint: a:1\n", "sealing_keys: # ours\n  - 'b.seal'\n  - a.seal\n  - o.seal\nendpoint: a:1\n"},
@@ -42,16 +42,16 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := &Profile{}
-	first, set, err := p.AddSealingKey(file, nil)
-	if err != nil || first != filepath.Join(dir, "acme.seal") {
-		t.Fatal(first, err)
+	firstKeyFile, command, err := p.AddSealingKey(file, nil)
+	if err != nil || firstKeyFile != filepath.Join(dir, "acme.seal") {
+		t.Fatal(firstKeyFile, err)
 	}
-	if again, reused, err := p.AddSealingKey(file, nil); err != nil || again != first || string(reused.Public) != string(set.Public) {
-		t.Errorf("%s, %v: a second key was made", again, err)
+	if reusedKeyFile, reused, err := p.AddSealingKey(file, nil); err != nil || reusedKeyFile != firstKeyFile || string(reused.Public) != string(command.Public) {
+		t.Errorf("%s, %v: a second key was made", reusedKeyFile, err)
 	}
-	next, _, err := p.AddSealingKey(file, set.Public)
-	if err != nil || next != filepath.Join(dir, "acme-2.seal") || len(p.SealingKeys) != 2 || p.SealingKeys[0] != next {
-		t.Errorf("got %s, %v, %v", next, p.SealingKeys, err)
+	nextKeyFile, _, err := p.AddSealingKey(file, command.Public)
+	if err != nil || nextKeyFile != filepath.Join(dir, "acme-2.seal") || len(p.SealingKeys) != 2 || p.SealingKeys[0] != nextKeyFile {
+		t.Errorf("got %s, %v, %v", nextKeyFile, p.SealingKeys, err)
 	}
 	text, _ := os.ReadFile(file)
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o640 || string(text) != "endpoint: a:1\nsealing_keys: ['acme-2.seal', 'acme.seal']\n" {
@@ -69,12 +69,12 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 func TestReceiptIsParsedInAnyGrouping(t *testing.T) {
 	digits, id := NewReceipt()
 	for _, text := range []string{digits, ReceiptText(digits), " " + strings.ToUpper(ReceiptText(digits)) + "\n", strings.ReplaceAll(ReceiptText(digits), "-", " ")} {
-		if found, err := ParseReceipt(text); err != nil || found != id {
-			t.Errorf("%q: got %v, %v", text, found, err)
+		if got, err := ParseReceipt(text); err != nil || got != id {
+			t.Errorf("%q: got %v, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "12", digits + "0", strings.Repeat("g", 32)} {
-		if found, err := ParseReceipt(text); err == nil || found != (risk.ID{}) {
+		if got, err := ParseReceipt(text); err == nil || got != (risk.ID{}) {
 			t.Errorf("%q is accepted", text)
 		}
 	}

@@ -35,13 +35,13 @@ type SearchText struct {
 const MaxSearchLines = 10
 
 // ParseSearch parses a search box's content. Each line is a separate query.
-func ParseSearch(text string) (list []SearchText, err error) {
+func ParseSearch(text string) (queries []SearchText, err error) {
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' || r == '\u2028' || r == '\u2029' }) {
 		line = cleanSearchLine(line)
-		if line == "" || slices.ContainsFunc(list, func(s SearchText) bool { return s.Text == line }) {
+		if line == "" || slices.ContainsFunc(queries, func(s SearchText) bool { return s.Text == line }) {
 			continue
 		}
-		if len(list) == MaxSearchLines {
+		if len(queries) == MaxSearchLines {
 			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: has more than %d lines; look for fewer at once", MaxSearchLines)
 		}
 		query, hasLabel := parseLabelled(line)
@@ -50,12 +50,12 @@ func ParseSearch(text string) (list []SearchText, err error) {
 				return nil, err
 			}
 		}
-		list = append(list, query)
+		queries = append(queries, query)
 	}
-	if list == nil {
+	if queries == nil {
 		return nil, bilingual.Errorf("请输入编号、主体标识或机构名称", "q: is empty; type a number, an identifier or a name")
 	}
-	return list, nil
+	return queries, nil
 }
 
 // SplitNumbers splits a query that contains several numbers, as happens when a browser joins pasted
@@ -67,7 +67,7 @@ func (s *SearchText) SplitNumbers() ([]SearchText, error) {
 		if !strings.ContainsAny(part, "0123456789") {
 			return nil, nil // the text is a name
 		}
-		isOneNumber = isOneNumber && isNumber(part) && len(part) <= longestGroup
+		isOneNumber = isOneNumber && isNumber(part) && len(part) <= maxGroupDigits
 		personalParts += len(mask.Find(part))
 	}
 	if len(parts) < 2 || isOneNumber || len(mask.Find(s.Text)) > personalParts { // do not split a personal number into its groups
@@ -76,8 +76,8 @@ func (s *SearchText) SplitNumbers() ([]SearchText, error) {
 	return ParseSearch(strings.Join(parts, "\n"))
 }
 
-// longestGroup is the longest digit group in a formatted number.
-const longestGroup = 4
+// maxGroupDigits is the longest digit group in a formatted number.
+const maxGroupDigits = 4
 
 // cleanSearchLine normalises a line like a table cell. It also removes trailing punctuation, in
 // case the text was copied from a sentence.
@@ -109,16 +109,16 @@ func parseSearchLine(text string) (s SearchText, err error) {
 	if s.IsIdentifier || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) || !strings.ContainsAny(text, "0123456789") { // a name is not an order number
 		return s, nil
 	}
-	if s.Order, err = orderNumber(withoutGroups(text)); err != nil {
+	if s.Order, err = orderNumber(stripGroupSeparators(text)); err != nil {
 		return s, bilingual.Errorf("%q 已被表格软件取整，请从原交易复制完整编号", "q: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	}
 	s.NeedsConfirmation = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 || len(mask.Find(s.Text)) > 0 || len(mask.Find(s.Order)) > 0
 	return s, nil
 }
 
-// withoutGroups removes the separators from a number written in groups. Any other text is
+// stripGroupSeparators removes the separators from a number written in groups. Any other text is
 // unchanged.
-func withoutGroups(text string) string {
+func stripGroupSeparators(text string) string {
 	if digits := strings.Map(dropGroupSeparator, text); isNumber(digits) {
 		return digits
 	}
@@ -152,7 +152,7 @@ func (s *SearchText) findKinds() {
 // vagueness ranks a kind by how permissive its format is, from 0 (strict) to 2 (almost any text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
-	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // their format also fits text such as name/San Zhang
+	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // PREFIX/ID also matches name/San Zhang
 		return 1
 	case risk.KindDevice, risk.KindMiniProgram:
 		return 2

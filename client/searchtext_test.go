@@ -28,7 +28,7 @@ func possibleMeanings(s client.SearchText) string {
 	return strings.Join(parts, ", ")
 }
 
-func TestSearchTextHasPossibleMeanings(t *testing.T) {
+func TestParseSearchInterpretations(t *testing.T) {
 	for text, want := range map[string]string{
 		"4200002817202600576":       "entry 4200002817202600576, order 4200002817202600576, device, mini_program",
 		"=\"4200002817202600576\"":  "entry 4200002817202600576, order 4200002817202600576, device, mini_program",
@@ -104,7 +104,7 @@ func TestLineWithSeveralNumbersIsSplit(t *testing.T) {
 			got = append(got, number.Text)
 		}
 		if strings.Join(got, "|") != want || err != nil {
-			t.Errorf("%s has the numbers %q (%v), want %s", text, got, err, want)
+			t.Errorf("%s: got numbers %q (%v), want %s", text, got, err, want)
 		}
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// recordWords maps labels that users type before a number, as in "listing 12.7", to fields. Any
+// searchLabels maps labels that users type before a number, as in "listing 12.7", to fields. Any
 // column title works as a label too; see [listfile.FieldOf].
-var recordWords = map[string]string{
+var searchLabels = map[string]string{
 	"order": "transaction_id", "payment": "transaction_id", "transaction": "transaction_id", "订单": "transaction_id", "交易": "transaction_id",
 	"listing": "record", "entry": "record", "receipt": "record", "complaint": "record", "decision": "record", "request": "record",
 	"名单": "record", "名单记录": "record", "账本记录": "record", "回执": "record", "申诉": "record", "申诉回执": "record", "决策": "record", "止付请求": "record",
@@ -31,7 +31,7 @@ func parseLabelled(text string) (SearchText, bool) {
 			return SearchText{}, false
 		}
 		label := listfile.NormaliseTitle(text[:offset])
-		field := recordWords[label]
+		field := searchLabels[label]
 		if field == "" {
 			field = listfile.FieldOf(text[:offset])
 		}
@@ -47,7 +47,7 @@ func parseLabelled(text string) (SearchText, bool) {
 func parseAs(field, text string) (s SearchText, ok bool) {
 	switch field {
 	case "transaction_id": // labelled by the user, so no confirmation is needed
-		order, err := orderNumber(withoutGroups(text))
+		order, err := orderNumber(stripGroupSeparators(text))
 		return SearchText{Text: text, Order: order}, err == nil && order != ""
 	case "record":
 		s, err := parseSearchLine(text)

@@ -36,8 +36,8 @@ type SettlementReader struct {
 
 var railField = listfile.Field{Name: "rail", Titles: "清算渠道 清算机构 clearing"}
 
-// settledTable lists the columns of a settlement file.
-var settledTable = append([]listfile.Field{
+// settlementColumns lists the columns of a settlement file.
+var settlementColumns = append([]listfile.Field{
 	{Name: "transaction_id"}, {Name: "transaction_date", Titles: "交易日期 日期 date"}, {Name: "time"}, {Name: "amount"}, {Name: "amount_decimal"}, {Name: "currency"},
 	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
 	{Name: "result", Titles: "交易状态 支付状态 订单状态 status trade_state trade_status"},
@@ -45,7 +45,7 @@ var settledTable = append([]listfile.Field{
 }, partyFields()...)
 
 // SettledRows returns the options for reading a settlement file.
-func SettledRows(o RowOptions) RowOptions { return o.WithFields(settledTable) }
+func SettledRows(o RowOptions) RowOptions { return o.WithFields(settlementColumns) }
 
 // refundWords mark a transaction type as a refund or reversal.
 var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
@@ -72,11 +72,11 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 			"column: no column has the payment numbers, and without them a payment in two files would count twice; name it with --column NAME=transaction_id")
 	}
 	s.zone = rows.Zone()
-	amounts, err := s.amountUnit(rows.Columns)
+	unit, err := s.amountUnit(rows.Columns)
 	if err != nil {
 		return err
 	}
-	rows.SetDefaultUnit(string(amounts))
+	rows.SetDefaultUnit(string(unit))
 	rows.Peek() // look ahead to detect the order of day and month
 	for {
 		row, err := rows.Next()
@@ -92,7 +92,7 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 		if s.Read++; row.Fault != "" {
 			err = row.Err()
 		} else {
-			err = s.add(rows.Columns, &row, amounts)
+			err = s.add(rows.Columns, &row, unit)
 		}
 		if err != nil {
 			s.Reject(row.Line, err)
@@ -101,16 +101,16 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 }
 
 // amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
-// other title without a unit is an error. Amounts in whole yuan cannot be told from amounts in fen,
-// so a wrong guess would silently put the totals off by a factor of 100.
+// other title without a unit is an error, because a wrong guess would silently change the totals by
+// a factor of 100.
 func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 	index := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
 	if s.Amounts != "" || index < 0 {
 		return s.Amounts, nil
 	}
 	title := strings.ToLower(norm.NFKC.String(columns[index].Name))
-	titleHas := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(title, word) })
+	titleHas := func(dimensions ...string) bool {
+		return slices.ContainsFunc(dimensions, func(word string) bool { return strings.Contains(title, word) })
 	}
 	switch {
 	case strings.TrimSpace(title) == "amount" || titleHas("分", "fen", "cent", "minor"):
@@ -122,8 +122,8 @@ func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[index].Name)
 }
 
-func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) error {
-	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
+func (s *SettlementReader) add(columns []Column, row *Row, unit Amounts) error {
+	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
 		if strings.HasSuffix(c.Field, "_type") && isRefund(row.Cells[i]) || c.Field == "result" && refundResults[row.Cells[i]] {
@@ -139,14 +139,14 @@ func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) erro
 		var err error
 		switch c.Field {
 		case "rail", "channel", "scene":
-			err = setCategory(&words, c.Field, text)
+			err = setCategory(&dimensions, c.Field, text)
 		case "transaction_type", "business_type", walletNameField.Name:
 		case "transaction_date": // used only if there is no "time" column, which includes the date
 			if !slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "time" }) {
 				err = q.Set("time", text)
 			}
 		case "result":
-			result, err = settledResult(text)
+			result, err = parseSettlementResult(text)
 		case "transaction_id":
 			if text, err = orderNumber(text); err == nil {
 				err = q.Set(c.Field, text)
@@ -180,23 +180,23 @@ func (s *SettlementReader) add(columns []Column, row *Row, amounts Amounts) erro
 	if err := validateSign(amountText, payment.Currency); err != nil {
 		return err
 	}
-	words.Currency = payment.Currency
-	if err := words.Fill(payment.PayerCountry, payment.Country); err != nil {
+	dimensions.Currency = payment.Currency
+	if err := dimensions.Fill(payment.PayerCountry, payment.Country); err != nil {
 		return err
 	}
-	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), words, payment.Amount)
+	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), dimensions, payment.Amount)
 }
 
 // setCategory parses a payment's rail (clearing network), channel or scene (domestic, inbound or
-// outbound), and stores it in the matching field of words.
-func setCategory(words *figures.Dimensions, field, text string) (err error) {
+// outbound), and stores it in the matching field of dimensions.
+func setCategory(dimensions *figures.Dimensions, field, text string) (err error) {
 	switch field {
 	case "rail":
-		words.Rail, err = figures.ParseRail(text)
+		dimensions.Rail, err = figures.ParseRail(text)
 	case "channel":
-		words.Channel, err = figures.ParseChannel(text)
+		dimensions.Channel, err = figures.ParseChannel(text)
 	case "scene":
-		words.Scene, err = figures.ParseScene(text)
+		dimensions.Scene, err = figures.ParseScene(text)
 	}
 	return err
 }
@@ -224,8 +224,8 @@ func (s *SettlementReader) setAmount(q *Question) error {
 	return q.Amounts.validateCurrency(payment)
 }
 
-// settledResult parses a payment's result. A payment that was later refunded counts as approved.
-func settledResult(text string) (string, error) {
+// parseSettlementResult parses a payment's result. A payment that was later refunded counts as approved.
+func parseSettlementResult(text string) (string, error) {
 	switch word := listfile.ParsePaymentResult(text); word {
 	case "refunded":
 		return "approved", nil

@@ -42,8 +42,8 @@ func walletBrand(columns []Column, row *Row) string {
 		if wallet := subjectFields[field].read(text); wallet.unread == "" {
 			text = wallet.subject.Value
 		}
-		brand, _, hasNumber := strings.Cut(text, ":") // the number may be masked
-		if name, isKnown := token.WalletOperator(brand); isKnown || hasNumber {
+		brand, _, hasColon := strings.Cut(text, ":") // the number may be masked
+		if name, isKnown := token.WalletOperator(brand); isKnown || hasColon {
 			return name
 		}
 	}
@@ -118,8 +118,8 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 		if operator, isKnown := token.WalletOperator(name); isKnown {
 			return operator
 		}
-		if reported := n.directory[name]; reported != "" {
-			return reported
+		if canonical := n.directory[name]; canonical != "" {
+			return canonical
 		}
 		if name != figures.OtherWallet && name != "其他" {
 			n.unknown[name] = true

@@ -37,7 +37,7 @@ func describeFigures(list []figures.Figure) string {
 	return strings.Join(texts, ", ")
 }
 
-func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
+func TestWalletNamer(t *testing.T) {
 	for _, c := range []struct {
 		name, titles, rows, want, warning string
 		protocol                          uint32
@@ -47,7 +47,7 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 		{"the scene is given", "wallet_name,scene", "K PLUS,domestic|K PLUS,inbound|支付宝,outbound", "inbound//kplus 1, outbound// 1, domestic// 1", "", 8},
 		{"the name is before the number", "payer.wallet,payer_country", "kplus:0812345678,TH|K PLUS 0812345678,TH|kplus:081***5678,TH|0812345678,TH", "inbound/TH/ 1, inbound/TH/kplus 3", "", 8},
 		{"name and number distinguish payers", "订单号,钱包名称,钱包编号", "T-1,K PLUS,0812345678|T-1,K PLUS,0812345679|T-1,K PLUS,0812345679", "inbound/TH/kplus 2", "", 8},
-		{"a wallet of the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", "", 8},
+		{"a wallet from the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", "", 8},
 		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13800138000, acme, 张三; correct", 8},
 		{"an older protocol", "钱包名称,钱包国家", "K PLUS,TH|TrueMoney,TH", "inbound/TH/ 2", "they need protocol 8 and the network has 7", 7},
 	} {
@@ -76,7 +76,7 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 	}
 }
 
-func TestDayWithWalletsIsNotClosedBeforeProtocol8(t *testing.T) {
+func TestCloseDaysRejectsWalletsBeforeProtocol8(t *testing.T) {
 	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}}
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
 	if err == nil || !strings.Contains(err.Error(), "names of wallets need protocol 8") {
@@ -84,11 +84,11 @@ func TestDayWithWalletsIsNotClosedBeforeProtocol8(t *testing.T) {
 	}
 }
 
-func TestFileOfEarlierTotalsIsRead(t *testing.T) {
+func TestReadTotals(t *testing.T) {
 	const titles = "清算渠道,支付方式,累计笔数,累计金额(元)\n"
 	for _, c := range []struct{ name, file, want string }{
-		{"rows with the same words, sums and an empty row", titles + "银联,主扫,\"1,200\",10.50\n银联,被扫,300,1\n银联,小计,1500,11.50\n网联,app,0,0\n合计,,1500,11.50", "unionpay qr_dynamic 1500 1150"},
-		{"an amount of many years", titles + "网联,app,1,900000000000000.01", "netsunion app 1 90000000000000001"},
+		{"rows of one category, subtotals and an empty row", titles + "银联,主扫,\"1,200\",10.50\n银联,被扫,300,1\n银联,小计,1500,11.50\n网联,app,0,0\n合计,,1500,11.50", "unionpay qr_dynamic 1500 1150"},
+		{"a very large amount", titles + "网联,app,1,900000000000000.01", "netsunion app 1 90000000000000001"},
 		{"a count in 万", titles + "银联,app,1.2万,1", `line 2: count: "1.2万" is not a number of payments`},
 		{"a count with decimals", titles + "银联,app,1.5,1", "line 2: count: "},
 		{"no count", titles + "银联,app,,1", "line 2: count: "},

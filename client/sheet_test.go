@@ -28,11 +28,11 @@ func writeWorkbook(t *testing.T, rows ...[]any) string {
 			t.Fatal(err)
 		}
 	}
-	saved, err := book.WriteToBuffer()
+	workbook, err := book.WriteToBuffer()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return saved.String()
+	return workbook.String()
 }
 
 func TestWorkbookIsReadLikeTable(t *testing.T) {
@@ -40,13 +40,13 @@ func TestWorkbookIsReadLikeTable(t *testing.T) {
 	day := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	text := writeWorkbook(t, []any{"2026年名单"}, nil, []any{"手机号", "备注", "到期日"},
 		[]any{int64(13800138000), "骗子\n甲", day}, []any{"13900139000", "", "2026-03-01"}, []any{"", "", ""})
-	got, form := readCells(t, text, listOptions)
+	got, layout := readCells(t, text, listOptions)
 	want := []map[string]string{{"phone": "13800138000", "note": "骗子 甲", "expires": "2026-03-01"}, {"phone": "13900139000", "expires": "2026-03-01"}}
 	if !sameCells(got, want) {
 		t.Errorf("got %v", got)
 	}
-	if form != `the sheet "名单" of a workbook, csv, header in line 3` {
-		t.Error(form)
+	if layout != `the sheet "名单" of a workbook, csv, header in line 3` {
+		t.Error(layout)
 	}
 	if cells, _ := readCells(t, writeWorkbook(t, []any{int64(13800138000)}, []any{int64(13900139000)}), listOptions); len(cells) != 2 || cells[1]["value"] != "13900139000" {
 		t.Errorf("a list of values: %v", cells)
@@ -55,10 +55,10 @@ func TestWorkbookIsReadLikeTable(t *testing.T) {
 
 func TestInvalidWorkbookIsRefused(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"an old workbook":              {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + strings.Repeat("\x00", 512), "save it as .xlsx or CSV"},
-		"another archive":              {"PK\x03\x04" + strings.Repeat("x", 100), "unpack it"},
-		"an empty workbook":            {writeWorkbook(t), "no sheet with cells"},
-		"the first part of a workbook": {writeWorkbook(t, []any{"phone"}, []any{"13800138000"})[:3000], "unpack it"},
+		"an old workbook":      {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + strings.Repeat("\x00", 512), "save it as .xlsx or CSV"},
+		"another archive":      {"PK\x03\x04" + strings.Repeat("x", 100), "unpack it"},
+		"an empty workbook":    {writeWorkbook(t), "no sheet with cells"},
+		"a truncated workbook": {writeWorkbook(t, []any{"phone"}, []any{"13800138000"})[:3000], "unpack it"},
 	} {
 		_, err := client.NewRowReader(strings.NewReader(c.text), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -94,23 +94,23 @@ func writeSheets(t *testing.T, sheets ...[][]any) string {
 			}
 		}
 	}
-	saved, err := book.WriteToBuffer()
+	workbook, err := book.WriteToBuffer()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return saved.String()
+	return workbook.String()
 }
 
 // A workbook may have one sheet per month, plus a sheet of instructions.
-func TestOtherSheetsAreNamedAndReadable(t *testing.T) {
-	saved := writeSheets(t, [][]any{{"说明"}, {"填报说明"}, {"商户编号必填"}},
+func TestSheetSelection(t *testing.T) {
+	workbook := writeSheets(t, [][]any{{"说明"}, {"填报说明"}, {"商户编号必填"}},
 		[][]any{{"11月"}, {"商户编号", "备注"}, {"0102/7211", "x"}, {"合计", 1}},
 		[][]any{{"12月"}, {"2026年12月"}, {"备注", "商户编号"}, {"y", "0102/7212"}, {"z", "0102/7213"}},
 		[][]any{{"其他"}, {"商户编号"}, {"0102/7214"}})
 	o := client.RowOptions{Format: client.FormatValues, Guess: true, Fields: client.ReportFields(), Identity: "merchant"}
 	read := func(sheet string) string {
 		o.Sheet = sheet
-		r, err := client.NewRowReader(strings.NewReader(saved), o)
+		r, err := client.NewRowReader(strings.NewReader(workbook), o)
 		if err != nil {
 			return err.Error()
 		}
@@ -133,7 +133,7 @@ func TestOtherSheetsAreNamedAndReadable(t *testing.T) {
 			t.Errorf("sheet %q:\n got %s\nwant %s", sheet, got, want)
 		}
 	}
-	saved = writeSheets(t, [][]any{{"11月"}, {"商户编号", "备注"}, {"0102/7211", "x"}}, [][]any{{"说明"}, {"填报说明"}}, [][]any{{"12月"}, {"备注", "商户编号"}, {"y", "0102/7212"}})
+	workbook = writeSheets(t, [][]any{{"11月"}, {"商户编号", "备注"}, {"0102/7211", "x"}}, [][]any{{"说明"}, {"填报说明"}}, [][]any{{"12月"}, {"备注", "商户编号"}, {"y", "0102/7212"}})
 	// Line 20000002 is row 2 of the second sheet.
 	if got, want := read("all"), "说明: 2 0102/7211|x 20000002 0102/7212|y"; got != want {
 		t.Errorf("all sheets: %s, want %s", got, want)

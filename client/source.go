@@ -51,18 +51,18 @@ func (run *importRun) markSource() {
 	run.Template.Item.Origin = current
 }
 
-// claimAndKey wraps the package-level claimAndKey, and replaces a former origin of the list with
-// its current origin.
+// claimAndKey is like the function claimAndKey, but treats a listing with one of the list's former
+// marks as having the current mark.
 func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
 	c, key, err = claimAndKey(l)
-	if current, isOlder := run.sources[c.origin]; isOlder {
+	if current, isFormer := run.sources[c.origin]; isFormer {
 		c.origin, key.origin = current, current
 	}
 	return c, key, err
 }
 
-// isReplacedByCopy reports whether l came from the public list being imported, but an older program
-// reported it as our own finding rather than as a copy. The import's new listing then replaces l.
+// isReplacedByCopy reports whether the import of a public list replaces l. Older programs imported
+// such lists as the institution's own reports, whereas their origin is now "copy".
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
 	if !run.aggregate || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
@@ -82,9 +82,9 @@ func (run *importRun) liftCopied(ctx context.Context, ids []string) error {
 			return err
 		}
 	}
-	lifted := run.result.Lifted
+	liftedBefore := run.result.Lifted
 	err := run.liftWithdrawn(ctx, listings, "It was replaced by a listing of the same public list.")
-	run.result.Moved, run.result.Lifted = run.result.Moved+run.result.Lifted-lifted, lifted
+	run.result.Moved, run.result.Lifted = run.result.Moved+run.result.Lifted-liftedBefore, liftedBefore
 	return err
 }
 

@@ -16,9 +16,9 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 		source.importer.Source = client.SourceOf(name)
 		return source
 	}
-	newSource(t, network, risk.KindDevice).importList("older\na\nb\n") // unmarked, as from an older program
+	newSource(t, network, risk.KindDevice).importList("older\na\nb\n") // without a list name, as from an older program
 	if got := newList("lists/a-2026-12-21.txt").syncList("a\nb\nshared\n"); got.err != nil || got.Lifted != 1 {
-		t.Errorf("a list ends listings without a mark: %s lifted %d (%v)", got.counts(), got.Lifted, got.err)
+		t.Errorf("first sync of a named list: %s lifted %d (%v)", got.counts(), got.Lifted, got.err)
 	}
 	if got := newList("b-1.txt").syncList("b\nshared\n"); got.err != nil || got.Lifted != 0 || got.Accepted != 2 {
 		t.Errorf("a second list: %s lifted %d (%v)", got.counts(), got.Lifted, got.err)
@@ -32,7 +32,8 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 	if source.keys, err = client.NewKeyring(in); err != nil {
 		t.Fatal(err)
 	}
-	// The fake network refuses the newer key, so the listings keep their old marks.
+	// The fake network refuses the newer key, so the listings keep the list name hashed with the
+	// old key.
 	if got := source.syncList("a\n"); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 3 {
 		t.Errorf("with a newer key: %s lifted %d, %d listings are current (%v)", got.counts(), got.Lifted, len(network.currentListings(t)), got.err)
 	}
@@ -58,7 +59,7 @@ func TestCopyOfPublicListReplacesOwnListing(t *testing.T) {
 }
 
 // Two teams may give their lists the same name.
-func TestOtherListWithSameNameLiftsNothing(t *testing.T) {
+func TestSyncOfUnrelatedListWithSameNameLiftsNothing(t *testing.T) {
 	network := newNetwork(t)
 	source := newSource(t, network, risk.KindDevice)
 	source.importer.Source = "list"

@@ -56,7 +56,7 @@ func TestColumnTitlesAreRecognised(t *testing.T) {
 	}
 }
 
-func TestUnitIsReadFromTitleOfAmounts(t *testing.T) {
+func TestAmountUnitIsReadFromColumnTitle(t *testing.T) {
 	for title, want := range map[string]bool{"金额(元)": true, "交易金额（元）": true, "金额(分)": false, "amount": false} {
 		rows, err := client.NewRowReader(strings.NewReader("ip,"+title+"\n"), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
 		if err != nil || rows.InYuan() != want || !slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == "amount" }) {

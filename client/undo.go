@@ -23,15 +23,15 @@ const UndoProtocol = 8
 // UndoRange selects which of a reporter's changes to undo.
 type UndoRange struct {
 	Reporter risk.ID
-	// From and To are a half-open range of ledger indexes (leaves). If To is zero, the range
-	// extends to the end of the ledger.
+	// From and To are the half-open range of ledger indexes. If To is zero, the range extends to
+	// the end of the ledger.
 	From, To uint64
 	// Since, if set, overrides From and To. It selects all changes from that time on, from any
 	// source.
 	Since time.Time
-	// AllSources includes changes from every source, that is, from every list that the reporter
-	// imports. By default only the source of the first change is included, so that undoing an
-	// import spares a colleague's concurrent report.
+	// AllSources includes the changes from all of the reporter's sources (imported lists). By
+	// default only the source of the first change is included, so that an undo leaves concurrent
+	// imports alone.
 	AllSources bool
 }
 
@@ -39,12 +39,12 @@ type UndoRange struct {
 // with several identifiers counts once.
 type UndoPlan struct {
 	Reporter risk.ID
-	From, To uint64 // leaves, as in [UndoRange]
+	From, To uint64 // ledger indexes, as in [UndoRange]
 
 	NewListings     CodeCount // will be ended
 	RevisedListings CodeCount // will revert to their earlier content
 	LiftedListings  CodeCount // will be reinstated
-	// AlreadyWithdrawn counts the reports in NewListings that the reporter has already lifted. The
+	// AlreadyWithdrawn counts the reports in NewListings that the reporter has already ended. The
 	// undo still marks them as undone, so that the whole range counts as one mistake.
 	AlreadyWithdrawn int
 	AlreadyUndone    int
@@ -98,7 +98,7 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
 	}
-	noAnswerSince := time.Time{} // start of the current outage
+	outageStart := time.Time{} // start of the current outage
 	for wait, tries := firstWait, 1; ; wait, tries = nextWait(wait), tries+1 {
 		collector := newChangeCollector(r)
 		address, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) error {
@@ -117,15 +117,15 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 			}
 			return err
 		})
-		if len(collector.reports) > 0 || noAnswerSince.IsZero() {
-			noAnswerSince = time.Now()
+		if len(collector.reports) > 0 || outageStart.IsZero() {
+			outageStart = time.Now()
 		}
 		switch {
 		case err == nil && len(collector.reports) == 0:
 			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporter}
 		case err == nil:
 			return collector.makePlan(), nil
-		case retryable(err) && tries < maxPlanTries && time.Since(noAnswerSince) < patience && pause(ctx, wait): // start over, possibly on another node
+		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < patience && pause(ctx, wait): // start over, possibly on another node
 		default:
 			return nil, explainChanges(explain(address, err))
 		}
@@ -133,13 +133,13 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 }
 
 func explainChanges(err error) error {
-	call, ok := errors.AsType[*CallError](err)
+	callErr, ok := errors.AsType[*CallError](err)
 	switch {
-	case ok && call.Status.Code() == codes.Unimplemented:
+	case ok && callErr.Status.Code() == codes.Unimplemented:
 		return bilingual.Errorf("节点 %s 版本过旧，无法查询导入变更了哪些记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s runs an older release and cannot say what an import has changed; update it, or ask another with --endpoint", call.Address)
-	case ok && call.Status.Code() == codes.OutOfRange:
-		return bilingual.Errorf("该范围超出节点的账本，请核对是否与导入时给出的范围一致", "range: %s", strings.TrimPrefix(call.Status.Message(), "to: "))
+			"endpoint: the node at %s runs an older release and cannot say what an import has changed; update it, or ask another with --endpoint", callErr.Address)
+	case ok && callErr.Status.Code() == codes.OutOfRange:
+		return bilingual.Errorf("该范围超出节点的账本，请核对是否与导入时给出的范围一致", "range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
 	}
 	return err
 }

@@ -21,26 +21,26 @@ func listingChange(listing, change, state, endedBy string, contentLeaf uint64) *
 	return &apiv1.ListingChange{Listing: listing, Change: change, Code: 12, State: state, EndedBy: endedBy, WordsLeaf: contentLeaf}
 }
 
-func TestPlanCountsChangesOfUndo(t *testing.T) {
+func TestUndoPlanClassifiesChanges(t *testing.T) {
 	for name, c := range map[string]struct {
-		change                  *apiv1.ListingChange
-		ends, restores, returns int
-		done                    int
-		unaffected              string
+		change                      *apiv1.ListingChange
+		ended, restored, reinstated int
+		alreadyUndone               int
+		unaffected                  string
 	}{
-		"a new listing":                                          {change: listingChange("51.0", "created", "active", "", 51), ends: 1},
-		"a listing that the hub has suspended":                   {change: listingChange("51.0", "created", "suspended", "", 51), ends: 1},
-		"a listing that the reporter has withdrawn":              {change: listingChange("51.0", "created", "withdrawn", "reporter", 51), ends: 1},
+		"a new listing":                                          {change: listingChange("51.0", "created", "active", "", 51), ended: 1},
+		"a listing that the hub has suspended":                   {change: listingChange("51.0", "created", "suspended", "", 51), ended: 1},
+		"a listing that the reporter has withdrawn":              {change: listingChange("51.0", "created", "withdrawn", "reporter", 51), ended: 1},
 		"a listing that the hub has lifted":                      {change: listingChange("51.0", "created", "withdrawn", "hub", 51), unaffected: "hub"},
 		"a listing that a complaint has ended":                   {change: listingChange("51.0", "created", "lifted_error", "complaint", 51), unaffected: "complaint"},
 		"a listing that has expired":                             {change: listingChange("51.0", "created", "expired", "time", 51), unaffected: "time"},
-		"a listing without a record in the state":                {change: listingChange("51.0", "created", "", "", 0), unaffected: "time"},
-		"a listing that was already undone":                      {change: listingChange("51.0", "created", "undone", "undo", 51), done: 1},
+		"a purged listing":                                       {change: listingChange("51.0", "created", "", "", 0), unaffected: "time"},
+		"a listing that was already undone":                      {change: listingChange("51.0", "created", "undone", "undo", 51), alreadyUndone: 1},
 		"a listing that was revised after the range":             {change: listingChange("51.0", "created", "active", "", 60), unaffected: "changed"},
-		"an older listing that was revised":                      {change: listingChange("7.3", "revised", "active", "", 52), restores: 1},
-		"an older listing with its earlier content":              {change: listingChange("7.3", "revised", "active", "", 7), done: 1},
-		"an older listing that was lifted":                       {change: listingChange("7.3", "lifted", "withdrawn", "reporter", 7), returns: 1},
-		"an older listing that was lifted and is in force again": {change: listingChange("7.3", "lifted", "active", "", 7), done: 1},
+		"an older listing that was revised":                      {change: listingChange("7.3", "revised", "active", "", 52), restored: 1},
+		"an older listing with its earlier content":              {change: listingChange("7.3", "revised", "active", "", 7), alreadyUndone: 1},
+		"an older listing that was lifted":                       {change: listingChange("7.3", "lifted", "withdrawn", "reporter", 7), reinstated: 1},
+		"an older listing that was lifted and is in force again": {change: listingChange("7.3", "lifted", "active", "", 7), alreadyUndone: 1},
 		"an older listing that was lifted as an error":           {change: listingChange("7.3", "lifted", "lifted_error", "reporter", 7), unaffected: "reporter"},
 	} {
 		plan, err := client.PlanOf(client.UndoRange{From: 51, To: 57}, &apiv1.ListChangesResponse{Leaf: 52, Changes: []*apiv1.ListingChange{c.change}})
@@ -51,7 +51,7 @@ func TestPlanCountsChangesOfUndo(t *testing.T) {
 		if c.unaffected != "" {
 			unaffected[c.unaffected] = 1
 		}
-		if plan.NewListings.Total() != c.ends || plan.RevisedListings.Total() != c.restores || plan.LiftedListings.Total() != c.returns || plan.AlreadyUndone != c.done || !maps.Equal(plan.UnchangedByReason, unaffected) {
+		if plan.NewListings.Total() != c.ended || plan.RevisedListings.Total() != c.restored || plan.LiftedListings.Total() != c.reinstated || plan.AlreadyUndone != c.alreadyUndone || !maps.Equal(plan.UnchangedByReason, unaffected) {
 			t.Errorf("%s: got %+v", name, plan)
 		}
 	}
@@ -67,7 +67,7 @@ func TestPlanCountsCaseOnce(t *testing.T) {
 }
 
 func TestOpenRangeEndsWithLastChange(t *testing.T) {
-	parts := []*apiv1.ListChangesResponse{{Leaf: 52, Changes: []*apiv1.ListingChange{listingChange("52.0", "created", "active", "", 52)}},
+	messages := []*apiv1.ListChangesResponse{{Leaf: 52, Changes: []*apiv1.ListingChange{listingChange("52.0", "created", "active", "", 52)}},
 		{Leaf: 55, Changes: []*apiv1.ListingChange{listingChange("55.0", "created", "active", "", 55)}}, {LeftOut: 3}}
 	for name, c := range map[string]struct {
 		r        client.UndoRange
@@ -77,7 +77,7 @@ func TestOpenRangeEndsWithLastChange(t *testing.T) {
 		"a range without an end":   {client.UndoRange{From: 51}, 51, 56},
 		"all changes since a time": {client.UndoRange{Since: time.UnixMilli(1)}, 52, 56},
 	} {
-		plan, err := client.PlanOf(c.r, parts...)
+		plan, err := client.PlanOf(c.r, messages...)
 		if err != nil || plan.From != c.from || plan.To != c.to || plan.UnchangedByReason["source"] != 3 {
 			t.Errorf("%s: got %+v, %v", name, plan, err)
 		}
@@ -157,15 +157,15 @@ func (s *cancellingSender) Do(ctx context.Context, p risk.Params, items []risk.I
 
 // importedLeaves returns the change stream for an import that created the given number of listings
 // in each ledger entry.
-func importedLeaves(from, to uint64, items int) (parts []*apiv1.ListChangesResponse) {
+func importedLeaves(from, to uint64, items int) (messages []*apiv1.ListChangesResponse) {
 	for leaf := from; leaf < to; leaf++ {
-		part := &apiv1.ListChangesResponse{Leaf: leaf}
+		message := &apiv1.ListChangesResponse{Leaf: leaf}
 		for i := range items {
-			part.Changes = append(part.Changes, listingChange(risk.ListingID{Leaf: leaf, Item: uint16(i)}.String(), "created", "active", "", leaf))
+			message.Changes = append(message.Changes, listingChange(risk.ListingID{Leaf: leaf, Item: uint16(i)}.String(), "created", "active", "", leaf))
 		}
-		parts = append(parts, part)
+		messages = append(messages, message)
 	}
-	return parts
+	return messages
 }
 
 func TestInterruptedUndoCanBeContinued(t *testing.T) {
@@ -178,13 +178,13 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 		t.Fatal(plan.Changes(), err, wrongImport.err)
 	}
 	networkErr := errors.New("the network is gone")
-	interrupted := client.UndoRun{To: &failingSender{Sender: network.author(), remaining: 1, err: networkErr}, InFlight: 1}
-	if result, err := interrupted.Undo(t.Context(), plan, false); !errors.Is(err, networkErr) || result.Ended != risk.MaxItems || result.Done() != risk.MaxItems {
+	firstRun := client.UndoRun{To: &failingSender{Sender: network.author(), remaining: 1, err: networkErr}, InFlight: 1}
+	if result, err := firstRun.Undo(t.Context(), plan, false); !errors.Is(err, networkErr) || result.Ended != risk.MaxItems || result.Done() != risk.MaxItems {
 		t.Errorf("interrupted undo: %+v, %v", result, err)
 	}
 	progress := 0
-	complete := client.UndoRun{To: network.author(), Progress: func(done int) { progress = max(progress, done) }}
-	result, err := complete.Undo(t.Context(), plan, false)
+	secondRun := client.UndoRun{To: network.author(), Progress: func(done int) { progress = max(progress, done) }}
+	result, err := secondRun.Undo(t.Context(), plan, false)
 	if err != nil || result.Unchanged != risk.MaxItems || result.Ended != 3*risk.MaxItems || len(result.Refused) != 0 || progress != 4*risk.MaxItems {
 		t.Errorf("second undo: %+v, progress %d, %v", result, progress, err)
 	}
@@ -194,7 +194,7 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 }
 
 // The node fails after applying the command, so the receipt is lost.
-func TestUndoSurvivesLostNode(t *testing.T) {
+func TestUndoSurvivesLostReceipt(t *testing.T) {
 	network := newNetwork(t)
 	wrongImport := newSource(t, network, risk.KindDevice).importList("a\nb\n")
 	plan, err := client.PlanOf(client.UndoRange{Reporter: network.reporter, From: wrongImport.From, To: wrongImport.Size}, importedLeaves(wrongImport.From, wrongImport.Size, 2)...)
@@ -229,6 +229,6 @@ func TestLargeUndoNeedsSeveralDrafts(t *testing.T) {
 	u := client.UndoRun{To: network.author().Drafting(risk.ID{9})}
 	_, err = u.Undo(t.Context(), plan, false)
 	if _, drafted := errors.AsType[*client.DraftedError](err); !drafted {
-		t.Errorf("the undo returns no draft: %v", err)
+		t.Errorf("got %v, want a DraftedError", err)
 	}
 }

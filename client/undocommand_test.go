@@ -2,7 +2,7 @@ package client
 
 import "testing"
 
-func TestUndoCommandHasLeavesOfImport(t *testing.T) {
+func TestUndoCommandCoversImportRange(t *testing.T) {
 	r := ImportResult{}
 	for _, leaf := range []uint64{52, 51, 56, 53} { // receipts come in any order
 		r.addLeaf(leaf)

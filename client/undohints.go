@@ -17,7 +17,8 @@ type UndoHints struct {
 	// first.
 	UndoFirst []*ImportSummary
 	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
-	// LastRepeatedAt. The undo reverts them too, so that import must be rerun if it was correct.
+	// LastRepeatedAt. The undo reverts them anyway. If the other import was correct, run it again
+	// afterwards.
 	RepeatedReports int
 	LastRepeatedAt  time.Time
 	// Precision and PrecisionAfter are the reporter's share of correct reports, in per mille,
@@ -27,21 +28,21 @@ type UndoHints struct {
 	laterContentLeaves []uint64 // ledger indexes of later revisions
 }
 
-// ImportSummary describes an import or a single report. last is the time of its last command.
+// ImportSummary describes an import or a single report.
 type ImportSummary struct {
-	From, To uint64 // ledger indexes, as in [UndoRange]
-	At       time.Time
-	Listings int // reports changed
-	last     time.Time
+	From, To   uint64 // ledger indexes, as in [UndoRange]
+	At         time.Time
+	Listings   int // reports changed
+	lastSentAt time.Time
 }
 
 // importFinder is the part of [changeCollector] that groups changes into imports.
 type importFinder struct {
-	imports       map[string]*ImportSummary // the latest import of each source
-	allImports    []*ImportSummary
-	current       *ImportSummary            // the import of the message being processed
-	members       map[string]*changedReport // reports with several listings, by the IDs of their further listings
-	otherReporter risk.ID
+	latestBySource  map[string]*ImportSummary // the latest import of each source
+	allImports      []*ImportSummary
+	current         *ImportSummary            // the import of the message being processed
+	reportByListing map[string]*changedReport // by listing ID, except a report's first listing
+	otherReporter   risk.ID
 }
 
 // findImport assigns the command in message to an import. A command that only lifts listings does
@@ -61,30 +62,30 @@ func (c *changeCollector) findImport(message *apiv1.ListChangesResponse) error {
 		return nil
 	}
 	sentAt := time.UnixMilli(message.AtMs)
-	summary := c.imports[message.Source]
+	summary := c.latestBySource[message.Source]
 	if message.Source == "" && len(c.allImports) > 0 {
 		summary = c.allImports[len(c.allImports)-1]
 	}
 	isAfterRange := c.plan.To != 0 && !c.endsWithLastChange && message.Leaf >= c.plan.To
-	if summary == nil || sentAt.Sub(summary.last) > risk.ImportPause || isAfterRange && summary.From < c.plan.To {
+	if summary == nil || sentAt.Sub(summary.lastSentAt) > risk.ImportPause || isAfterRange && summary.From < c.plan.To {
 		summary = &ImportSummary{From: message.Leaf, At: sentAt}
 		c.allImports = append(c.allImports, summary)
 	}
-	if c.imports == nil {
-		c.imports = map[string]*ImportSummary{}
+	if c.latestBySource == nil {
+		c.latestBySource = map[string]*ImportSummary{}
 	}
-	c.imports[message.Source] = summary
-	summary.To, summary.last, c.current = message.Leaf+1, sentAt, summary
+	c.latestBySource[message.Source] = summary
+	summary.To, summary.lastSentAt, c.current = message.Leaf+1, sentAt, summary
 	return nil
 }
 
 // recordChange attributes a report's change to the current import.
 func (c *changeCollector) recordChange(report *changedReport, change *apiv1.ListingChange) {
 	if change.CaseId != "" && change.CaseId != change.Listing {
-		if c.members == nil {
-			c.members = map[string]*changedReport{}
+		if c.reportByListing == nil {
+			c.reportByListing = map[string]*changedReport{}
 		}
-		c.members[change.Listing] = report
+		c.reportByListing[change.Listing] = report
 	}
 	if c.current != nil && report.lastImport != c.current {
 		report.lastImport = c.current
@@ -98,7 +99,7 @@ func (c *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false
 	}
-	if report := cmp.Or(c.reports[change.Listing], c.members[change.Listing]); report != nil && c.current != nil && report.lastImport != c.current {
+	if report := cmp.Or(c.reports[change.Listing], c.reportByListing[change.Listing]); report != nil && c.current != nil && report.lastImport != c.current {
 		report.repeatedAt = c.current.At
 	}
 	return true

@@ -15,7 +15,7 @@ func changesOfCommand(leaf uint64, offset time.Duration, source string, changes 
 
 // The plan warns if a later import repeated some listings, since that import must be rerun after
 // the undo.
-func TestPlanNamesImportsOfRange(t *testing.T) {
+func TestUndoPlanListsImportsInRange(t *testing.T) {
 	wrongImport := client.UndoRange{From: 51, To: 53}
 	plan, err := client.PlanOf(wrongImport,
 		changesOfCommand(51, 0, "a", listingChange("51.0", "created", "active", "", 51), listingChange("51.1", "created", "active", "", 51)),
@@ -34,7 +34,7 @@ func TestPlanNamesImportsOfRange(t *testing.T) {
 }
 
 // Overlapping imports must be undone newest first.
-func TestPlanNamesImportToUndoFirst(t *testing.T) {
+func TestUndoPlanListsImportToUndoFirst(t *testing.T) {
 	plan, err := client.PlanOf(client.UndoRange{From: 66, To: 67},
 		changesOfCommand(66, 0, "a", listingChange("66.0", "created", "active", "", 68), listingChange("66.1", "created", "active", "", 66)),
 		changesOfCommand(67, time.Second, "a"), changesOfCommand(68, time.Second, "a"), changesOfCommand(70, time.Hour, "a"))
@@ -42,6 +42,6 @@ func TestPlanNamesImportToUndoFirst(t *testing.T) {
 		t.Fatalf("%+v, %v", plan, err)
 	}
 	if len(plan.UndoFirst) != 1 || plan.UndoFirst[0].From != 67 || plan.UndoFirst[0].To != 69 {
-		t.Errorf("the import to undo first is %+v, want 67-69", plan.UndoFirst)
+		t.Errorf("got UndoFirst %+v, want 67-69", plan.UndoFirst)
 	}
 }

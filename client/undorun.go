@@ -27,7 +27,7 @@ type UndoRun struct {
 	mu        sync.Mutex
 	done      int
 	result    UndoResult
-	draft     error // a [DraftedError] if the commands go into a draft
+	draftErr  error // a [DraftedError] if the commands go into a draft
 	postponed []postponedUndo
 	isLastTry bool // do not postpone any more listings
 }
@@ -42,7 +42,7 @@ type postponedUndo struct {
 
 // UndoResult counts reports by outcome. A report with several identifiers counts once.
 type UndoResult struct {
-	Ended     int // ended; after Suspend, the number suspended or resumed
+	Ended     int // also counts the changes made by Suspend
 	Restored  int // reverted to their earlier content
 	Returned  int // reinstated after being lifted
 	Unchanged int // already undone
@@ -64,8 +64,8 @@ func (r *UndoResult) Done() int {
 	return n
 }
 
-// Undo reverts the changes in a plan. If the hub sets abuse, each report counts as an error against
-// its reporter.
+// Undo reverts the changes in a plan. If the hub sets abuse, each report counts as a false report
+// in the reporter's record.
 func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: abuse, Listings: ids})
@@ -95,21 +95,21 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult
 			return u.result, err
 		}
 	}
-	return u.result, u.draft
+	return u.result, u.draftErr
 }
 
 // EndAsErrors replaces Undo under protocols before [UndoProtocol]. It only ends the new listings,
-// and each counts as an error against its reporter.
+// and each counts as a false report in the reporter's record.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items, bodies := liftItems(risk.LiftError, "The import was a mistake.", ids)
 		return sendItems(ctx, u.To, items, bodies)
 	})
-	return u.result, cmp.Or(err, u.draft)
+	return u.result, cmp.Or(err, u.draftErr)
 }
 
-// Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
-// requires a single key of the hub.
+// Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. One
+// signature of the hub is enough.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
 	ids := p.inForce
 	if op == risk.ItemResume {
@@ -124,7 +124,7 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 		}
 		return sendItems(ctx, u.To, items, bodies)
 	})
-	return u.result, cmp.Or(err, u.draft)
+	return u.result, cmp.Or(err, u.draftErr)
 }
 
 // sendUndo sends one Undo command. Listings that the network refuses because the command is too
@@ -174,7 +174,7 @@ func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *in
 			if isDrafted(err) {
 				u.mu.Lock()
 				defer u.mu.Unlock()
-				u.draft = err
+				u.draftErr = err
 				return nil
 			}
 			if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// A sync normally lifts the listings that are missing from the file. An unreadable line could refer
-// to any of them, so if the file has such a line, the sync lifts none of them.
+// An import with Sync set lifts (ends) the blacklist entries that are missing from the file. If a
+// line is unreadable, it lifts none, because that line could contain any of them.
 
 // UnreadableLinesError means that a sync did not lift the missing listings, because some lines were
 // unreadable.
@@ -38,7 +38,7 @@ type unreadLines struct {
 }
 
 // recordUnread records a rejected row if it might contain an identifier. It ignores sanctions
-// lists, where an entry that is rejected now was rejected before too, and so has no listing.
+// lists, because their rejected entries were never imported and so have no listing.
 func (run *importRun) recordUnread(rows *RowReader, row Row) {
 	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
@@ -48,8 +48,8 @@ func (run *importRun) recordUnread(rows *RowReader, row Row) {
 	}
 }
 
-// numberedKinds are the kinds whose identifiers nearly always have several digits.
-const numberedKinds = risk.KindSet(1<<risk.KindPhone | 1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindIP)
+// numericKinds are the kinds whose identifiers nearly always have several digits.
+const numericKinds = risk.KindSet(1<<risk.KindPhone | 1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindIP)
 
 // mayHaveIdentifier reports whether text could contain an identifier, as opposed to a footer such
 // as "2 rows".
@@ -75,7 +75,7 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 		if err != nil {
 			kind = run.Template.Kind
 		}
-		if numberedKinds.Has(kind) && !mayHaveIdentifier(cells[i]) {
+		if numericKinds.Has(kind) && !mayHaveIdentifier(cells[i]) {
 			continue
 		}
 		cell := strings.TrimSpace(cells[i])
@@ -87,8 +87,7 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 }
 
 // setFields sets the report's fields from a record. It continues after an error and returns the
-// first one. isIdentified is false if one of the invalid fields is needed to tell which listing the
-// record refers to.
+// first one. isIdentified is false if an error makes it unclear which listing the record refers to.
 func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool, err error) {
 	isIdentified = true
 	for i, c := range columns {

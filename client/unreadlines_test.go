@@ -23,7 +23,7 @@ func TestSyncLiftsNothingAfterUnreadableLine(t *testing.T) {
 		"a line that is too long":            {strings.Repeat("1", 70_000), true},
 		"a placeholder":                      {"102/NULL", false},
 		"a text for a missing value":         {"N/A", false},
-		"a remark below the list":            {"共2条", false},
+		"a footer":                           {"共2条", false},
 		"an empty line and a comment":        {"\n# 102/6222020200112258", false},
 		"an account that the list still has": {"102/6222020200112233", false},
 	} {
@@ -31,12 +31,12 @@ func TestSyncLiftsNothingAfterUnreadableLine(t *testing.T) {
 		source := newSource(t, network, risk.KindAccount, "origin", "copy:feed")
 		source.importList(oldList)
 		got := source.syncList("102/6222020200112233\n102/6222020200112241\n" + c.line + "\n")
-		unread, isError := errors.AsType[*client.UnreadableLinesError](got.err)
+		linesErr, isError := errors.AsType[*client.UnreadableLinesError](got.err)
 		if isError != c.isError || !isError && (got.err != nil || got.Lifted != 1) {
 			t.Errorf("%s: lifted %d (%v)", name, got.Lifted, got.err)
 		}
-		if isError && (got.Lifted != 0 || unread.Dropped != 1 || unread.Lines[0] != 3 || len(network.currentListings(t)) != 3) {
-			t.Errorf("%s: lifted %d, %+v", name, got.Lifted, unread)
+		if isError && (got.Lifted != 0 || linesErr.Dropped != 1 || linesErr.Lines[0] != 3 || len(network.currentListings(t)) != 3) {
+			t.Errorf("%s: lifted %d, %+v", name, got.Lifted, linesErr)
 		}
 	}
 }

@@ -45,13 +45,13 @@ func TestSyncLiftsNothingWithUnreadSheet(t *testing.T) {
 		t.Error(err)
 	}
 	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "白名单")), options); err != nil || len(rows.UnreadTables()) > 0 {
-		t.Errorf("a white list counts as an unread sheet: %v, %v", rows.UnreadTables(), err)
+		t.Errorf("whitelist sheet: got unread tables %v, %v; want none", rows.UnreadTables(), err)
 	}
 	options.Sheet = "all"
 	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "12月")), options); err != nil || len(rows.UnreadTables()) > 0 {
-		t.Errorf("sheets are unread although all sheets are chosen: %v, %v", rows.UnreadTables(), err)
+		t.Errorf("all sheets: got unread tables %v, %v; want none", rows.UnreadTables(), err)
 	}
 	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "白名单")), options); err != nil || len(rows.OtherSheets) != 1 || len(rows.Peek()) != 1 {
-		t.Errorf("a white list is read as one of all sheets: %v, %v", rows, err)
+		t.Errorf("all sheets: got %v, %v; want the whitelist sheet skipped", rows, err)
 	}
 }

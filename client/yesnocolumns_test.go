@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-func TestRowWithAnswerNoIsNotListed(t *testing.T) {
+func TestYesNoColumnExcludesRows(t *testing.T) {
 	for title, cells := range map[string][2]string{
 		"是否黑名单": {"是", "否"}, "是否涉案": {"是", "否"}, "是否上报": {"Y", "N"}, "is_fraud": {"1", "0"}, "blacklisted": {"true", "false"}, "是否欺诈商户": {"是", "否"},
 		"action": {"add", "remove"}, "操作类型": {"新增", "删除"}, "核查结果": {"属实", "不属实"}, "涉案标志": {"1", "0"}, "是否误报": {"否", "是"}, "是否已解除": {"否", "是"},

@@ -1,8 +1,8 @@
 package apiv1
 
-// KeptSince describes how far back the stored decisions that match the request go. Decisions with
-// the advice "allow" are so numerous that they are often removed earlier than the others. The
-// result is empty if nothing was removed.
+// KeptSince returns a sentence that says since when the matching decisions have been stored.
+// Decisions with the advice "allow" are so numerous that they are often removed earlier than the
+// others. The result is empty if nothing was removed.
 func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) string {
 	allowFromMs, othersFromMs := x.AllowedFromMs, x.AdvisedFromMs
 	switch {

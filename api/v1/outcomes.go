@@ -20,9 +20,9 @@ func (x *Decision) HasOutcome(result string) bool {
 	return result != "" && (x.Authorization().GetResult() == result || x.LastFinding().GetResult() == result)
 }
 
-func (x *Decision) lastOutcome(authorization bool) *PaymentOutcome {
+func (x *Decision) lastOutcome(wantAuthorization bool) *PaymentOutcome {
 	for _, o := range slices.Backward(x.GetOutcomes()) {
-		if EndsAuthorization(o.Result) == authorization {
+		if EndsAuthorization(o.Result) == wantAuthorization {
 			return o
 		}
 	}

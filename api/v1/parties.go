@@ -64,19 +64,19 @@ func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
 	return same
 }
 
-// MatchSubject looks for subject in the payment. The result named reports whether the payment
-// contains the subject. The result another reports whether the payment instead has a different
-// party of the same kind and role. Both are false if no comparable subject exists. A subject
-// without a role matches any role.
-func (x *Decision) MatchSubject(subject *Subject) (named, another bool) {
+// MatchSubject looks for subject in the payment. isPresent reports whether the payment contains the
+// subject. hasOtherParty reports whether the payment instead has a different party of the same kind
+// and role. Both are false if no comparable subject exists. A subject without a role matches any
+// role.
+func (x *Decision) MatchSubject(subject *Subject) (isPresent, hasOtherParty bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {
 			continue
 		}
 		same, comparable := sameTokens(s.Tokens, subject.Tokens)
-		named, another = named || same, another || comparable && !same
+		isPresent, hasOtherParty = isPresent || same, hasOtherParty || comparable && !same
 	}
-	return named, another && !named && slices.Contains(partyKinds, subject.Kind)
+	return isPresent, hasOtherParty && !isPresent && slices.Contains(partyKinds, subject.Kind)
 }
 
 // sameRole reports whether two roles are compatible. The empty role and "other" can be either payer

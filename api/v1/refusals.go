@@ -6,8 +6,8 @@ const (
 	// MinKnownEnds is the number of refused payments whose outcome (fraud or legitimate) must be
 	// known before a fraud rate is computed.
 	MinKnownEnds = 20
-	// maxFew is the largest count that an institution hides by reporting it as "few".
-	maxFew = 19
+	// An institution does not disclose a count of maxHiddenCount or less; see Count.Few.
+	maxHiddenCount = 19
 )
 
 // WithKnownOutcome returns the number of refused payments that are known to be either fraud or legitimate.
@@ -16,15 +16,15 @@ func (x *Refusals) WithKnownOutcome() uint64 {
 }
 
 // FraudPercent returns the 95% Wilson interval of the fraud rate among refused payments with a
-// known outcome, in percent. Each count reported as "few" can be anything from 0 to 19, which
-// widens the interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
+// known outcome, in percent. Each undisclosed count (see Count.Few) can be anything from 0 to 19,
+// which widens the interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
 func (x *Refusals) FraudPercent() (from, to int, ok bool) {
 	if x.WithKnownOutcome() < MinKnownEnds {
 		return 0, 0, false
 	}
 	fraud, good := x.GetFraud(), x.GetGood()
-	low, _ := wilson(fraud.GetPayments(), good.GetPayments()+maxFew*uint64(good.GetFew()))
-	_, high := wilson(fraud.GetPayments()+maxFew*uint64(fraud.GetFew()), good.GetPayments())
+	low, _ := wilson(fraud.GetPayments(), good.GetPayments()+maxHiddenCount*uint64(good.GetFew()))
+	_, high := wilson(fraud.GetPayments()+maxHiddenCount*uint64(fraud.GetFew()), good.GetPayments())
 	return int(math.Floor(100 * low)), int(math.Ceil(100 * high)), true
 }
 
@@ -39,8 +39,8 @@ func (x *Refusals) IsMostlyWrong() bool {
 func wilson(hits, misses uint64) (low, high float64) {
 	const z = 1.959964 // 97.5th percentile of the normal distribution
 	n := float64(hits + misses)
-	share := float64(hits) / n
-	middle := share + z*z/(2*n)
-	width := z * math.Sqrt(share*(1-share)/n+z*z/(4*n*n))
+	proportion := float64(hits) / n
+	middle := proportion + z*z/(2*n)
+	width := z * math.Sqrt(proportion*(1-proportion)/n+z*z/(4*n*n))
 	return max(0, (middle-width)/(1+z*z/n)), min(1, (middle+width)/(1+z*z/n))
 }

@@ -2,20 +2,22 @@ package apiv1
 
 import "testing"
 
-func TestShareOfFraudIsAnInterval(t *testing.T) {
-	count := func(payments uint64, few uint32) *Count { return &Count{Payments: payments, Few: few} }
+func TestFraudPercent(t *testing.T) {
+	count := func(payments uint64, hiddenCounts uint32) *Count {
+		return &Count{Payments: payments, Few: hiddenCounts}
+	}
 	for name, c := range map[string]struct {
 		fraud, good *Count
 		from, to    int
 		ok          bool
 	}{
-		"many outcomes":                      {count(1184, 0), count(56, 0), 94, 97, true},
-		"only good payments":                 {nil, count(20, 0), 0, 17, true},
-		"only frauds":                        {count(20, 0), nil, 83, 100, true},
-		"too few outcomes":                   {count(19, 0), nil, 0, 0, false},
-		"no outcome":                         {nil, nil, 0, 0, false},
-		"2 members report few good payments": {count(400, 0), count(0, 2), 88, 100, true},
-		"1 member reports few frauds":        {count(0, 1), count(100, 0), 0, 24, true},
+		"many outcomes":                    {count(1184, 0), count(56, 0), 94, 97, true},
+		"only good payments":               {nil, count(20, 0), 0, 17, true},
+		"only frauds":                      {count(20, 0), nil, 83, 100, true},
+		"too few outcomes":                 {count(19, 0), nil, 0, 0, false},
+		"no outcome":                       {nil, nil, 0, 0, false},
+		"2 hidden counts of good payments": {count(400, 0), count(0, 2), 88, 100, true},
+		"1 hidden count of frauds":         {count(0, 1), count(100, 0), 0, 24, true},
 	} {
 		r := &Refusals{Fraud: c.fraud, Good: c.good}
 		if from, to, ok := r.FraudPercent(); from != c.from || to != c.to || ok != c.ok {
@@ -28,7 +30,7 @@ func TestIsMostlyWrongNeedsWholeIntervalBelowHalf(t *testing.T) {
 	for fraud, want := range map[uint64]bool{0: true, 39: true, 45: false, 60: false} {
 		r := &Refusals{Fraud: &Count{Payments: fraud}, Good: &Count{Payments: 100 - fraud}}
 		if r.IsMostlyWrong() != want {
-			t.Errorf("%d frauds among 100 refusals: IsMostlyWrong = %v", fraud, !want)
+			t.Errorf("%d frauds among 100 refusals: got IsMostlyWrong = %v, want the opposite", fraud, !want)
 		}
 	}
 }

@@ -28,12 +28,12 @@ func Find(text string) []Match {
 	s.findLabelled()
 	slices.SortFunc(s.found, func(a, b Match) int { return cmp.Or(a.From-b.From, b.To-a.To) })
 	var merged []Match
-	for _, f := range s.found {
-		if last := len(merged) - 1; last >= 0 && f.From < merged[last].To {
-			merged[last].To = max(merged[last].To, f.To)
+	for _, m := range s.found {
+		if last := len(merged) - 1; last >= 0 && m.From < merged[last].To {
+			merged[last].To = max(merged[last].To, m.To)
 			continue
 		}
-		merged = append(merged, f)
+		merged = append(merged, m)
 	}
 	return merged
 }
@@ -146,15 +146,15 @@ func isPhone(digits string, groups []group) bool {
 			}
 		}
 	}
-	mobile := len(digits) == 11 && digits[0] == '1' && digits[1] >= '3'
-	return mobile && (len(groups) == 1 || isGroupedAs(groups, mobileGroupings))
+	isMobile := len(digits) == 11 && digits[0] == '1' && digits[1] >= '3'
+	return isMobile && (len(groups) == 1 || isGroupedAs(groups, mobileGroupings))
 }
 
 // isLandline reports whether the groups form a landline number. Local numbers start with a digit
 // from 2 to 8. The rare prefix 20 is excluded, because it usually marks the year in a case number.
 func isLandline(groups []group, local string) bool {
-	area := groups[0].len()
-	if area < 3 || area > 4 || len(local) < 7 || len(local) > 8 || local[0] < '2' || local[0] > '8' || local[:2] == "20" {
+	areaCodeLength := groups[0].len()
+	if areaCodeLength < 3 || areaCodeLength > 4 || len(local) < 7 || len(local) > 8 || local[0] < '2' || local[0] > '8' || local[:2] == "20" {
 		return false
 	}
 	return len(groups) == 2 || len(groups) == 3 && groups[2].len() == 4

@@ -15,19 +15,20 @@ type Match struct {
 	From, To int       // byte offsets in the text
 }
 
-// Text masks the personal numbers in a text. It replaces their letters and digits by stars, except the first two and
-// the last two: 13*******00. A text without such numbers, or whose numbers are already masked, is returned unchanged.
+// Text masks the personal numbers in a text. It replaces their letters and digits with asterisks,
+// except the first two and the last two: 13*******00. A text without such numbers, or whose numbers
+// are already masked, is returned unchanged.
 func Text(text string) string {
-	found := Find(text)
-	if len(found) == 0 {
+	matches := Find(text)
+	if len(matches) == 0 {
 		return text
 	}
 	var out strings.Builder
 	pos := 0
-	for _, f := range found {
-		out.WriteString(text[pos:f.From])
-		out.WriteString(maskNumber(f.Kind, text[f.From:f.To]))
-		pos = f.To
+	for _, m := range matches {
+		out.WriteString(text[pos:m.From])
+		out.WriteString(maskNumber(m.Kind, text[m.From:m.To]))
+		pos = m.To
 	}
 	out.WriteString(text[pos:])
 	return out.String()
@@ -38,7 +39,7 @@ func Text(text string) string {
 // unchanged.
 func WholeNumber(text string) string {
 	trimmed := strings.TrimSpace(text)
-	if found := Find(trimmed); len(found) != 1 || found[0].From != 0 || found[0].To != len(trimmed) {
+	if matches := Find(trimmed); len(matches) != 1 || matches[0].From != 0 || matches[0].To != len(trimmed) {
 		return text
 	}
 	return Text(text)

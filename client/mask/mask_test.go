@@ -69,7 +69,7 @@ func TestPersonalNumbersAreMasked(t *testing.T) {
 }
 
 // These false positives are accepted, so that no personal number is missed.
-func TestSimilarNumbersAreMasked(t *testing.T) {
+func TestKnownFalsePositives(t *testing.T) {
 	for _, text := range []string{
 		"order 3218765432109874", // passes Luhn's check by chance, like one in ten
 		"流水13500000000",          // 11 digits that begin like a mobile number
@@ -101,15 +101,15 @@ var surroundings = []string{"", " ", "，", "客户", "号", ":", "(", ")", "\n"
 
 func TestRandomPersonalNumbersAreMasked(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
-	if fixed, err := strconv.ParseUint(os.Getenv("RISKNET_SEED"), 10, 64); err == nil {
-		seed = fixed
+	if envSeed, err := strconv.ParseUint(os.Getenv("RISKNET_SEED"), 10, 64); err == nil {
+		seed = envSeed
 	}
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 50_000 {
-		secret := randomNumbers[r.IntN(len(randomNumbers))](r)
-		text := surroundings[r.IntN(len(surroundings))] + secret + surroundings[r.IntN(len(surroundings))]
-		if got := Text(text); strings.Contains(got, secret) {
-			t.Fatalf("masked text %q still has the number %q (RISKNET_SEED=%d)", got, secret, seed)
+		personalNumber := randomNumbers[r.IntN(len(randomNumbers))](r)
+		text := surroundings[r.IntN(len(surroundings))] + personalNumber + surroundings[r.IntN(len(surroundings))]
+		if got := Text(text); strings.Contains(got, personalNumber) {
+			t.Fatalf("masked text %q still has the number %q (RISKNET_SEED=%d)", got, personalNumber, seed)
 		}
 	}
 }

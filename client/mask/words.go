@@ -23,13 +23,13 @@ func (s *scanner) findEmails() {
 	}
 }
 
-// longestMailbox is the RFC 5321 limit for the part before the @, plus two quotes.
-const longestMailbox = 66
+// maxMailboxLength is the RFC 5321 limit for the part before the @, plus two quotes.
+const maxMailboxLength = 66
 
 // mailboxStart returns the start of the address whose @ is at index pos.
 func (s *scanner) mailboxStart(pos int) int {
 	if pos > 0 && s.runes[pos-1] == '"' {
-		for from := pos - 2; from >= max(0, pos-longestMailbox); from-- {
+		for from := pos - 2; from >= max(0, pos-maxMailboxLength); from-- {
 			if s.runes[from] == '"' {
 				return from
 			}
@@ -38,7 +38,7 @@ func (s *scanner) mailboxStart(pos int) int {
 	}
 	asciiOnly := pos > 0 && s.runes[pos-1] <= unicode.MaxASCII
 	from := pos
-	for from > max(0, pos-longestMailbox) && isMailboxCharacter(s.runes[from-1], asciiOnly) {
+	for from > max(0, pos-maxMailboxLength) && isMailboxCharacter(s.runes[from-1], asciiOnly) {
 		from--
 	}
 	return from
@@ -94,17 +94,17 @@ func isTopLevel(label []rune) bool {
 	return letters >= 2
 }
 
-const shortestIBAN, longestIBAN = 15, 34
+const minIBANLength, maxIBANLength = 15, 34
 
 // findIBANs finds account numbers that begin with a country code and two check digits.
 func (s *scanner) findIBANs() {
-	for from := 0; from+shortestIBAN <= len(s.runes); from++ {
+	for from := 0; from+minIBANLength <= len(s.runes); from++ {
 		r := s.runes[from:]
 		if !isLetter(r[0]) || !isLetter(r[1]) || !isDigit(r[2]) || !isDigit(r[3]) || from > 0 && isLetter(s.runes[from-1]) {
 			continue
 		}
-		number := make([]rune, 0, longestIBAN)
-		for i := 0; i < len(r) && len(number) < longestIBAN; i++ {
+		number := make([]rune, 0, maxIBANLength)
+		for i := 0; i < len(r) && len(number) < maxIBANLength; i++ {
 			if isSeparator(r[i]) && !isSeparator(r[i-1]) {
 				continue
 			}
@@ -112,7 +112,7 @@ func (s *scanner) findIBANs() {
 				break
 			}
 			isEnd := i+1 == len(r) || !isDigit(r[i+1]) && !isLetter(r[i+1])
-			if number = append(number, r[i]); isEnd && len(number) >= shortestIBAN && isValid(risk.KindAccount, string(number)) {
+			if number = append(number, r[i]); isEnd && len(number) >= minIBANLength && isValid(risk.KindAccount, string(number)) {
 				s.add(risk.KindAccount, from, from+i+1)
 				from += i
 				break
@@ -128,7 +128,7 @@ const minForeignDigits = 10
 // maxForeignLength fits the longest E.164 number with a separator after each digit.
 const maxForeignLength = 30
 
-// findForeignPhones finds phones that begin with +.
+// findForeignPhones finds phone numbers that begin with +.
 func (s *scanner) findForeignPhones() {
 	for from, r := range s.runes {
 		if r != '+' {

@@ -3,7 +3,7 @@
 // The text is encrypted with a random content key. That key is in turn encrypted for each reader
 // with HPKE (RFC 9180), producing a "wrap". The result, called a body, always contains five wraps
 // and no key IDs, which hides who the readers are. To decrypt, a reader tries each private key on
-// every wrap. A body has the following byte layout, with sizes in bytes:
+// every wrap. A body has the following layout, with sizes in bytes:
 //
 //	u8 version=1 | 5 wraps { 80 } | nonce 12 | AES-256-GCM of { u32 length | text | zeros }
 //
@@ -61,12 +61,12 @@ func Public(private []byte) ([]byte, error) {
 	kem, _, _ := suite()
 	key, err := kem.NewPrivateKey(private)
 	if err != nil {
-		return nil, errKey
+		return nil, errInvalidKey
 	}
 	return key.PublicKey().Bytes(), nil
 }
 
-var errKey = errors.New("sealing key: is not an X25519 key of 32 bytes; make one with risknet key seal")
+var errInvalidKey = errors.New("sealing key: is not an X25519 key of 32 bytes; make one with risknet key seal")
 
 // Seal encrypts a text for the holders of these public keys.
 func Seal(text []byte, readers ...[]byte) ([]byte, error) {
@@ -86,7 +86,7 @@ func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 		return nil, fmt.Errorf("words: have %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
 	}
 	key := make([]byte, contentKeyBytes)
-	_, _ = rand.Read(key) // it never fails
+	_, _ = rand.Read(key) // Read never returns an error
 	out := make([]byte, 1, 1+MaxReaders*wrapBytes+nonceBytes+len(text)+paddingUnit+32)
 	out[0] = version
 	wraps, err := wrapAll(key, readers)
@@ -126,7 +126,7 @@ func wrapAll(key []byte, readers [][]byte) ([][]byte, error) {
 		}
 		public, err := kem.NewPublicKey(readers[i])
 		if err != nil {
-			return nil, errKey
+			return nil, errInvalidKey
 		}
 		if wraps[i], err = hpke.Seal(public, kdf, aead, hpkeInfo, key); err != nil {
 			return nil, fmt.Errorf("words: %w", err)
@@ -153,7 +153,7 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 // ErrNoMatchingKey means that none of the given keys can decrypt the body.
 var ErrNoMatchingKey = errors.New("words: are sealed for others, or for a key that you do not have any more; see sealing_keys in your profile")
 
-var errBroken = errors.New("words: are damaged; ask another node")
+var errDamaged = errors.New("words: are damaged; ask another node")
 
 // Open decrypts a body for the holder of one of these private keys.
 func Open(body []byte, private ...[]byte) ([]byte, error) {
@@ -168,13 +168,13 @@ func Open(body []byte, private ...[]byte) ([]byte, error) {
 // share the content key with another reader.
 func ContentKey(body []byte, private ...[]byte) ([]byte, error) {
 	if len(body) < wrapsEnd+nonceBytes || body[0] != version {
-		return nil, errBroken
+		return nil, errDamaged
 	}
 	kem, kdf, aead := suite()
 	for _, keyBytes := range private {
 		privateKey, err := kem.NewPrivateKey(keyBytes)
 		if err != nil {
-			return nil, errKey
+			return nil, errInvalidKey
 		}
 		for offset := 1; offset < wrapsEnd; offset += wrapBytes {
 			if key, err := hpke.Open(privateKey, kdf, aead, hpkeInfo, body[offset:offset+wrapBytes]); err == nil {
@@ -188,19 +188,19 @@ func ContentKey(body []byte, private ...[]byte) ([]byte, error) {
 // OpenWith decrypts a body with its content key.
 func OpenWith(body, key []byte) ([]byte, error) {
 	if len(body) < wrapsEnd+nonceBytes || body[0] != version {
-		return nil, errBroken
+		return nil, errDamaged
 	}
 	aead, err := newAEAD(key)
 	if err != nil {
-		return nil, errBroken
+		return nil, errDamaged
 	}
 	plain, err := aead.Open(nil, body[wrapsEnd:wrapsEnd+nonceBytes], body[wrapsEnd+nonceBytes:], body[:wrapsEnd])
 	if err != nil || len(plain) < 4 {
-		return nil, errBroken
+		return nil, errDamaged
 	}
 	length := binary.BigEndian.Uint32(plain)
 	if int64(length) > int64(len(plain)-4) {
-		return nil, errBroken
+		return nil, errDamaged
 	}
 	return plain[4 : 4+length], nil
 }

@@ -29,14 +29,14 @@ func TestOnlyReadersCanDecryptBody(t *testing.T) {
 	}
 	for i := range 3 {
 		if got, err := Open(body, keys[3].private, keys[i].private); err != nil || !bytes.Equal(got, text) {
-			t.Errorf("reader %d reads %q, %v", i, got, err)
+			t.Errorf("reader %d: got %q, %v", i, got, err)
 		}
 	}
 	if got, err := Open(body, keys[3].private); !errors.Is(err, ErrNoMatchingKey) {
 		t.Errorf("a non-reader decrypted %q, %v", got, err)
 	}
 	if bytes.Contains(body, keys[0].public) || bytes.Contains(body, []byte("申诉")) {
-		t.Error("the body shows the key of a reader, or a part of the text")
+		t.Error("the body leaks a reader's key or part of the text")
 	}
 }
 
@@ -69,7 +69,7 @@ func TestChangedBodyIsRefused(t *testing.T) {
 		changed := bytes.Clone(body)
 		changed[offset] ^= 1
 		if _, err := Open(changed, keys[0].private); err == nil {
-			t.Fatalf("a body is decrypted although byte %d was changed", offset)
+			t.Fatalf("Open succeeded although byte %d was changed", offset)
 		}
 	}
 }
@@ -80,13 +80,13 @@ func TestTextAndReadersHaveLimits(t *testing.T) {
 		t.Errorf("the longest text takes %d bytes, %v", len(body), err)
 	}
 	if _, err := Seal(make([]byte, MaxText+1), keys[0].public); err == nil {
-		t.Error("a text above the limit is sealed")
+		t.Error("Seal accepted a text above the limit")
 	}
 	if _, err := Seal(nil); err == nil {
-		t.Error("a text is sealed without a reader")
+		t.Error("Seal accepted an empty list of readers")
 	}
 	if _, err := Seal(nil, []byte("short")); err == nil {
-		t.Error("an invalid public key is accepted")
+		t.Error("Seal accepted an invalid public key")
 	}
 }
 
