@@ -166,7 +166,7 @@ func ParseReceipt(text string) (risk.ID, error) {
 	digits := strings.ToLower(strings.NewReplacer("-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "").Replace(strings.TrimSpace(norm.NFKC.String(text))))
 	receipt, err := risk.ParseID(digits)
 	if err != nil {
-		return risk.ID{}, errors.New("receipt: has 32 digits from 0 to 9 and a to f, in four groups; copy all of them")
+		return risk.ID{}, errors.New("receipt: must have 32 digits from 0 to 9 and a to f, in four groups; copy all of them")
 	}
 	return risk.ComplaintID(receipt), nil
 }

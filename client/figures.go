@@ -268,7 +268,7 @@ func validateDays(days []figures.Day, now time.Time) error {
 	first, last := days[0].Date, days[len(days)-1].Date
 	switch {
 	case last >= now.Format(time.DateOnly):
-		return fmt.Errorf("time: %s is to be closed, and that day is not over; close it afterwards", last)
+		return fmt.Errorf("time: %s cannot be closed, because that day is not over yet", last)
 	case first < now.AddDate(0, 0, -maxDayAge).Format(time.DateOnly):
 		return fmt.Errorf("time: there are payments from %s, more than %d days ago; correct the column, or leave them out", first, maxDayAge)
 	}

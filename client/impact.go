@@ -45,9 +45,9 @@ type ImportForecast struct {
 }
 
 var (
-	errHubHasNoPayments     = errors.New("the hub's nodes answer no payments")
+	errHubHasNoPayments     = errors.New("the hub's nodes do not check payments")
 	errCannotCompare        = errors.New("this node cannot compare them; upgrade it, or ask a node of your institution")
-	errNoRememberedPayments = errors.New("your nodes remember none yet")
+	errNoRememberedPayments = errors.New("your nodes have recorded none yet")
 )
 
 // ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our

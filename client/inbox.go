@@ -76,7 +76,7 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 			return nil, err
 		}
 		if measure != 0 && entry.IsLink {
-			return nil, errors.New("action: the listing is a link, and the ledger would have your reporting id beside the merchant's number; leave it out")
+			return nil, errors.New("action: the listing is a link, so the ledger would show your reporting id beside the merchant's number; leave it out")
 		}
 		if measure != 0 && !IsSharedEntry(entry) {
 			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))

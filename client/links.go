@@ -165,7 +165,7 @@ func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	case risk.TooMany.String():
 		return bilingual.Errorf("该案件或该商户的关联过多；请驳回该申请，由收单机构自行报送", "id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
 	case risk.EpochClosed.String():
-		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse it, and let the acquirer name its merchants again")
+		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse it, and ask the acquirer to submit its merchant list again")
 	}
 	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); it needs a key of the hub, and protocol %d", refusal, risk.LinkProtocol)
 }

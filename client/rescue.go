@@ -126,7 +126,7 @@ func (r *Rescue) command() (*risk.ReplaceHubKeys, error) {
 		params.Ended = append(params.Ended, id)
 	}
 	if len(params.Keys) == 0 || len(params.Ended) == 0 || len(r.Nodes) == 0 {
-		return nil, errors.New("keys, ended_keys, nodes: one of them is missing; have the hub make the request again")
+		return nil, errors.New("keys, ended_keys, nodes: one of them is missing; ask the hub for a new request")
 	}
 	for _, n := range r.Nodes {
 		id, err := risk.ParseID(n.ID)
@@ -186,7 +186,7 @@ func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) er
 	case r.Nodes[index].Spared:
 		return errors.New("this node belongs to the hub; only the nodes of members sign")
 	case wallclock.Now().After(r.Until):
-		return fmt.Errorf("until: the request ended on %s; have the hub make it again", r.Until.Format(time.RFC3339))
+		return fmt.Errorf("until: the request ended on %s; ask the hub for a new one", r.Until.Format(time.RFC3339))
 	}
 	r.Nodes[index].Signature = ed25519.Sign(key, message)
 	return nil
@@ -265,7 +265,7 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	}
 	threshold := int(network.Threshold)
 	if len(keys)+len(cosigners) < threshold {
-		return nil, fmt.Errorf("key: %d are given, and %d of the new keys must sign; if other persons have them, add --draft FILE", len(keys), threshold)
+		return nil, fmt.Errorf("key: %d are given, and %d of the new keys must sign; if other people hold them, add --draft FILE", len(keys), threshold)
 	}
 	author := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
 	if len(cosigners) > 0 {
