@@ -57,7 +57,7 @@ func isBilingualConstructor(fn *ast.FuncDecl) bool {
 }
 
 // go vet checks the English format of a bilingual error. This test checks the Chinese format.
-func TestChineseErrorsFitTheirArguments(t *testing.T) {
+func TestChineseFormatsMatchArguments(t *testing.T) {
 	constructors := map[string]int{} // function name -> index of the Chinese argument
 	for _, s := range sources(t) {
 		for _, decl := range s.file.Decls {
@@ -94,18 +94,18 @@ func TestChineseErrorsFitTheirArguments(t *testing.T) {
 		})
 	}
 	if calls < 10 {
-		t.Errorf("only %d calls were found", calls)
+		t.Errorf("got %d calls of bilingual constructors, want at least 10", calls)
 	}
 }
 
 func isHan(r rune) bool { return unicode.Is(unicode.Han, r) }
 
 func validateChineseFormat(chineseArg, englishArg ast.Expr, argCount int) string {
-	chinese, constantChinese := constantText(chineseArg)
-	english, constantEnglish := constantText(englishArg)
+	chinese, isChineseConstant := constantText(chineseArg)
+	english, isEnglishConstant := constantText(englishArg)
 	switch {
-	case !constantChinese || !constantEnglish:
-		return "and the English one must be string literals"
+	case !isChineseConstant || !isEnglishConstant:
+		return "must be a string literal, as must the English sentence"
 	case !strings.ContainsFunc(chinese, isHan) && strings.ContainsFunc(formatVerb.ReplaceAllString(chinese, ""), unicode.IsLetter):
 		return "has no Chinese character"
 	}
@@ -113,7 +113,7 @@ func validateChineseFormat(chineseArg, englishArg ast.Expr, argCount int) string
 	for index, chineseVerb := range verbsByArgument(chinese) {
 		isSameVerb := chineseVerb == englishVerbs[index] || chineseVerb == "v" || strings.Contains("sqvw", chineseVerb) && strings.Contains("sqvw", englishVerbs[index])
 		if index > argCount || englishVerbs[index] != "" && !isSameVerb || chineseVerb == "w" {
-			return "writes argument " + strconv.Itoa(index) + " as %" + chineseVerb + ", and the English one as %" + englishVerbs[index]
+			return "formats argument " + strconv.Itoa(index) + " as %" + chineseVerb + ", but the English sentence uses %" + englishVerbs[index]
 		}
 	}
 	return ""
@@ -123,7 +123,7 @@ func validateChineseFormat(chineseArg, englishArg ast.Expr, argCount int) string
 // text. Errors that wrap another error with %w are exempt.
 var bilingualPackages = []string{"partner", "client/listfile"}
 
-func TestErrorsForPeopleAreBilingual(t *testing.T) {
+func TestUserFacingErrorsAreBilingual(t *testing.T) {
 	for _, s := range sources(t) {
 		if s.test || !slices.Contains(bilingualPackages, s.packageDir) {
 			continue

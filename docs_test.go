@@ -67,8 +67,9 @@ func declaredNames(t *testing.T) map[string]bool {
 	return names
 }
 
-// The files and functions that the engineering docs mention must exist. DESIGN.md also quotes other
-// words, so only its paths, calls, tests and qualified names are checked.
+// The files and functions that the engineering docs mention must exist. DESIGN.md also uses
+// backquotes for words that are not Go names, so only its paths, calls, tests and qualified names
+// are checked.
 func TestFilesAndNamesInDocsExist(t *testing.T) {
 	names := declaredNames(t)
 	for _, page := range []string{"DESIGN.md", "docs/changing.md"} {
@@ -81,7 +82,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 			word := match[1]
 			if pathPattern.MatchString(word) {
 				if _, err := os.Stat(word); err != nil {
-					t.Errorf("%s names %s, which does not exist", page, word)
+					t.Errorf("%s mentions %s, which does not exist", page, word)
 				}
 				checked++
 				continue
@@ -96,7 +97,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 				continue
 			}
 			if !names[strings.TrimSuffix(word, "()")] {
-				t.Errorf("%s names %s, which is not in the source", page, word)
+				t.Errorf("%s mentions %s, which is not in the source", page, word)
 			}
 			checked++
 		}
@@ -106,7 +107,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 	}
 }
 
-func TestTestsInSecurityPageExist(t *testing.T) {
+func TestSecurityPageMentionsExistingTests(t *testing.T) {
 	text, err := os.ReadFile("SECURITY.md")
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +115,7 @@ func TestTestsInSecurityPageExist(t *testing.T) {
 	names, tests := declaredNames(t), testPattern.FindAllString(string(text), -1)
 	for _, test := range tests {
 		if !names[test] {
-			t.Errorf("SECURITY.md names %s, which is not in the source", test)
+			t.Errorf("SECURITY.md mentions %s, which is not in the source", test)
 		}
 	}
 	if len(tests) < 30 {
@@ -130,18 +131,18 @@ func TestChangelogLinesAreShort(t *testing.T) {
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if len(line) > 300 || testPattern.MatchString(line) {
-			t.Errorf("CHANGELOG.md:%d is long or names a test; say in one short line what changed for users: %.80s", i+1, line)
+			t.Errorf("CHANGELOG.md:%d is too long or mentions a test; say in one short line what changed for users: %.80s", i+1, line)
 		}
 	}
 }
 
 // headingAnchors returns the link anchors of a page's headings.
-func headingAnchors(text string) (list []string) {
+func headingAnchors(text string) (anchors []string) {
 	for _, match := range headingPattern.FindAllStringSubmatch(text, -1) {
 		name := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
-		list = append(list, strings.ReplaceAll(name, " ", "-"))
+		anchors = append(anchors, strings.ReplaceAll(name, " ", "-"))
 	}
-	return list
+	return anchors
 }
 
 func TestLinksInDocsAreValid(t *testing.T) {

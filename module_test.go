@@ -23,6 +23,6 @@ func TestModuleCanBeInstalledFromRepository(t *testing.T) {
 		t.Error("go.mod has a replace or exclude directive, so the program cannot be installed by its path")
 	}
 	if files, err := zip.CheckDir("."); err != nil || len(files.Valid) < 100 {
-		t.Errorf("the module has %d files: %v", len(files.Valid), err)
+		t.Errorf("got %d valid files and error %v, want at least 100 files", len(files.Valid), err)
 	}
 }

@@ -17,15 +17,15 @@ var (
 // parseFigure returns a number and its count of significant digits. Trailing zeros of an integer do
 // not count, because they may come from rounding.
 func parseFigure(match []string) (value float64, digits int) {
-	plain := strings.ReplaceAll(match[1], ",", "")
-	value, _ = strconv.ParseFloat(plain, 64)
+	number := strings.ReplaceAll(match[1], ",", "")
+	value, _ = strconv.ParseFloat(number, 64)
 	if match[2] != "" {
 		value *= 10_000
 	}
-	if !strings.Contains(plain, ".") {
-		plain = strings.TrimRight(plain, "0")
+	if !strings.Contains(number, ".") {
+		number = strings.TrimRight(number, "0")
 	}
-	return value, len(strings.TrimLeft(strings.ReplaceAll(plain, ".", ""), "0"))
+	return value, len(strings.TrimLeft(strings.ReplaceAll(number, ".", ""), "0"))
 }
 
 // Each measurement in the README must also appear on the results page that its line links to.
@@ -44,7 +44,7 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 			for _, match := range numberPattern.FindAllStringSubmatch(line[2], -1) {
 				value, digits := parseFigure(match)
 				if compared++; !hasFigure(string(page), value, digits) {
-					t.Errorf("%s has the figure %s, which is missing from %s", path, match[0], line[1])
+					t.Errorf("%s contains the number %s, which is missing from %s", path, match[0], line[1])
 				}
 			}
 		}
@@ -66,14 +66,14 @@ func hasFigure(page string, value float64, digits int) bool {
 
 // docs/README.md must list every page. The Chinese index must link to a page's Chinese version if
 // one exists.
-func TestEachPageIsListed(t *testing.T) {
-	lists := map[string]string{"docs/README.md": "", "docs/README.zh-CN.md": ""}
-	for path := range lists {
+func TestDocsIndexListsAllPages(t *testing.T) {
+	indexes := map[string]string{"docs/README.md": "", "docs/README.zh-CN.md": ""}
+	for path := range indexes {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		lists[path] = string(text)
+		indexes[path] = string(text)
 	}
 	pages := 0
 	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
@@ -91,9 +91,9 @@ func TestEachPageIsListed(t *testing.T) {
 			if _, err := os.Stat("docs/" + chinese); err != nil {
 				chinese = english
 			}
-			for list, page := range map[string]string{"docs/README.md": english, "docs/README.zh-CN.md": chinese} {
-				if !strings.Contains(lists[list], "]("+page+")") {
-					t.Errorf("%s does not name %s: add the page under the heading for its readers", list, page)
+			for index, page := range map[string]string{"docs/README.md": english, "docs/README.zh-CN.md": chinese} {
+				if !strings.Contains(indexes[index], "]("+page+")") {
+					t.Errorf("%s does not link to %s: add the page under the heading for its readers", index, page)
 				}
 			}
 		}

@@ -27,46 +27,46 @@ func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond 
 
 // findPeriods returns the periods in a text, such as "180 days" or "5 years". It ignores periods
 // that are spelled out in words, because those are quoted from laws.
-func findPeriods(text string) (times []string) {
+func findPeriods(text string) (periods []string) {
 	for _, m := range regexp.MustCompile(`(?:^|\D)(\d{1,3}) (day|year|天|年)`).FindAllStringSubmatch(text, -1) {
 		unit := map[string]string{"day": "days", "天": "days", "year": "years", "年": "years"}[m[2]]
-		times = append(times, m[1]+" "+unit)
+		periods = append(periods, m[1]+" "+unit)
 	}
-	return times
+	return periods
 }
 
-func formatPeriods(times []time.Duration) (words []string) {
-	for _, t := range times {
+func formatPeriods(periods []time.Duration) (formatted []string) {
+	for _, t := range periods {
 		if t >= oneYear && t%oneYear == 0 {
-			words = append(words, fmt.Sprintf("%d years", t/oneYear))
+			formatted = append(formatted, fmt.Sprintf("%d years", t/oneYear))
 		} else {
-			words = append(words, fmt.Sprintf("%g days", t.Hours()/24))
+			formatted = append(formatted, fmt.Sprintf("%g days", t.Hours()/24))
 		}
 	}
-	return words
+	return formatted
 }
 
 // The retention periods and deadlines in the documentation must match the code, because lawyers
 // rely on them.
-func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
+func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
 	dataProtectionPeriods := []time.Duration{
-		millis(risk.MaxListingMillis), retention, // listing
-		risk.TokenDays * oneDay, retention, // listing lifted as an error
+		millis(risk.MaxListingMillis), retention, // blacklist entry
+		risk.TokenDays * oneDay, retention, // blacklist entry removed as a false report
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
 		millis(check.IdleMillis),            // payment counters
 		retention,                           // an institution's exceptions
-		links.OnboardedRetention, retention, // credit codes of merchants; the answer "no" about a withdrawn case
+		links.OnboardedRetention, retention, // merchants' registration numbers; record of a withdrawn case
 		inbox.Retention, inbox.DoneRetention, // inbox
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
 	complaintPeriods := []time.Duration{risk.TokenDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}
 	for _, page := range []struct {
 		file, from, to string
-		times          []time.Duration
+		periods        []time.Duration
 	}{
 		{"data-protection.md", "", "", dataProtectionPeriods},
 		{"data-protection.zh-CN.md", "", "", dataProtectionPeriods},
@@ -83,7 +83,7 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 		if !found {
 			t.Errorf("%s has no part from %q to %q", page.file, page.from, page.to)
 		}
-		if got, want := findPeriods(part), formatPeriods(page.times); !slices.Equal(got, want) {
+		if got, want := findPeriods(part), formatPeriods(page.periods); !slices.Equal(got, want) {
 			t.Errorf("the periods in %s differ from the code:\ngot  %q\nwant %q", page.file, got, want)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// VerifyCA verifies that ca is the certificate authority of the hub's network. The network argument
-// is that network's name. The other nodes would refuse a node with a certificate from any other CA.
+// VerifyCA verifies that ca is the certificate authority of the named network, which h administers.
+// The other nodes would refuse a node with a certificate from any other CA.
 func (h *Hub) VerifyCA(ca *node.Authority, network string) error {
 	if name := ca.Network(); name != network {
 		return fmt.Errorf("ca: belongs to another network, %q, but the profile is for %q; specify the CA certificate and key of %q", name, network, network)

@@ -44,8 +44,8 @@ type CreatedNetwork struct {
 	Profile string // the hub's client configuration
 }
 
-// networkName matches valid network names. The name appears in certificates and in the ledger's
-// name.
+// networkName matches valid network names. The name appears in certificates and identifies the
+// network's ledger.
 var networkName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
 
 func (o *CreateNetworkOptions) validate() error {
@@ -67,19 +67,19 @@ func (o *CreateNetworkOptions) validate() error {
 	return err
 }
 
-// founder writes the first files of a network.
+// A founder writes the first files of a network.
 type founder struct {
 	CreateNetworkOptions
 	dir      *folder
 	ca       *node.Authority
-	reporter risk.ID
+	reporter risk.ID // the hub's id
 	salt     [16]byte
 	node     risk.ID
 	keys     []ed25519.PrivateKey
 	logKey   ed25519.PrivateKey
 	tokenKey [32]byte
 	network  risk.Hash
-	founding []*risk.Signed
+	founding []*risk.Signed // the first commands of the ledger
 }
 
 // CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, and the
@@ -105,7 +105,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 		_, key, _ := ed25519.GenerateKey(rand.Reader)
 		f.keys = append(f.keys, key)
 	}
-	client.SortKeys(f.keys) // the keys that sort last become the spare keys
+	client.SortKeys(f.keys) // the first Threshold keys are used, and the rest are spares
 	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub} {
 		if err := write(); err != nil {
 			return nil, err

@@ -12,30 +12,30 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-func foundOptions(t *testing.T) enrol.CreateNetworkOptions {
+func validCreateOptions(t *testing.T) enrol.CreateNetworkOptions {
 	return enrol.CreateNetworkOptions{Name: "risk.example", Dir: filepath.Join(t.TempDir(), "founding"), Institution: "hub", Node: "n1",
 		Raft: "n1.example:7001", API: "n1.example:7002", HTTP: "n1.example:7003", Keys: 3, Threshold: 2, Now: time.Now()}
 }
 
-func TestFoundWritesAllFiles(t *testing.T) {
-	options := foundOptions(t)
-	founded, err := enrol.CreateNetwork(options)
+func TestCreateNetworkWritesAllFiles(t *testing.T) {
+	options := validCreateOptions(t)
+	created, err := enrol.CreateNetwork(options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(founded.Config)
+	cfg, err := node.LoadConfig(created.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	profile, err := client.LoadProfile(founded.Profile)
+	profile, err := client.LoadProfile(created.Profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cfg.Network != founded.Network || cfg.Reporter != profile.Reporter || profile.Endpoint != options.API || profile.HubKeys() != 2 {
+	if cfg.Network != created.Network || cfg.Reporter != profile.Reporter || profile.Endpoint != options.API || profile.HubKeys() != 2 {
 		t.Errorf("the node's configuration and the hub's profile do not match the options:\n%+v\n%+v", cfg, profile)
 	}
 	outbox, err := os.ReadFile(filepath.Join(options.Dir, "hub", "outbox.ndjson"))
-	if err != nil || !strings.Contains(string(outbox), founded.Network) {
+	if err != nil || !strings.Contains(string(outbox), created.Network) {
 		t.Errorf("the founding command is not in the hub's outbox: %s, %v", outbox, err)
 	}
 	err = filepath.WalkDir(options.Dir, func(path string, entry os.DirEntry, err error) error {
@@ -44,7 +44,7 @@ func TestFoundWritesAllFiles(t *testing.T) {
 		}
 		info, err := entry.Info()
 		if err == nil && info.Mode().Perm()&0o077 != 0 {
-			t.Errorf("%s may be read by others: %s", path, info.Mode())
+			t.Errorf("%s: got mode %s, want access for the owner only", path, info.Mode())
 		}
 		return err
 	})
@@ -53,7 +53,7 @@ func TestFoundWritesAllFiles(t *testing.T) {
 	}
 }
 
-func TestFoundRefusesWrongOptions(t *testing.T) {
+func TestCreateNetworkRejectsInvalidOptions(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*enrol.CreateNetworkOptions)
 		want   string
@@ -65,10 +65,10 @@ func TestFoundRefusesWrongOptions(t *testing.T) {
 		"a node without a name":              {func(options *enrol.CreateNetworkOptions) { options.Node = "" }, "node"},
 		"the same address for two listeners": {func(options *enrol.CreateNetworkOptions) { options.API = options.Raft }, ""},
 	} {
-		options := foundOptions(t)
+		options := validCreateOptions(t)
 		c.change(&options)
 		if _, err := enrol.CreateNetwork(options); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got error %v", name, err)
 		}
 	}
 }

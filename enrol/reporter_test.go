@@ -8,17 +8,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestSettingsHaveTheReportingID(t *testing.T) {
+func TestJoinWritesReportingIDToConfig(t *testing.T) {
 	idFromHub, idFromOperator := risk.ID{5}, risk.ID{6}
 	for name, c := range map[string]struct {
 		hubReporter  risk.ID
 		changeConfig func(*node.Config)
 		want         string
 	}{
-		"the hub knows the reporting id":                      {idFromHub, nil, idFromHub.String()},
-		"the hub does not know the reporting id":              {risk.ID{}, nil, ""},
-		"the operator sets the reporting id":                  {risk.ID{}, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
-		"the operator sets another reporting id than the hub": {idFromHub, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
+		"the hub knows the reporting id":                {idFromHub, nil, idFromHub.String()},
+		"the hub does not know the reporting id":        {risk.ID{}, nil, ""},
+		"the operator sets the reporting id":            {risk.ID{}, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
+		"the operator overrides the hub's reporting id": {idFromHub, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			invitation := openInvitation(t, nil)
@@ -30,7 +30,7 @@ func TestSettingsHaveTheReportingID(t *testing.T) {
 				t.Fatal(err)
 			}
 			if cfg, err := node.LoadConfig(files.Config); err != nil || cfg.Reporter != c.want {
-				t.Errorf("reporter %q (%v), want %q", cfg.Reporter, err, c.want)
+				t.Errorf("got reporter %q (error: %v), want %q", cfg.Reporter, err, c.want)
 			}
 		})
 	}
@@ -62,8 +62,8 @@ func TestOlderJoinerGetsNoReportingID(t *testing.T) {
 		t.Fatal(err)
 	}
 	oldJoiner.send(&statusMessage{Word: wordReady})
-	var answer admission
-	if err := receiveOrError(oldJoiner.conn, &answer); err != nil || answer.Reporter != "" || len(answer.TokenKeys) == 0 {
-		t.Errorf("got reporter %q (error: %v), want none", answer.Reporter, err)
+	var reply admission
+	if err := receiveOrError(oldJoiner.conn, &reply); err != nil || reply.Reporter != "" || len(reply.TokenKeys) == 0 {
+		t.Errorf("got reporter %q (error: %v), want none", reply.Reporter, err)
 	}
 }

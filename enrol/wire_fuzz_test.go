@@ -26,12 +26,12 @@ func FuzzMessage(f *testing.F) {
 				continue
 			}
 			remaining := in.Len()
-			var copied bytes.Buffer
-			if err := send(&copied, message); err != nil {
+			var reencoded bytes.Buffer
+			if err := send(&reencoded, message); err != nil {
 				t.Fatalf("%+v was accepted, but cannot be sent: %v", message, err)
 			}
 			decoded := reflect.New(reflect.TypeOf(message).Elem()).Interface()
-			if err := receive(&copied, decoded); err != nil || !reflect.DeepEqual(decoded, message) {
+			if err := receive(&reencoded, decoded); err != nil || !reflect.DeepEqual(decoded, message) {
 				t.Fatalf("%+v is read back as %+v, %v", message, decoded, err)
 			}
 			if size := len(data) - remaining; size > 4+maxMessage {
@@ -39,7 +39,7 @@ func FuzzMessage(f *testing.F) {
 			}
 		}
 		if err := receiveOrError(bytes.NewReader(data), &statusMessage{}); err != nil && strings.ContainsAny(err.Error(), "\n\x1b") {
-			t.Fatalf("the error has control characters: %q", err)
+			t.Fatalf("the error contains control characters: %q", err)
 		}
 	})
 }

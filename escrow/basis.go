@@ -12,55 +12,56 @@ import (
 type Listings struct {
 	All         []*risk.ListingDetail // listings under any of the merchant's tokens, in any state
 	Policy      *risk.Policy
-	IsProtected bool  // the hub shields the merchant from members' reports
+	IsProtected bool  // the network's operator (the hub) shields the merchant from members' reports
 	Now         int64 // Unix milliseconds
 }
 
-// counts reports whether a listing can justify an escrow. Its risk type must be one that endangers
-// prepaid money. Even then, the listing does not count if it names a victim, is not meant for
-// screening payments, or only advises observing. Nor does it count if a complaint keeps it from
-// delaying money.
-func counts(s *risk.ListingDetail, now int64) bool {
-	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
-		s.Body.Action >= risk.StepUp && s.Listing.MayDelayMoneyAt(now)
+// canJustifyEscrow reports whether a listing can justify an escrow. The reported risk must endanger
+// prepaid money. The listing must also accuse its subject (not mark it as a victim), apply to
+// payment screening, and advise at least extra verification (step-up). Finally, a complaint against
+// the listing may forbid delaying the merchant's money.
+func canJustifyEscrow(detail *risk.ListingDetail, now int64) bool {
+	return risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.PartVictim && detail.Body.Purposes&risk.PurposeScreening != 0 &&
+		detail.Body.Action >= risk.StepUp && detail.Listing.MayDelayMoneyAt(now)
 }
 
 // weigh returns the combined weight of the listings that can justify an escrow, computed as in a
 // payment check. If withSuspended is set, it treats suspended listings as in force.
 func (l *Listings) weigh(withSuspended bool) risk.Weight {
-	var counted []*risk.ListingDetail
-	for _, s := range l.All {
-		if !counts(s, l.Now) {
+	var eligible []*risk.ListingDetail
+	for _, detail := range l.All {
+		if !canJustifyEscrow(detail, l.Now) {
 			continue
 		}
-		if withSuspended && s.Listing.State == risk.Suspended {
-			resumed := *s
+		if withSuspended && detail.Listing.State == risk.Suspended {
+			resumed := *detail
 			resumed.Listing.State = risk.Active
-			s = &resumed
+			detail = &resumed
 		}
-		counted = append(counted, s)
+		eligible = append(eligible, detail)
 	}
-	return l.Policy.Weigh(l.Now, counted)
+	return l.Policy.Weigh(l.Now, eligible)
 }
 
-func (l *Listings) suffices(w risk.Weight) bool {
-	return !w.Named && (w.Authority || w.Origins >= 2 && w.AtMost >= risk.StepUp && !l.IsProtected)
+func (l *Listings) suffices(weight risk.Weight) bool {
+	// Named means that the listings identify the merchant only by name. AtMost is the strictest advice allowed.
+	return !weight.Named && (weight.Authority || weight.Origins >= 2 && weight.AtMost >= risk.StepUp && !l.IsProtected)
 }
 
 // PermitEscrow reports whether the listings justify an escrow. They do if an authority, or two
 // independent sources (origins), report that the merchant endangers prepaid money.
 func (l *Listings) PermitEscrow() bool { return l.suffices(l.weigh(false)) }
 
-// ExpireAt returns the time at which so many listings will have expired that the rest no longer
-// permit an escrow. It returns zero if the listings do not permit one now.
+// ExpireAt returns the time at which the listings will stop permitting an escrow because too many
+// have expired. It returns zero if the listings do not permit one now.
 func (l *Listings) ExpireAt() int64 {
 	if !l.PermitEscrow() {
 		return 0
 	}
 	var expiries []int64
-	for _, s := range l.All {
-		if counts(s, l.Now) && s.ActiveAt(l.Now) {
-			expiries = append(expiries, s.Listing.Item.Expiry)
+	for _, detail := range l.All {
+		if canJustifyEscrow(detail, l.Now) && detail.ActiveAt(l.Now) {
+			expiries = append(expiries, detail.Listing.Item.Expiry)
 		}
 	}
 	slices.Sort(expiries)
@@ -80,8 +81,8 @@ func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(
 // Code returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
 func (l *Listings) Code() uint32 {
 	var mostSevere *risk.Item
-	for _, s := range l.All {
-		if item := &s.Listing.Item; counts(s, l.Now) && s.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
+	for _, detail := range l.All {
+		if item := &detail.Listing.Item; canJustifyEscrow(detail, l.Now) && detail.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
 			mostSevere = item
 		}
 	}
@@ -93,37 +94,37 @@ func (l *Listings) Code() uint32 {
 
 // ValidateForEscrow returns an error that says why the listings do not permit an escrow, or nil if they do.
 func (l *Listings) ValidateForEscrow() error {
-	w := l.weigh(false)
+	weight := l.weigh(false)
 	switch {
-	case l.suffices(w):
+	case l.suffices(weight):
 		return nil
 	case l.AreSuspended():
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录；记录恢复后方可启动资金监管",
 			"merchant: the hub has suspended one of its listings; an escrow can start when that listing is in force again")
-	case w.Origins == 0:
+	case weight.Origins == 0:
 		return bilingual.Errorf("该商户没有风险类型为 09、13 或 14 的有效报送；资金监管需要两个独立来源或有权机关的报送，请核对商户号",
 			"merchant: no report in force with risk type 09, 13 or 14 advises a measure against it; an escrow needs two independent origins or an authority, so check the merchant's number")
-	case w.Origins == 1 && !w.Authority:
+	case weight.Origins == 1 && !weight.Authority:
 		return bilingual.Errorf("仅有一个来源报送该商户（风险类型 09、13 或 14）；资金监管还需要第二个独立来源或有权机关的报送",
 			"merchant: only one origin reports it with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
-	case l.IsProtected && !w.Authority:
+	case l.IsProtected && !weight.Authority:
 		return bilingual.Errorf("该商户受清算机构保护，只有有权机关的报送才能启动资金监管",
 			"merchant: the hub protects it against reports of members; an escrow needs the report of an authority")
 	}
 	return bilingual.Errorf("现有报送的权重不足（置信度 %d/1000），或仅有名称；资金监管需要更可靠的报送或有权机关的报送",
-		"merchant: its reports are too weak (confidence %d of 1000), or identify it only by name; an escrow needs a stronger report, or an authority", w.Confidence)
+		"merchant: its reports are too weak (confidence %d of 1000), or identify it only by name; an escrow needs a stronger report, or an authority", weight.Confidence)
 }
 
 // EndReason returns why the listings no longer permit an escrow that started at startedAt. If
 // several listings have ended since then, it returns the reason why the last of them ended.
 func (l *Listings) EndReason(startedAt int64) string {
-	reason, last := TooFewOrigins, startedAt
-	for _, s := range l.All {
-		if !risk.EndangersPrepayments(s.Listing.Item.Code) {
+	reason, lastEndedAt := TooFewOrigins, startedAt
+	for _, detail := range l.All {
+		if !risk.EndangersPrepayments(detail.Listing.Item.Code) {
 			continue
 		}
-		if endReason, at := listingEnd(s, l.Now); endReason != "" && at >= last {
-			reason, last = endReason, at
+		if endReason, endedAt := listingEnd(detail, l.Now); endReason != "" && endedAt >= lastEndedAt {
+			reason, lastEndedAt = endReason, endedAt
 		}
 	}
 	return reason
@@ -131,14 +132,14 @@ func (l *Listings) EndReason(startedAt int64) string {
 
 // listingEnd returns why and when a listing stopped justifying an escrow. The reason is empty if
 // the listing has not stopped.
-func listingEnd(s *risk.ListingDetail, now int64) (reason string, at int64) {
-	l := &s.Listing
+func listingEnd(detail *risk.ListingDetail, now int64) (reason string, endedAt int64) {
+	l := &detail.Listing
 	switch state := l.StateAt(now); {
 	case l.Dispute.Freed:
 		return Complaint, max(l.EndedAt, l.ChangedAt)
 	case l.IsLimitedToStepUpAt(now): // an answer to a complaint is overdue
 		return Complaint, l.Dispute.Late
-	case l.Dispute.Complaint != (risk.ID{}) && !counts(s, now):
+	case l.Dispute.Complaint != (risk.ID{}) && !canJustifyEscrow(detail, now):
 		return Complaint, l.ChangedAt
 	case state == risk.Expired:
 		return ListingExpired, l.Item.Expiry

@@ -5,9 +5,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event of an order. If the event would change nothing, Admit returns false
-// and no error, because a caller that got no response will retry its call. If the event moves money
-// but has no amount, Admit sets e.Amount to the order's remaining amount.
+// Admit validates a new event for a purchase order in escrow. If the event would change nothing,
+// Admit returns false and no error, because a caller that got no response will retry its call. If
+// the event moves money but has no amount, Admit sets e.Amount to the order's remaining amount.
 func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	switch e.What {
 	case Confirmed, Delivered, Pay:
@@ -29,26 +29,26 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	return false, bilingual.Errorf("没有 %q 这种操作", "change: %q is not known", e.What)
 }
 
-// admitRelease validates an event that moves a kept order to the state next. The event is a repeat if the order is
-// already in next, or in final, the state that follows next.
-func (o *Order) admitRelease(next, final string) (bool, error) {
-	if o.State == Kept || o.State == next || o.State == final {
+// admitRelease validates an event that moves an order from the state Kept to nextState. The event
+// is a duplicate if the order is already in nextState or has gone on to finalState.
+func (o *Order) admitRelease(nextState, finalState string) (bool, error) {
+	if o.State == Kept || o.State == nextState || o.State == finalState {
 		return o.State == Kept, nil
 	}
-	return false, o.wrongState()
+	return false, o.wrongStateError()
 }
 
-func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
+func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 	if earlier := o.find(e.What, ""); earlier != nil && (e.Amount == 0 || e.Amount == earlier.Amount) {
 		return false, nil
 	}
 	switch {
-	case o.State != needed:
-		return false, o.wrongState()
+	case o.State != requiredState:
+		return false, o.wrongStateError()
 	case o.Hold != "":
 		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; move no money before that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
-		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; move the open amount", o.Order, o.money(o.Open), o.money(e.Amount))
+		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; move the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	}
 	e.Amount = o.Open
 	return true, nil
@@ -56,19 +56,20 @@ func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.find(Refunded, e.Reference)
-	// A refund that so far is known only from a hold has already reduced o.Open. It may still be
-	// recorded here under its own refund number.
-	refundable := o.Open + o.refundTotal() - o.ownRefunds
+	// A refund may already have reduced o.Open because it ended a hold (another institution's
+	// request to withhold the money). The same refund may still be recorded in the escrow, so add
+	// it back.
+	refundable := o.Open + o.refundTotal() - o.escrowRefunds
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:
 		return false, nil
 	case earlier != nil:
 		return false, bilingual.Errorf("订单 %s 已登记编号为 %q 的退款 %s；另一笔退款请使用其自己的编号",
-			"reference: order %s has the refund %q of %s already; give another refund its own number", o.Order, e.Reference, o.money(earlier.Amount))
+			"reference: order %s has the refund %q of %s already; give another refund its own number", o.Order, e.Reference, o.formatAmount(earlier.Amount))
 	case o.Open == 0 && o.State != Refunded:
-		return false, o.wrongState()
+		return false, o.wrongStateError()
 	case e.Amount > refundable:
-		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.money(o.Open), o.money(e.Amount))
+		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	case e.Amount != 0 && e.Amount < refundable && o.events >= maxOrderEvents:
 		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has %d records, which is the limit; you can now only refund the whole remainder", o.Order, maxOrderEvents)
 	}
@@ -78,10 +79,10 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 	return true, nil
 }
 
-func (o *Order) money(minor int64) string { return partner.Amount(minor, o.Currency) }
+func (o *Order) formatAmount(minor int64) string { return partner.Amount(minor, o.Currency) }
 
-// wrongState returns the error for an event that does not fit the state of the order.
-func (o *Order) wrongState() error {
+// wrongStateError returns the error for an event that does not fit the state of the order.
+func (o *Order) wrongStateError() error {
 	switch o.State {
 	case Kept:
 		return bilingual.Errorf("订单 %s 仍在监管中：付款人机构或承运方尚未确认送达，也无人作出决定；请勿划转资金",
@@ -91,9 +92,9 @@ func (o *Order) wrongState() error {
 	case ToReturn:
 		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s goes back to the buyer, as a person has decided; return it (risknet escrow returned)", o.Order)
 	case PaidOut:
-		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.money(o.PaidOut))
+		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.PaidOut))
 	case Returned:
-		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so none of its money is left in the escrow", o.Order, o.money(o.Returned))
+		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.Returned))
 	}
 	return bilingual.Errorf("订单 %s 已退款，监管中已无其资金", "orders: %s was refunded, so none of its money is left in the escrow", o.Order)
 }

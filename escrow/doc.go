@@ -1,14 +1,16 @@
-// Package escrow computes the state of an escrow (资金监管): an acquirer keeps the money of its own merchant's orders
-// until they are delivered, because the merchant is reported to endanger prepaid money.
+// Package escrow computes the state of an escrow (资金监管): if a merchant is reported as a risk to
+// prepaid money, its acquirer withholds the payment for each purchase order until the order is
+// delivered.
 //
-// Nodes store events and never change one. The state follows from the events in the order of [Compare], so nodes
-// with the same events have the same state, in whatever order the events have arrived. The package has no clock.
+// Events are immutable. The state is computed from the events after sorting them with [Compare], so
+// nodes with the same events have the same state, regardless of arrival order. The package never
+// reads the clock.
 //
-//   - basis.go: whether the listings of a merchant permit an escrow
+//   - basis.go: whether a merchant's listings (blacklist entries) permit an escrow
 //   - escrow.go: the state of an escrow, and the sums of its orders
 //   - order.go: the state of an order
 //   - changes.go: which changes of an order are allowed
-//   - valid.go: the form of texts, orders and amounts
+//   - valid.go: validation of texts, orders and amounts
 //   - notice.go: the text for the merchant
 package escrow
 
@@ -32,7 +34,8 @@ const (
 	End     = "end"
 )
 
-// The kinds of events about an order. The last three also name the order's final states.
+// The kinds of events about an order. PaidOut, Refunded and Returned are also the final states of
+// an order.
 const (
 	Add          = "add"
 	Remove       = "remove"
@@ -61,7 +64,7 @@ const (
 	ToReturn = "to_return"
 )
 
-// The tasks that an order can have for the acquirer's settlement system.
+// The actions that the acquirer's settlement system may have to take for an order.
 const (
 	ToDoPayOut = "pay_out"
 	ToDoReturn = "return"
@@ -103,15 +106,15 @@ const day = 24 * time.Hour
 const (
 	// DecideAfter is the time from the start of an escrow until a person has to decide about its orders.
 	DecideAfter = 30 * day
-	// DecideAhead is how long before that time the inbox asks for the decision.
+	// DecideAhead is how long before that deadline the acquirer is reminded to decide.
 	DecideAhead = 3 * day
-	// ExpiryAhead is how long before the expiry of an escrow's listings the inbox warns of it.
+	// ExpiryAhead is how long before the expiry of an escrow's listings the acquirer is warned.
 	ExpiryAhead = 7 * day
 	// MaxKeep is how far into the future a person can postpone the decision.
 	MaxKeep = 90 * day
-	// MaxSuspension is how long orders stay kept while a listing that the escrow needs is suspended. Money that was
-	// paid out cannot be recovered, so the hub gets this time to examine the listing. It equals the longest hold
-	// without a police or court order.
+	// MaxSuspension is how long the money stays in escrow while one of the required listings is
+	// suspended. A payout cannot be reversed, so the network's operator gets this time to review
+	// the listing. It equals the maximum duration of a hold that no police or court has ordered.
 	MaxSuspension = 72 * time.Hour
 	// Retention is how long an escrow is stored after its last event, if it has ended and has no open money.
 	Retention = 180 * day

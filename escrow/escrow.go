@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// State is an escrow without its orders. Times are Unix milliseconds.
+// State is the state of an escrow, excluding its purchase orders. Times are Unix milliseconds.
 type State struct {
 	Start *Event
 	End   *Event // nil until it has ended
@@ -24,9 +24,9 @@ type State struct {
 	Words    string
 	// SuspendedUntil is zero unless the escrow is suspended.
 	SuspendedUntil int64
-	// LedgerSize is the largest ledger size on which any of the events was based. A node with a
-	// shorter ledger may lack the listings that permit the escrow, so that node must not end the
-	// escrow.
+	// LedgerSize is the largest ledger size recorded in the events. A node with a shorter ledger
+	// must not end the escrow, because it may not have seen the listings (blacklist entries) that
+	// justify it.
 	LedgerSize uint64
 	LastAt     int64 // time of the last event
 }
@@ -91,20 +91,20 @@ func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
 
 // View returns the escrow with the sums of its orders.
 func (s *State) View(orders []*Order) *apiv1.Escrow {
-	v := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
+	view := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
 		DecideByMs: s.DecideBy, Words: s.Words, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
 	if s.SuspendedUntil != 0 {
-		v.State = Suspended
+		view.State = Suspended
 	}
 	if s.End != nil {
-		v.State, v.EndedAtMs, v.EndReason, v.Words, v.DecideByMs = Ended, s.End.AtMs, s.End.Reference, s.End.Words, 0
+		view.State, view.EndedAtMs, view.EndReason, view.Words, view.DecideByMs = Ended, s.End.AtMs, s.End.Reference, s.End.Words, 0
 	}
 	for _, o := range orders {
-		i, isKnown := slices.BinarySearchFunc(v.Sums, o.Currency, func(sum *apiv1.EscrowSum, currency string) int { return strings.Compare(sum.Currency, currency) })
-		if !isKnown {
-			v.Sums = slices.Insert(v.Sums, i, &apiv1.EscrowSum{Currency: o.Currency})
+		i, found := slices.BinarySearchFunc(view.Sums, o.Currency, func(sum *apiv1.EscrowSum, currency string) int { return strings.Compare(sum.Currency, currency) })
+		if !found {
+			view.Sums = slices.Insert(view.Sums, i, &apiv1.EscrowSum{Currency: o.Currency})
 		}
-		sum := v.Sums[i]
+		sum := view.Sums[i]
 		sum.TakenIn += o.Amount
 		sum.Open += o.Open
 		sum.PaidOut += o.PaidOut
@@ -112,14 +112,14 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 		sum.Returned += o.Returned
 		sum.Excess += o.Excess
 		if o.State == Kept {
-			v.KeptOrders++
+			view.KeptOrders++
 		}
 		if o.ToDo != "" {
-			v.ToDoOrders++
+			view.ToDoOrders++
 			sum.ToDo += o.Open
 		}
 	}
-	return v
+	return view
 }
 
 // NeedsDecision reports whether a person has to decide about the kept orders of an escrow now.
@@ -150,17 +150,18 @@ func (s *State) ValidateTakesOrders() error {
 	return s.ValidateNotEnded()
 }
 
-// ValidateDecision returns an error unless a person can decide about orders now. Before that, the merchant has time
-// to deliver, and only a delivery pays an order out. expiresAt is when the escrow's listings expire, or zero. The
-// merchant gets all kept money then, so a decision is possible as soon as the inbox warns of the expiry.
+// ValidateDecision returns an error if it is too early for a person to decide about the orders, or
+// if the escrow has ended. The merchant must first have time to deliver. expiresAt is when the
+// escrow's listings expire, or zero. Expiry releases all the money to the merchant, so a decision
+// is also allowed from ExpiryAhead before it.
 func (s *State) ValidateDecision(now, expiresAt int64) error {
-	from := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecideAhead.Milliseconds()
+	earliest := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecideAhead.Milliseconds()
 	if expiresAt != 0 {
-		from = min(from, expiresAt-ExpiryAhead.Milliseconds())
+		earliest = min(earliest, expiresAt-ExpiryAhead.Milliseconds())
 	}
-	if s.End == nil && now < from {
+	if s.End == nil && now < earliest {
 		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
-			"id: a person can decide from %s on; until then an order is paid out when the buyer's institution or the carrier confirms its delivery. risknet escrow end ends the whole escrow", formatTime(from))
+			"id: a person can decide from %s on; until then an order is paid out when the buyer's institution or the carrier confirms its delivery. risknet escrow end ends the whole escrow", formatTime(earliest))
 	}
 	return s.ValidateNotEnded()
 }

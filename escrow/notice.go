@@ -13,35 +13,36 @@ import (
 // beijing is the time zone used throughout China.
 var beijing = time.FixedZone("北京时间", 8*60*60)
 
-// Notice returns the text with which an acquirer informs its merchant: why the money is kept, until when, and how to
-// get it released. The text identifies no reporter. It also omits the reasons written by staff, because they might
-// identify a reporter. The English text has times in the time zone of now, the Chinese text has Beijing time.
+// Notice returns the letter that an acquirer sends to its merchant about an escrow: why the money
+// is kept, until when, and how to get it released. The letter does not reveal who reported the
+// merchant. It omits notes written by staff for the same reason. Times are in now's time zone in
+// English, and in Beijing time in Chinese.
 func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bool) string {
-	kind, isKnown := risk.RiskTypeOf(uint16(v.Code))
-	texts, name, zone := englishNotice, kind.English, now.Location()
+	riskType, isKnown := risk.RiskTypeOf(uint16(v.Code))
+	texts, riskName, zone := englishNotice, riskType.English, now.Location()
 	if chinese {
-		texts, name, zone = chineseNotice, kind.Chinese, beijing
+		texts, riskName, zone = chineseNotice, riskType.Chinese, beijing
 	}
-	moment := func(ms int64) string { return time.UnixMilli(ms).In(zone).Format(texts.timeLayout) }
+	formatMillis := func(ms int64) string { return time.UnixMilli(ms).In(zone).Format(texts.timeLayout) }
 	var out strings.Builder
 	if v.State == Ended {
-		fmt.Fprintf(&out, texts.ended, moment(v.EndedAtMs))
+		fmt.Fprintf(&out, texts.ended, formatMillis(v.EndedAtMs))
 	} else {
-		fmt.Fprintf(&out, texts.started, acquirer, moment(v.StartedAtMs), v.Clause)
+		fmt.Fprintf(&out, texts.started, acquirer, formatMillis(v.StartedAtMs), v.Clause)
 		if isKnown && !risk.IsSecretRisk(v.Code) {
-			fmt.Fprintf(&out, texts.kind, name)
+			fmt.Fprintf(&out, texts.kind, riskName)
 		}
 	}
 	for _, sum := range v.Sums {
-		money := func(minor int64) string { return partner.Amount(minor, sum.Currency) }
-		fmt.Fprintf(&out, texts.sum, money(sum.TakenIn), money(sum.PaidOut), money(sum.Refunded+sum.Returned), money(sum.Open))
+		formatAmount := func(minor int64) string { return partner.Amount(minor, sum.Currency) }
+		fmt.Fprintf(&out, texts.sum, formatAmount(sum.TakenIn), formatAmount(sum.PaidOut), formatAmount(sum.Refunded+sum.Returned), formatAmount(sum.Open))
 	}
 	if v.State == Suspended {
-		fmt.Fprintf(&out, texts.suspended, moment(v.SuspendedUntilMs))
+		fmt.Fprintf(&out, texts.suspended, formatMillis(v.SuspendedUntilMs))
 	}
 	if v.State != Ended {
-		fmt.Fprintf(&out, texts.until, moment(v.DecideByMs))
-		fmt.Fprintf(&out, texts.wayOut, acquirer)
+		fmt.Fprintf(&out, texts.until, formatMillis(v.DecideByMs))
+		fmt.Fprintf(&out, texts.remedies, acquirer)
 	}
 	if contact != "" {
 		fmt.Fprintf(&out, texts.contact, contact)
@@ -50,14 +51,14 @@ func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bo
 	return out.String()
 }
 
-// noticeLines holds the texts of a notice in one language. Each is a fmt format string or a time
+// noticeTemplates holds the texts of a notice in one language. Each is a fmt format string or a time
 // layout.
-type noticeLines struct {
-	started, kind, ended, sum, suspended, until, wayOut, contact string
-	timeLayout, dateLayout                                       string
+type noticeTemplates struct {
+	started, kind, ended, sum, suspended, until, remedies, contact string
+	timeLayout, dateLayout                                         string
 }
 
-var englishNotice = noticeLines{
+var englishNotice = noticeTemplates{
 	started: "The money of your orders is kept until they are delivered\n\nTo the merchant:\n\n" +
 		"Since %[2]s, %[1]s pays an order out only after its delivery. It has decided this under its contract with you: %[3]s\n" +
 		"Why: two independent sources, or an authority, report that money which buyers have prepaid to you is at risk.\n",
@@ -66,7 +67,7 @@ var englishNotice = noticeLines{
 	sum:       "Taken in: %s. Paid out to you: %s. Gone back to buyers: %s. Open: %s.\n",
 	suspended: "A report is being examined. New orders are settled as usual. Unless the report is in force again by %s, the escrow ends then.\n",
 	until:     "Until when: by %s a person decides whether the open money is paid out to you, returned to the buyers, or kept until a new date. If the reports end earlier, so does the escrow.\n",
-	wayOut: "\nThe way out:\n" +
+	remedies: "\nThe way out:\n" +
 		"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we ask the carrier.\n" +
 		"2. If you cannot deliver, refund the buyer. That ends the order.\n" +
 		"3. If the reports are wrong, file a complaint with %s. If it succeeds, the escrow ends and the open money is paid out to you.\n",
@@ -74,7 +75,7 @@ var englishNotice = noticeLines{
 	timeLayout: "2 January 2006, 15:04 MST", dateLayout: "2 January 2006",
 }
 
-var chineseNotice = noticeLines{
+var chineseNotice = noticeTemplates{
 	started: "资金监管通知\n\n尊敬的商户：\n\n自 %[2]s起，%[1]s 对贵方的订单资金实行监管，订单确认送达后再予结算。本决定依据与贵方签订的收单协议：%[3]s\n" +
 		"原因：两个独立来源或有权机关报送，消费者向贵方预付的资金存在风险。\n",
 	kind:      "报送的风险类型：%s（尚待核实）。\n",
@@ -82,7 +83,7 @@ var chineseNotice = noticeLines{
 	sum:       "纳入监管 %s，已结算 %s，已退还付款人 %s，未结 %s。\n",
 	suspended: "相关报送正在核查，新订单照常结算。如该报送在 %s前未恢复，资金监管届时结束。\n",
 	until:     "期限：%s前，由人工决定将未结资金结算给贵方、退回付款人，或继续监管至新的日期。相关报送提前终止的，资金监管随之结束。\n",
-	wayOut: "\n解除途径：\n" +
+	remedies: "\n解除途径：\n" +
 		"1. 履约。付款人的支付机构或承运方确认送达后，该订单即予结算。请提供运单号，由我方向承运方核实。\n" +
 		"2. 无法履约的，请向付款人退款，该订单随之办结。\n" +
 		"3. 如报送有误，请向 %s 提出申诉。申诉成立的，资金监管结束，未结资金结算给贵方。\n",

@@ -7,30 +7,31 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Order is the state of an order. Its amount is always the sum of Open, PaidOut, Refunded and Returned.
+// Order is the state of a purchase order in escrow. Its amount is always the sum of Open, PaidOut,
+// Refunded and Returned.
 type Order struct {
 	*apiv1.EscrowOrder
 	// Release is the event that released the order's money from the escrow, or nil.
 	Release *Event
 	LastAt  int64 // time of the last event
-	// Unsaved lists events for money that went back to the buyer under a hold, which is another
-	// institution's request to withhold the order's money. The events are already included in the
-	// sums, but have no timestamp yet. The caller must store them, because a hold may be deleted
-	// before the escrow is.
+	// Unsaved lists events derived from holds. A hold is another institution's request to withhold
+	// the order's money, and may end with the money going back to the buyer. The events are
+	// included in the sums, but have no timestamp yet. The caller must store them, because the hold
+	// may be deleted first.
 	Unsaved []*Event
 
-	applied    []*Event // events that have moved money since the order was added
-	events     int
-	ownRefunds int64 // sum of the refunds that were recorded in the escrow
+	applied       []*Event // events that have moved money since the order was added
+	events        int
+	escrowRefunds int64 // sum of the refunds that were recorded in the escrow
 	// holdRefunds is the sum of the holds that were released because of a refund. The same refund
-	// is usually recorded in the escrow too, so only the larger of holdRefunds and ownRefunds
+	// is usually recorded in the escrow too, so only the larger of holdRefunds and escrowRefunds
 	// counts.
 	holdRefunds int64
-	// lateReturns is the sum of the holds that were recorded as returned after their end. Such a record describes
-	// money that went back in another way, so it is counted together with holdRefunds.
-	lateReturns int64
-	lateSurplus int64 // the part of lateReturns for which the order had no open money
-	ownReturns  int64 // sum of the returns that were recorded in the escrow
+	// lateReturns is the sum of the holds that were marked as returned after they had ended. That
+	// money went back outside the hold, so it is treated like holdRefunds.
+	lateReturns   int64
+	lateSurplus   int64 // the part of lateReturns that exceeded the order's open amount
+	escrowReturns int64 // sum of the returns that were recorded in the escrow
 }
 
 // FindAddEvent returns the event with which an order was added, and the events after it. It returns nil if the order was
@@ -89,10 +90,11 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	return o
 }
 
-// lateExcess returns how much of the late returns may have been moved twice. That is nothing if the refunds and
-// returns in the escrow cover them. Refunds that cover only a part may be other payments, so they count as excess.
+// lateExcess returns how much of the late returns may have been moved twice. It is zero if the
+// refunds and returns recorded in the escrow account for all of them. Otherwise those refunds may
+// be separate payments, so they count as excess.
 func (o *Order) lateExcess() int64 {
-	refunds, returns := max(0, o.ownRefunds-o.holdRefunds), min(o.lateSurplus, o.ownReturns)
+	refunds, returns := max(0, o.escrowRefunds-o.holdRefunds), min(o.lateSurplus, o.escrowReturns)
 	if refunds+returns >= o.lateReturns {
 		return 0
 	}
@@ -100,13 +102,14 @@ func (o *Order) lateExcess() int64 {
 }
 
 // refundTotal returns the sum of all refunds. A refund that is recorded in both the escrow and a hold counts once.
-func (o *Order) refundTotal() int64 { return max(o.ownRefunds, o.holdRefunds+o.lateReturns) }
+func (o *Order) refundTotal() int64 { return max(o.escrowRefunds, o.holdRefunds+o.lateReturns) }
 
-// isLateReturn reports whether e is the return of a hold that had already ended. Its words say how the hold ended.
+// isLateReturn reports whether e is the return of a hold that had already ended. In such an event,
+// Words records how the hold ended.
 func isLateReturn(e *Event) bool { return e.What == HoldReturned && e.Words != "" }
 
-// release records that the order's money is no longer kept. Only the first release takes effect, so that the task of
-// a settlement system does not change while the system works on it.
+// release records that the order's money is no longer kept. Only the first release takes effect, so
+// that ToDo does not change while the settlement system is acting on it.
 func (o *Order) release(e *Event) {
 	if o.Release != nil || o.Open == 0 {
 		return
@@ -125,8 +128,8 @@ func (o *Order) release(e *Event) {
 }
 
 // find returns the applied event with the given kind and reference, or nil.
-func (o *Order) find(what, reference string) *Event {
-	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == what && e.Reference == reference }); i >= 0 {
+func (o *Order) find(kind, reference string) *Event {
+	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == kind && e.Reference == reference }); i >= 0 {
 		return o.applied[i]
 	}
 	return nil
@@ -146,24 +149,24 @@ func (o *Order) apply(e *Event) {
 	}
 	o.applied = append(o.applied, e)
 	amount, total := e.Amount, &o.Refunded
-	switch refunds := o.refundTotal(); e.What {
+	switch refundsBefore := o.refundTotal(); e.What {
 	case PaidOut:
 		total = &o.PaidOut
 	case Returned:
 		total = &o.Returned
-		o.ownReturns += e.Amount
+		o.escrowReturns += e.Amount
 	case HoldReturned:
 		total = &o.Returned
 		if isLateReturn(e) {
 			o.lateReturns += e.Amount
-			amount = o.refundTotal() - refunds
+			amount = o.refundTotal() - refundsBefore
 		}
 	case Refunded:
-		o.ownRefunds += e.Amount
-		amount = o.refundTotal() - refunds
+		o.escrowRefunds += e.Amount
+		amount = o.refundTotal() - refundsBefore
 	case HoldRefunded:
 		o.holdRefunds += e.Amount
-		amount = o.refundTotal() - refunds
+		amount = o.refundTotal() - refundsBefore
 	}
 	moved := min(amount, o.Open)
 	*total += moved
@@ -201,18 +204,18 @@ func (o *Order) setState() {
 // applyHold counts the money that went back to the buyer under a hold. If the hold is still in
 // effect, applyHold blocks the order's money from being moved.
 func (o *Order) applyHold(h *apiv1.Hold) {
-	what, isHeld := "", h.State == partner.Held || h.State == partner.PartlyHeld
+	kind, isHeld := "", h.State == partner.Held || h.State == partner.PartlyHeld
 	switch {
 	case h.State == partner.Returned:
-		what = HoldReturned
+		kind = HoldReturned
 	case o.Open == 0:
 	case isHeld, h.ToDo == partner.ToHold: // a hold request blocks nothing until it is approved
 		o.Hold = h.Id
 	case h.State == partner.Released && h.Reason == "refunded":
-		what = HoldRefunded
+		kind = HoldRefunded
 	}
-	if what != "" && h.Currency == o.Currency && o.find(what, h.Id) == nil {
-		e := &Event{Escrow: o.Escrow, Order: o.Order, What: what, Reference: h.Id, Amount: h.Held, Words: h.EndedAs}
+	if kind != "" && h.Currency == o.Currency && o.find(kind, h.Id) == nil {
+		e := &Event{Escrow: o.Escrow, Order: o.Order, What: kind, Reference: h.Id, Amount: h.Held, Words: h.EndedAs}
 		o.apply(e)
 		o.Unsaved = append(o.Unsaved, e)
 	}

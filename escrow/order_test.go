@@ -24,7 +24,7 @@ func newTestOrder() *testOrder {
 
 func (o *testOrder) state() *Order { return OrderOf(o.events, o.end, o.holds) }
 
-// record does what a node does with a new event.
+// record validates an event and, if it is new, appends it with the next timestamp.
 func (o *testOrder) record(e *Event) (isNew bool, err error) {
 	if isNew, err = o.state().Admit(e); isNew {
 		e.AtMs = o.events[len(o.events)-1].AtMs + 2
@@ -46,50 +46,50 @@ func summary(o *Order) string {
 	return strings.TrimSpace(fmt.Sprintf("%s %d+%d+%d+%d %s", o.State, o.Open, o.PaidOut, o.Refunded, o.Returned, o.ToDo))
 }
 
-func TestOrderFollowsItsEventsAndHolds(t *testing.T) {
+func TestOrderStateTransitions(t *testing.T) {
 	hold := func(state, reason, toDo string) []*apiv1.Hold {
 		return []*apiv1.Hold{{Id: "h", State: state, Reason: reason, ToDo: toDo, Held: 400, Currency: "CNY"}}
 	}
 	for name, c := range map[string]struct {
-		holds         []*apiv1.Hold
-		events        []*Event
-		want, refusal string // want lists the open, paid-out, refunded and returned amounts
+		holds           []*apiv1.Hold
+		events          []*Event
+		want, wantError string // want lists the open, paid-out, refunded and returned amounts
 	}{
 		"no payment without a delivery":   {nil, []*Event{{What: PaidOut}}, "kept 1000+0+0+0", "still kept"},
 		"no return without a decision":    {nil, []*Event{{What: Delivered}, {What: Returned}}, "due 1000+0+0+0 pay_out", "due to the merchant"},
 		"a payment can be repeated":       {nil, []*Event{{What: Confirmed}, {What: PaidOut}, {What: PaidOut, Amount: 1000}, {What: Confirmed}}, "paid_out 0+1000+0+0", ""},
 		"a refund can be repeated":        {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 300, Reference: "a"}}, "kept 700+0+300+0", ""},
-		"one number for two refunds":      {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 1, Reference: "a"}}, "kept 700+0+300+0", "its own number"},
-		"a refund above the order":        {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "only 10.00 CNY open"},
+		"two refunds with one reference":  {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 1, Reference: "a"}}, "kept 700+0+300+0", "its own number"},
+		"a refund exceeds the amount":     {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "only 10.00 CNY open"},
 		"a refund ends the order":         {nil, []*Event{{What: Refunded}, {What: Refunded}, {What: Delivered}}, "refunded 0+0+1000+0", "was refunded"},
-		"a task does not change":          {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
+		"the first release wins":          {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
 		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},
-		"a hold goes first":               {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
-		"an allowed hold goes first":      {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
-		"a mere request delays nothing":   {hold(partner.Asked, "", partner.ToLookUp), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
+		"a hold blocks the payout":        {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
+		"an approved hold blocks payout":  {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
+		"a hold request blocks nothing":   {hold(partner.Asked, "", partner.ToLookUp), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"an expired hold delays nothing":  {hold(partner.Expired, "", ""), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"returned under a hold":           {hold(partner.Returned, "", ""), []*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", ""},
 		"only the rest is paid out":       {hold(partner.Returned, "", ""), []*Event{{What: Pay}, {What: PaidOut}}, "paid_out 0+600+0+400", ""},
 		"a refund in hold and escrow":     {hold(partner.Released, "refunded", ""), []*Event{{What: Refunded, Amount: 400, Reference: "a"}}, "kept 600+0+400+0", ""},
 	} {
 		for _, savesHolds := range []bool{false, true} {
-			o, refusal := newTestOrder(), ""
+			o, gotError := newTestOrder(), ""
 			if o.holds = c.holds; savesHolds {
 				o.saveHoldEvents()
 			}
 			for _, e := range c.events {
 				if _, err := o.record(&Event{What: e.What, Amount: e.Amount, Reference: e.Reference}); err != nil {
-					refusal += err.Error()
+					gotError += err.Error()
 				}
 			}
-			if got := summary(o.state()); got != c.want || o.state().Excess != 0 || !strings.Contains(refusal, c.refusal) || (refusal == "") != (c.refusal == "") {
-				t.Errorf("%s: %q with the refusal %q; want %q with %q", name, got, refusal, c.want, c.refusal)
+			if got := summary(o.state()); got != c.want || o.state().Excess != 0 || !strings.Contains(gotError, c.wantError) || (gotError == "") != (c.wantError == "") {
+				t.Errorf("%s: got %q, error %q; want %q, error %q", name, got, gotError, c.want, c.wantError)
 			}
 		}
 	}
 }
 
-func TestEndMakesKeptOrdersDueButKeepsADecidedReturn(t *testing.T) {
+func TestEndReleasesOrdersButPreservesReturnDecision(t *testing.T) {
 	kept, decided := newTestOrder(), newTestOrder()
 	if _, err := decided.record(&Event{What: Return}); err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestPaymentsAtTwoNodesAreShownAsExcess(t *testing.T) {
 	}
 }
 
-func TestReturnOfAnEndedHoldIsExcessUnlessTheEscrowCoversIt(t *testing.T) {
+func TestExcessAfterLateReturn(t *testing.T) {
 	for name, c := range map[string]struct {
 		events []*Event
 		want   string
@@ -118,9 +118,9 @@ func TestReturnOfAnEndedHoldIsExcessUnlessTheEscrowCoversIt(t *testing.T) {
 	}{
 		"before the payout":      {[]*Event{{What: Delivered}}, "due 600+0+0+400 pay_out", 0},
 		"after the payout":       {[]*Event{{What: Delivered}, {What: PaidOut}}, "paid_out 0+1000+0+0", 400},
-		"after a part went back": {[]*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Delivered}, {What: PaidOut}}, "paid_out 0+700+300+0", 400},
+		"after a partial refund": {[]*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Delivered}, {What: PaidOut}}, "paid_out 0+700+300+0", 400},
 		"after a decided return": {[]*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", 0},
-		"after a whole refund":   {[]*Event{{What: Refunded}}, "refunded 0+0+1000+0", 0},
+		"after a full refund":    {[]*Event{{What: Refunded}}, "refunded 0+0+1000+0", 0},
 	} {
 		o := newTestOrder()
 		for _, e := range c.events {
@@ -135,27 +135,27 @@ func TestReturnOfAnEndedHoldIsExcessUnlessTheEscrowCoversIt(t *testing.T) {
 		o.holds = nil // the hold was deleted
 		for _, got := range []*Order{unsaved, saved, o.state()} {
 			if summary(got) != c.want || got.Excess != c.excess {
-				t.Errorf("%s: %q with the excess %d; want %q with %d", name, summary(got), got.Excess, c.want, c.excess)
+				t.Errorf("%s: got %q, excess %d; want %q, excess %d", name, summary(got), got.Excess, c.want, c.excess)
 			}
 		}
 	}
 }
 
-func TestRefundAndReturnOfAHoldCountOnceOrAreExcess(t *testing.T) {
+func TestRefundOverlappingHoldReturn(t *testing.T) {
 	for name, c := range map[string]struct {
 		endedAs             string // empty if the money was returned during the hold
-		held, before, after int64  // before and after are refunds in the escrow
+		held, before, after int64  // amount held; amounts refunded before and after the hold
 		want                string
 		excess              int64
 	}{
-		"one refund, then a late return": {partner.Expired, 300, 300, 0, "kept 700+0+300+0", 0},
-		"a late return, then its refund": {partner.Released, 300, 0, 300, "kept 700+0+0+300", 0},
-		"a late return in two refunds":   {partner.Expired, 300, 100, 200, "kept 700+0+100+200", 0},
-		"a late return and more":         {partner.Expired, 300, 0, 1000, "returned 0+0+700+300", 0},
-		"a late return above the refund": {partner.Expired, 1000, 300, 0, "returned 0+0+300+700", 300},
-		"a refund during a whole hold":   {"", 1000, 300, 0, "returned 0+0+300+700", 300},
-		"a whole refund during a hold":   {"", 400, 1000, 0, "refunded 0+0+1000+0", 400},
-		"a refund beside a partial hold": {"", 300, 300, 0, "kept 400+0+300+300", 0},
+		"one refund, then a late return":      {partner.Expired, 300, 300, 0, "kept 700+0+300+0", 0},
+		"a late return, then its refund":      {partner.Released, 300, 0, 300, "kept 700+0+0+300", 0},
+		"a late return in two refunds":        {partner.Expired, 300, 100, 200, "kept 700+0+100+200", 0},
+		"a late return, then a larger refund": {partner.Expired, 300, 0, 1000, "returned 0+0+700+300", 0},
+		"a late return above the refund":      {partner.Expired, 1000, 300, 0, "returned 0+0+300+700", 300},
+		"a refund during a full hold":         {"", 1000, 300, 0, "returned 0+0+300+700", 300},
+		"a full refund during a hold":         {"", 400, 1000, 0, "refunded 0+0+1000+0", 400},
+		"a refund and a partial hold":         {"", 300, 300, 0, "kept 400+0+300+300", 0},
 	} {
 		o := newTestOrder()
 		refund := func(amount int64, reference string) {
@@ -174,7 +174,7 @@ func TestRefundAndReturnOfAHoldCountOnceOrAreExcess(t *testing.T) {
 		o.holds = nil // the hold was deleted
 		for _, got := range []*Order{withHold, o.state()} {
 			if summary(got) != c.want || got.Excess != c.excess {
-				t.Errorf("%s: %q with the excess %d; want %q with %d", name, summary(got), got.Excess, c.want, c.excess)
+				t.Errorf("%s: got %q, excess %d; want %q, excess %d", name, summary(got), got.Excess, c.want, c.excess)
 			}
 		}
 	}
@@ -219,40 +219,40 @@ func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returne
 
 // One node changes an order while a second, disconnected node changes its own copy. The two copies
 // are then merged.
-func TestEveryFenIsAccountedFor(t *testing.T) {
+func TestAmountsBalanceAfterMerge(t *testing.T) {
 	state := StateOf([]*Event{{What: Start}})
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 49))
-		var alone, merged []*Order
+		var unmerged, merged []*Order
 		var paidOut, returned int64
 		for range 10 {
-			here, there := newTestOrder(), newTestOrder()
+			local, remote := newTestOrder(), newTestOrder()
 			for range 15 {
-				p, r := randomStep(t, random, here)
+				p, r := randomStep(t, random, local)
 				paidOut, returned = paidOut+p, returned+r
-				randomStep(t, random, there)
+				randomStep(t, random, remote)
 			}
-			all := slices.Concat(here.events, there.events)
+			all := slices.Concat(local.events, remote.events)
 			slices.SortFunc(all, Compare)
-			first := OrderOf(all, here.end, here.holds)
+			first := OrderOf(all, local.end, local.holds)
 			random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 			slices.SortFunc(all, Compare)
-			if second := OrderOf(all, here.end, here.holds); summary(first) != summary(second) {
+			if second := OrderOf(all, local.end, local.holds); summary(first) != summary(second) {
 				t.Fatalf("seed %d: two nodes have %s and %s", seed, summary(first), summary(second))
 			}
-			alone, merged = append(alone, here.state()), append(merged, first)
+			unmerged, merged = append(unmerged, local.state()), append(merged, first)
 		}
-		for _, o := range slices.Concat(alone, merged) {
+		for _, o := range slices.Concat(unmerged, merged) {
 			if min(o.Open, o.PaidOut, o.Refunded, o.Returned) < 0 || o.Open+o.PaidOut+o.Refunded+o.Returned != 1000 {
 				t.Fatalf("seed %d: %s", seed, summary(o))
 			}
 		}
-		for _, orders := range [][]*Order{alone, merged} {
+		for _, orders := range [][]*Order{unmerged, merged} {
 			if sum := state.View(orders).Sums[0]; sum.TakenIn != 10_000 || sum.TakenIn != sum.Open+sum.PaidOut+sum.Refunded+sum.Returned {
 				t.Fatalf("seed %d: %v", seed, sum)
 			}
 		}
-		if sum := state.View(alone).Sums[0]; sum.PaidOut != paidOut || sum.Returned < returned || sum.Excess != 0 {
+		if sum := state.View(unmerged).Sums[0]; sum.PaidOut != paidOut || sum.Returned < returned || sum.Excess != 0 {
 			t.Fatalf("seed %d: %v, but %d were paid out and %d returned", seed, sum, paidOut, returned)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // copyExample copies an example's folder out of the repository, as a user would, and returns the
-// new path. The copy contains only the files listed in docs/integrating.md.
+// new path. The Node.js example also needs a copy of the api directory.
 func (n *network) copyExample(t *testing.T, folder string) string {
 	t.Helper()
 	dest := n.path("copied", folder)
@@ -31,7 +31,7 @@ func (n *network) copyExample(t *testing.T, folder string) string {
 }
 
 // buildGo builds the Go example in a separate module, with the commands of docs/integrating.md.
-func buildGo(program string) error {
+func buildGo(outputPath string) error {
 	repoRoot, err := filepath.Abs("..")
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func buildGo(program string) error {
 	if len(commands) != 3 {
 		return fmt.Errorf("docs/integrating.md has %d go mod commands, want 3", len(commands))
 	}
-	for _, args := range append(commands, []string{"", "build -o " + program + " ."}) {
+	for _, args := range append(commands, []string{"", "build -o " + outputPath + " ."}) {
 		args := strings.Fields(strings.Replace(args[1], "/path/to/the/clone", repoRoot, 1))
 		command := exec.Command("go", args...)
 		command.Dir, command.Stdout, command.Stderr = folder, os.Stdout, os.Stderr

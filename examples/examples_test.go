@@ -12,8 +12,8 @@ const (
 	goodMerchant   = "0102/4711"
 	listedMerchant = "0102/4712"
 
-	allowed  = "allow, response code 00, decision [0-9a-f]{32}"
-	noAnswer = "step_up, because no node has answered.*"
+	allowVerdict    = "allow, response code 00, decision [0-9a-f]{32}"
+	noAnswerVerdict = "step_up, because no node has answered.*"
 )
 
 // The example programs are started once and must survive every step without a restart.
@@ -28,14 +28,14 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 			programs.programs = append(programs.programs, n.start(t, e))
 		})
 	}
-	programs.wantVerdict("an answer", goodMerchant, allowed)
-	programs.wantVerdict("a listed merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
+	programs.wantVerdict("a good merchant", goodMerchant, allowVerdict)
+	programs.wantVerdict("a blacklisted merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
 	programs.forEach("a merchant without an acquirer code", func(t *testing.T, p *program) {
 		p.waitForVerdict(t, "4711", `step_up, because .*subjects\[0\]\.value: .*write acquirer/number`)
 	})
 	testNodeFailures(n, programs)
 	n.dropConnections()
-	programs.wantVerdict("lost connections", goodMerchant, allowed)
+	programs.wantVerdict("lost connections", goodMerchant, allowVerdict)
 	testNewCertificates(n, programs)
 
 	for _, node := range []string{"n2", "n3"} {
@@ -46,20 +46,20 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 		n.run("testnet", "heal", "--dir", "net", "--node", node)
 	}
 	n.run("institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-	programs.wantVerdict("an institution that is not live", goodMerchant, "allow, response code 00, .*; your institution is not live: decide without it")
+	programs.wantVerdict("a suspended institution", goodMerchant, "allow, response code 00, .*; your institution is not live: decide without it")
 }
 
 func testNodeFailures(n *network, programs runningPrograms) {
 	n.run("testnet", "pause", "--dir", "net", "--node", "n2")
-	programs.wantVerdict("a node that hangs", goodMerchant, allowed)
+	programs.wantVerdict("a node that hangs", goodMerchant, allowVerdict)
 	n.run("testnet", "resume", "--dir", "net", "--node", "n2")
 
 	n.run("testnet", "kill", "--dir", "net", "--node", "n3")
-	programs.wantVerdict("a node that is down", goodMerchant, allowed)
+	programs.wantVerdict("a node that is down", goodMerchant, allowVerdict)
 	n.run("testnet", "kill", "--dir", "net", "--node", "n2")
-	programs.wantVerdict("no node", goodMerchant, noAnswer)
+	programs.wantVerdict("no node", goodMerchant, noAnswerVerdict)
 	n.run("testnet", "restart", "--dir", "net", "--node", "n2")
-	programs.wantVerdict("a node that has restarted", goodMerchant, allowed)
+	programs.wantVerdict("a node that has restarted", goodMerchant, allowVerdict)
 	n.run("testnet", "restart", "--dir", "net", "--node", "n3")
 }
 
@@ -69,23 +69,23 @@ func testNewCertificates(n *network, programs runningPrograms) {
 		n.issueCertificate(p.name)
 		n.revoke(oldCertificate)
 	}
-	programs.wantVerdict("a certificate that was replaced", goodMerchant, allowed)
+	programs.wantVerdict("a certificate that was replaced", goodMerchant, allowVerdict)
 	for _, p := range programs.programs {
 		n.revoke(n.certificate(p.name))
 	}
 	programs.forEach("a revoked certificate", func(t *testing.T, p *program) {
 		output := ""
 		for range 5 { // Java may first report only a closed connection
-			output += p.waitForVerdict(t, goodMerchant, noAnswer)
+			output += p.waitForVerdict(t, goodMerchant, noAnswerVerdict)
 		}
 		if !strings.Contains(output, p.name+"/tls.pem") {
-			t.Errorf("the program does not name the certificate: %s", output)
+			t.Errorf("got %s, want the path of the certificate", output)
 		}
 	})
 	for _, p := range programs.programs {
 		n.issueCertificate(p.name)
 	}
-	programs.wantVerdict("another certificate", goodMerchant, allowed)
+	programs.wantVerdict("a new certificate after revocation", goodMerchant, allowVerdict)
 }
 
 // runningPrograms applies each test step to all example programs.

@@ -20,8 +20,8 @@ import (
 // example describes how to run an example program.
 type example struct {
 	name         string
-	command      []string // without the example's arguments; may end in its file name
-	grpc         bool     // the example uses listen.api, not listen.http
+	command      []string // interpreter and script, without the script's arguments
+	grpc         bool     // the example calls the node over gRPC, not HTTP
 	requirements []string // required executables and files
 	nodes        int      // number of nodes to query; zero means two
 }
@@ -117,7 +117,7 @@ func (n *network) start(t *testing.T, e example) *program {
 		for range p.lines { // drop the remaining output
 		}
 		if err := <-exited; err != nil {
-			n.t.Errorf("%s does not end when its input is closed: %v", e.name, err)
+			n.t.Errorf("%s did not exit cleanly after its input was closed: %v", e.name, err)
 		}
 	})
 	return p

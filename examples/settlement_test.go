@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The settlement example answers requests to hold an order's money, and fails over to a second node
-// when the first node dies.
+// The settlement example answers requests to withhold the payment for a purchase order, and fails
+// over to a second node when the first node dies.
 func TestSettlementSystemAnswersHolds(t *testing.T) {
 	requireInstalled(t, "python3")
 	n := startNetwork(t)

@@ -2,15 +2,15 @@ package explain
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// BrakedRules explains why an answer used the previous version of some rules. A node reverts
+// BrakedRules explains why a payment check used the previous version of some rules. A node reverts
 // ("brakes") new rules automatically if they stop too many good payments.
 func BrakedRules(rules []string) Text {
 	return Textf("these rules run as in the previous rule set at this node, because the new one stopped too many good payments: %[1]s",
 		"新规则集拦截的正常交易过多，以下规则在本节点已退回上一版：%[1]s", ruleList(rules))
 }
 
-// explainBraked explains an inbox entry about reverted rules. A "rules_braked" entry concerns the
-// reader's nodes, and a "members_braked" entry concerns other institutions.
+// explainBraked explains an inbox entry about reverted rules. The rules were reverted at the user's
+// own nodes ("rules_braked") or at other institutions ("members_braked").
 func explainBraked(e *apiv1.InboxEntry) []Text {
 	if e.What == "members_braked" {
 		return []Text{Textf("these rules run as in the previous rule set at %[1]s: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),

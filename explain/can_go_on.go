@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// causeTexts explains why a stopped payment may now proceed. It is keyed by the Cause of a
-// "can_go_on" alert.
+// causeTexts explains why a stopped payment may now proceed. It is keyed by the Cause field of the
+// alert that reports this.
 var causeTexts = map[string]Text{
 	"rule_off":       Textf("the hub has turned a rule off", "清算机构已停用规则"),
 	"rule_braked":    Textf("the brake has restored the previous version of a rule", "规则已自动恢复到上一版本"),

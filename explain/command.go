@@ -20,9 +20,9 @@ type Node interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)
 	Policy(ctx context.Context) (*risk.Policy, error)
-	// Lives returns the maximum lifetime of listings in days, by risk code. The limit in others
-	// applies to all remaining codes.
-	Lives(ctx context.Context) (lives []risk.MaxLifetime, others uint32, err error)
+	// Lives returns the maximum lifetime in days of listings (blacklist entries), by risk code, and
+	// the default for all other codes.
+	Lives(ctx context.Context) (lives []risk.MaxLifetime, defaultDays uint32, err error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 	Protections(ctx context.Context) ([]*apiv1.Protection, error)
 	RuleSets(ctx context.Context) (*apiv1.RuleSetsResponse, error)
@@ -46,30 +46,29 @@ type Effect struct {
 	Trial string
 }
 
-func (deed *Effect) addEffect(english, chinese string, args ...any) {
-	deed.Does = append(deed.Does, Textf(english, chinese, args...))
+func (effect *Effect) addEffect(english, chinese string, args ...any) {
+	effect.Does = append(effect.Does, Textf(english, chinese, args...))
 }
 
 // overrideHintPattern matches the part of an error message that suggests flags to override the
 // error.
 var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
 
-// addWarning adds err as a warning, unless err is nil. In a draft, err is only a warning, although
-// it would stop the same command if that were sent directly. The Chinese warning consists of the
-// chinese argument followed by the English error message.
-func (deed *Effect) addWarning(chinese string, err error) {
+// addWarning adds err as a warning, unless err is nil. The Chinese warning consists of the chinese
+// argument followed by the English error message.
+func (effect *Effect) addWarning(chinese string, err error) {
 	if err == nil {
 		return
 	}
 	text := err.Error()
-	if _, rest, ok := strings.Cut(text, ": "); ok { // drop the prefix, which names another command's flag
+	if _, rest, ok := strings.Cut(text, ": "); ok { // drop the "flag: " prefix, which does not apply to a draft
 		text = rest
 	}
 	text = overrideHintPattern.ReplaceAllString(text, "")
-	deed.Warnings = append(deed.Warnings, Textf("%s", chinese+"：%s", text))
+	effect.Warnings = append(effect.Warnings, Textf("%s", chinese+"：%s", text))
 }
 
-// Explainer describes the effects of commands, from their bytes and the state of the network.
+// Explainer describes what commands would do to the network in its current state.
 type Explainer struct {
 	// Note is no longer used. Failures to read the network's state are reported as warnings.
 	//
@@ -82,7 +81,7 @@ type Explainer struct {
 	node         Node
 	network      *apiv1.NetworkResponse
 	institutions []*apiv1.Institution
-	openings     []client.NamedOpening // proofs of institution names
+	openings     []client.NamedOpening // institution names with their salts; see New
 	subjects     []*Subject
 	trial        *client.DraftTrial // trial result attached to the draft
 }
@@ -123,14 +122,14 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 	draftOpenings, _ := client.ParseOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
 	e.openings = slices.Concat(e.openings, draftOpenings)
 	commands, signed := draft.Commands()
-	deeds := make([]Effect, len(commands))
+	effects := make([]Effect, len(commands))
 	for i, command := range commands {
-		if deeds[i], err = e.Command(ctx, command, signed[i].Bodies); err != nil {
+		if effects[i], err = e.Command(ctx, command, signed[i].Bodies); err != nil {
 			return nil, err
 		}
-		deeds[i].ID = signed[i].ID().String()
+		effects[i].ID = signed[i].ID().String()
 	}
-	return deeds, nil
+	return effects, nil
 }
 
 // VerifyExpectedSubjects returns an error if one of the subjects passed to [New] does not appear in the draft.
@@ -162,29 +161,29 @@ func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk
 // Command explains a command. It returns an error if it cannot explain every part, because nobody
 // should sign a command that is only partly explained.
 func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Effect, error) {
-	deed := Effect{Kind: command.Params.Kind().String()}
+	effect := Effect{Kind: command.Params.Kind().String()}
 	var err error
 	switch p := command.Params.(type) {
 	case *risk.Admit, *risk.Advance, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
-		e.explainInstitutions(&deed, p)
+		e.explainInstitutions(&effect, p)
 	case *risk.SetPurposes:
-		e.explainPurposes(&deed, p)
+		e.explainPurposes(&effect, p)
 	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetMaxLifetimes, *risk.SetInstitutionCodes:
-		err = e.explainSettings(ctx, &deed, p)
+		err = e.explainSettings(ctx, &effect, p)
 	case *risk.ActivateRules:
-		err = e.explainActivateCommand(ctx, &deed, p.Version)
+		err = e.explainActivateCommand(ctx, &effect, p.Version)
 	case *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
-		err = e.explainRules(ctx, &deed, p)
+		err = e.explainRules(ctx, &effect, p)
 	case *risk.SetHolidays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
-		err = e.explainComplaints(ctx, &deed, p, bodies)
+		err = e.explainComplaints(ctx, &effect, p, bodies)
 	case *risk.SetProducts, *risk.Permits:
-		e.explainProducts(&deed, p)
+		e.explainProducts(&effect, p)
 	case *risk.Listings, *risk.Protect:
-		err = e.explainItems(ctx, &deed, command.Items, bodies)
+		err = e.explainItems(ctx, &effect, command.Items, bodies)
 	default:
-		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", deed.Kind)
+		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", effect.Kind)
 	}
-	return deed, err
+	return effect, err
 }
 
 // Kind describes the purpose of a kind of command.
@@ -220,33 +219,33 @@ func InstitutionText(name, reporter string) Text {
 	return Textf("%s (%s)", "%s（%s）", name, reporter)
 }
 
-func (e *Explainer) explainInstitutions(deed *Effect, params risk.Params) {
+func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		deed.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
+		effect.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
 	case *risk.RetireKey:
 		end := Textf("at once", "立即")
 		if p.At != 0 {
 			end = Textf("at %s", "于 %s ", formatUTC(p.At))
 		}
-		deed.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
+		effect.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
-		deed.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
+		effect.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
-			deed.addEffect("new key %s", "新密钥 %s", key.ID())
+			effect.addEffect("new key %s", "新密钥 %s", key.ID())
 		}
 	case *risk.Admit:
-		deed.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Word(p.Role.String()), p.Reporter)
+		effect.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Word(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
-			deed.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
+			effect.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
 		}
 	case *risk.Advance:
-		e.explainAdvance(deed, p)
+		e.explainAdvance(effect, p)
 	}
 }
 
-// admittedName returns the name of the institution that p admits, provided that an opening proves
-// the name.
+// admittedName returns the name of the institution that p admits, provided that one of e.openings
+// matches the hash in p.
 func (e *Explainer) admittedName(p *risk.Admit) Text {
 	for _, o := range e.openings {
 		if o.Reporter == p.Reporter && risk.CommitInstitution(o.Salt, o.Reporter, o.Name) == p.Commitment {
@@ -256,25 +255,25 @@ func (e *Explainer) admittedName(p *risk.Admit) Text {
 	return Textf("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
-func (e *Explainer) explainAdvance(deed *Effect, p *risk.Advance) {
+func (e *Explainer) explainAdvance(effect *Effect, p *risk.Advance) {
 	stage := Textf("its stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
 		stage = Textf("%s", "“%s”", Word(institution.Stage))
 	}
-	deed.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Word(p.To.String()))
+	effect.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Word(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
-		deed.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
+		effect.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
 	case risk.StageSuspended:
-		deed.addEffect("it can send nothing then; from protocol 4 on, this can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
+		effect.addEffect("it can send nothing then; from protocol 4 on, this can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
 	case risk.StageExited:
-		deed.addEffect("an institution that has left cannot come back", "退出后不能恢复")
+		effect.addEffect("an institution that has left cannot come back", "退出后不能恢复")
 	}
 	if p.Purposes != 0 {
-		deed.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
+		effect.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
 	}
 	if p.Comment != "" {
-		deed.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
+		effect.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// complaintNode finds a complaint and the listings of a subject. [client.Client] implements it.
+// complaintNode finds a complaint and the listings (blacklist entries) of an identifier.
+// [client.Client] implements it.
 type complaintNode interface {
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
@@ -17,42 +18,42 @@ type complaintNode interface {
 
 // explainComplaints explains commands that answer complaints, pause complaint deadlines, erase
 // texts, or undo changes to listings.
-func (e *Explainer) explainComplaints(ctx context.Context, deed *Effect, params risk.Params, bodies []risk.Body) error {
+func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, params risk.Params, bodies []risk.Body) error {
 	switch p := params.(type) {
 	case *risk.SetHolidays:
-		deed.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
+		effect.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
 		for _, period := range p.Periods {
-			deed.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
+			effect.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
 		}
 	case *risk.Erase:
-		deed.addEffect("destroys texts on every node, and they cannot be restored: of listings %d, of complaints %d", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
+		effect.addEffect("destroys texts on every node, and they cannot be restored: of listings %d, of complaints %d", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
 		for _, id := range p.Listings {
-			deed.addEffect("listing %s", "名单记录 %s", id)
+			effect.addEffect("listing %s", "名单记录 %s", id)
 		}
 		for _, id := range p.Complaints {
-			deed.addEffect("complaint %s", "申诉 %s", id)
+			effect.addEffect("complaint %s", "申诉 %s", id)
 		}
 	case *risk.Undo:
-		deed.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
+		effect.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
 			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.NameInstitution(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
-			deed.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
+			effect.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
 		}
 	case *risk.AnswerComplaints:
-		deed.addEffect("answers complaints: %d", "答复申诉：%d 件", len(p.Answers))
+		effect.addEffect("answers complaints: %d", "答复申诉：%d 件", len(p.Answers))
 		for i, a := range p.Answers {
-			if err := e.explainAnswer(ctx, deed, a); err != nil {
+			if err := e.explainAnswer(ctx, effect, a); err != nil {
 				return err
 			}
 			if i < len(bodies) {
-				e.explainText(deed, bodies[i].Data)
+				e.explainAnswerText(effect, bodies[i].Data)
 			}
 		}
 	}
 	return nil
 }
 
-func (e *Explainer) explainAnswer(ctx context.Context, deed *Effect, answer risk.ComplaintAnswer) error {
+func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer risk.ComplaintAnswer) error {
 	complaint := Textf("complaint %s", "申诉 %s", answer.Complaint)
 	if node, ok := e.node.(complaintNode); ok {
 		c, err := node.Complaint(ctx, answer.Complaint.String(), 0)
@@ -70,43 +71,42 @@ func (e *Explainer) explainAnswer(ctx context.Context, deed *Effect, answer risk
 	}
 	switch {
 	case answer.Act == risk.Amend && answer.AtMost == 0:
-		deed.addEffect("%s: the subject is a victim", "%s：认定该主体为受害人", complaint)
+		effect.addEffect("%s: the subject is a victim", "%s：认定该主体为受害人", complaint)
 	case answer.Act == risk.Amend:
-		deed.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Word(answer.AtMost.String()))
+		effect.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Word(answer.AtMost.String()))
 	default:
-		deed.addEffect("%s: %s", "%s：%s", complaint, Word(answer.Act.String()))
+		effect.addEffect("%s: %s", "%s：%s", complaint, Word(answer.Act.String()))
 	}
 	return nil
 }
 
-// explainText decrypts the answer to a complaint. It adds the answer's text and the names of its
+// explainAnswerText decrypts the answer to a complaint. It adds the answer's text and the names of its
 // attachments to the effect, so that the signer can read them.
-func (e *Explainer) explainText(deed *Effect, sealed []byte) {
+func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 	if e.ReaderProfile == nil || len(sealed) == 0 {
 		return
 	}
 	content, err := e.ReaderProfile.DecryptContent(sealed)
 	if err != nil {
-		deed.Warnings = append(deed.Warnings, Textf("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
+		effect.Warnings = append(effect.Warnings, Textf("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
 		return
 	}
 	if content.Text != "" {
-		deed.addEffect("with the text: %s", "说明：%s", oneLine(content.Text))
+		effect.addEffect("with the text: %s", "说明：%s", oneLine(content.Text))
 	}
 	for _, p := range content.Papers {
-		deed.addEffect("with the paper %s", "材料：%s", oneLine(p.Name))
+		effect.addEffect("with the paper %s", "材料：%s", oneLine(p.Name))
 	}
 }
 
-// markExpectedSubjects takes the subjects that the signer expects, and marks as found those that
-// the listing refers to.
-func (e *Explainer) markExpectedSubjects(ctx context.Context, node complaintNode, listing string) error {
+// markExpectedSubjects sets isFound on each of e.subjects that the listing refers to.
+func (e *Explainer) markExpectedSubjects(ctx context.Context, node complaintNode, listingID string) error {
 	for _, s := range e.subjects {
 		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
 		if err != nil {
 			return err
 		}
-		s.isFound = s.isFound || slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == listing })
+		s.isFound = s.isFound || slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == listingID })
 	}
 	return nil
 }

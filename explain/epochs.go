@@ -15,8 +15,8 @@ import (
 )
 
 // VerifyNodesHaveKey returns an error if opening an epoch now would stop any node. An epoch is the
-// period during which one token key is in use. A node stops if it lacks that key, or if its key
-// does not match the commitment, a hash that identifies the key.
+// period during which one key is used to hash identifiers into tokens. A node stops if it lacks
+// that key, or if the hash of its key differs from commitment.
 func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash) error {
 	var withoutKey, withOtherKey []string
 	for _, n := range nodes {
@@ -94,8 +94,8 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 	return fmt.Errorf("raise: protocol %d would stop %s; upgrade and start them first, or say --anyway", version, strings.Join(stoppingNodes, ", "))
 }
 
-// lostListings counts listings that checks would no longer find once their epoch is closed. The
-// listings all belong to one reporter or to the conformance test.
+// lostListings counts the listings (blacklist entries) that would be lost if their epoch were
+// closed. There is one per reporter, and one for the test data of the conformance test.
 type lostListings struct {
 	count      int
 	examples   []string // the first maxExampleListings listings
@@ -123,9 +123,9 @@ func (l *lostListings) String() string {
 // VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given
 // epoch.
 //
-// This includes listings whose subject is already listed under the newer epoch too, because only
-// the reporter can tell that two tokens stand for the same subject. The older listings end when the
-// reporter imports its lists again.
+// It does not matter whether the same identifier is also listed in the newer epoch, because only
+// the reporter can match the two tokens. Importing a list again removes its listings from the older
+// epoch.
 func VerifyNoListingInEpoch(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
@@ -165,8 +165,8 @@ func (l *lostListings) describe(reporter string, institutions []*apiv1.Instituti
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
 		institution, stage = InstitutionText(client.InstitutionName(openings, institutions[index]), reporter), institutions[index].Stage
 	}
-	if obstacle := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; obstacle != "" {
-		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, obstacle, formatUTC(l.lastExpiry))
+	if stageText := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; stageText != "" {
+		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, stageText, formatUTC(l.lastExpiry))
 	}
 	return fmt.Sprintf("%s of %s: ask it to import its lists again, which moves them", l, institution)
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/escrow"
 )
 
-var escrowEnds = map[string]Text{
+var escrowEndReasons = map[string]Text{
 	escrow.ListingWithdrawn: Textf("a report about the merchant was withdrawn", "关于该商户的报送已撤销"),
 	escrow.ListingExpired:   Textf("a listing of the merchant has expired", "该商户的名单记录已到期"),
 	escrow.ListingUndone:    Textf("a report about the merchant was undone", "关于该商户的报送已被撤回"),
@@ -18,13 +18,14 @@ var escrowEnds = map[string]Text{
 
 // EscrowEnd explains why an escrow has ended.
 func EscrowEnd(reason string) Text {
-	if text, isKnown := escrowEnds[reason]; isKnown {
+	if text, isKnown := escrowEndReasons[reason]; isKnown {
 		return text
 	}
 	return Textf("%[1]s", "%[1]s", Word(reason)) // unknown reason from a newer node
 }
 
-// explainEscrow explains an inbox entry about an escrow, and names the command for the next step.
+// explainEscrow explains an inbox entry about an escrow, and suggests the command for the next
+// step.
 func explainEscrow(e *apiv1.InboxEntry) []Text {
 	orders := countText(int(e.Count), "order", "笔订单")
 	switch {

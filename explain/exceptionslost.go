@@ -11,13 +11,14 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// NodeDownWarningSuffix follows the name of a node in a warning. The warning is shown if the node is
-// down when an epoch is closed.
+// NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
+// was closed.
 const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
 
-// VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An epoch is
-// the period during which one token key is in use. An exception is an institution's local override
-// of the advice for an identifier.
+// VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An
+// exception is an institution's local override of the risk advice for an identifier. It is stored
+// under a keyed hash of the identifier, and an epoch is the period during which one hash key is in
+// use.
 //
 // VerifyExceptionsSurvive also returns the names of the nodes that are down. Unlike
 // [VerifyNoExceptionIsLost], it does not treat them as an error.
@@ -39,7 +40,7 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 
 // VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, or
 // if a node does not report how many of its exceptions would end. The nodes in exemptNodes need not
-// report. The first result lists the exempt nodes that reported anyway.
+// report. needlessExemptions lists those that reported anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
 	nodes, laggingNodes, err := waitForStatus(ctx, node)
 	if err != nil {

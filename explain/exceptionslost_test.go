@@ -10,16 +10,16 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// changingStatusNetwork is a fake [Node]. Its Status returns each answer in turn and then repeats
+// changingStatusNetwork is a fake [Node]. Its Status returns each response in turn and then repeats
 // the last.
 type changingStatusNetwork struct {
 	testNetwork
-	answers [][]*apiv1.StatusRow
+	responses [][]*apiv1.StatusRow
 }
 
 func (n *changingStatusNetwork) Status(context.Context) ([]*apiv1.StatusRow, error) {
-	next := n.answers[0]
-	n.answers = n.answers[min(1, len(n.answers)-1):]
+	next := n.responses[0]
+	n.responses = n.responses[min(1, len(n.responses)-1):]
 	return next, nil
 }
 
@@ -31,24 +31,24 @@ func TestVerifyNoExceptionIsLost(t *testing.T) {
 	oldNode, laggingNode := newStatus("n4", "voter", 9, 0), newStatus("n5", "follower", 4, 0)
 	oldNode.AppliesProtocol = 0
 	for name, c := range map[string]struct {
-		answers            [][]*apiv1.StatusRow
+		responses          [][]*apiv1.StatusRow
 		exemptNodes        []string
 		wantError          []string // parts of the error, or nil
 		needlessExemptions []string
 	}{
-		"all nodes have reported":                            {answers: [][]*apiv1.StatusRow{{upNode}}},
-		"a node is down":                                     {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, wantError: []string{"number: ", "n2 (of-n2) does not answer", "--without n2"}},
-		"a node that is down is exempt":                      {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n2"}},
-		"a node that is up is exempt":                        {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n1"}, wantError: []string{"n2 (of-n2)"}, needlessExemptions: []string{"n1"}},
-		"an unknown node is exempt":                          {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is called "n7"; there are n1, n2`}},
-		"a node has an older program":                        {answers: [][]*apiv1.StatusRow{{upNode, oldNode, downNode}}, wantError: []string{"n4 (of-n4) runs an old program that does not report this", "--without n2 --without n4"}},
-		"a node has exceptions":                              {answers: [][]*apiv1.StatusRow{{upNode, affectedNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
-		"an exempt node has exceptions":                      {answers: [][]*apiv1.StatusRow{{upNode, affectedNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},
-		"a late node catches up and then reports exceptions": {answers: [][]*apiv1.StatusRow{{upNode, laggingNode}, {upNode, newStatus("n5", "follower", 9, 3)}}, wantError: []string{"n5 (of-n5) has 3"}},
-		"a late node catches up while the ledger grows":      {answers: [][]*apiv1.StatusRow{{upNode, laggingNode}, {newStatus("n1", "leader", 20, 0), newStatus("n5", "follower", 9, 0)}}},
+		"all nodes have reported":                               {responses: [][]*apiv1.StatusRow{{upNode}}},
+		"a node is down":                                        {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, wantError: []string{"number: ", "n2 (of-n2) does not answer", "--without n2"}},
+		"a node that is down is exempt":                         {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n2"}},
+		"a node that is up is exempt":                           {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n1"}, wantError: []string{"n2 (of-n2)"}, needlessExemptions: []string{"n1"}},
+		"an unknown node is exempt":                             {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is called "n7"; there are n1, n2`}},
+		"a node runs an older release":                          {responses: [][]*apiv1.StatusRow{{upNode, oldNode, downNode}}, wantError: []string{"n4 (of-n4) runs an old program that does not report this", "--without n2 --without n4"}},
+		"a node has exceptions":                                 {responses: [][]*apiv1.StatusRow{{upNode, affectedNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
+		"an exempt node has exceptions":                         {responses: [][]*apiv1.StatusRow{{upNode, affectedNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},
+		"a lagging node catches up and then reports exceptions": {responses: [][]*apiv1.StatusRow{{upNode, laggingNode}, {upNode, newStatus("n5", "follower", 9, 3)}}, wantError: []string{"n5 (of-n5) has 3"}},
+		"a lagging node catches up while the ledger grows":      {responses: [][]*apiv1.StatusRow{{upNode, laggingNode}, {newStatus("n1", "leader", 20, 0), newStatus("n5", "follower", 9, 0)}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			needlessExemptions, err := explain.VerifyNoExceptionIsLost(t.Context(), &changingStatusNetwork{answers: c.answers}, c.exemptNodes)
+			needlessExemptions, err := explain.VerifyNoExceptionIsLost(t.Context(), &changingStatusNetwork{responses: c.responses}, c.exemptNodes)
 			if (err == nil) != (len(c.wantError) == 0) || !slices.Equal(needlessExemptions, c.needlessExemptions) {
 				t.Fatalf("got error %v and needless exemptions %v", err, needlessExemptions)
 			}

@@ -104,12 +104,12 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.RefusePermit, Reason: risk.TestsMissing}}}, "pass the tests"},
 		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.RevokePermit, Reason: risk.GivenBack}}}, "takes app from acquirer 0102"},
 	} {
-		deed, err := explainer.Command(t.Context(), &risk.Command{Params: c.params}, nil)
+		effect, err := explainer.Command(t.Context(), &risk.Command{Params: c.params}, nil)
 		if err != nil {
 			t.Errorf("%s: %v", c.params.Kind(), err)
 			continue
 		}
-		texts := append(deed.Does, deed.Warnings...)
+		texts := append(effect.Does, effect.Warnings...)
 		if english := strings.Join(explain.Strings(texts), "\n"); !strings.Contains(english, c.want) || strings.Contains(english, "%!") {
 			t.Errorf("%s: want %q in: %s", c.params.Kind(), c.want, english)
 		}
@@ -131,9 +131,10 @@ func requireChinese(t *testing.T, texts ...explain.Text) {
 }
 
 func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
-	few, many := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
-	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: many, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
-		Passing: many, Stopped: &apiv1.Change{All: &apiv1.Tally{All: many, ConfirmedFraud: few}}, Released: &apiv1.Change{All: &apiv1.Tally{All: few}}}
+	// Few marks counts that are too small to disclose.
+	smallCount, largeCount := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
+	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
+		Passing: largeCount, Stopped: &apiv1.Change{All: &apiv1.Tally{All: largeCount, ConfirmedFraud: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}}
 	text := explain.Trial(result)
 	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that pass today: few proved fraudulent, 0 good; would let few through"; !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got trial text %s", text)
@@ -170,7 +171,7 @@ func TestDraftOfAnotherNetworkIsRefused(t *testing.T) {
 	if !isDraft {
 		t.Fatal(err)
 	}
-	if deeds, err := explainer.Draft(t.Context(), drafted.Draft); err == nil || len(deeds) > 0 {
-		t.Errorf("got %v, %v; want only an error", deeds, err)
+	if effects, err := explainer.Draft(t.Context(), drafted.Draft); err == nil || len(effects) > 0 {
+		t.Errorf("got %v, %v; want only an error", effects, err)
 	}
 }

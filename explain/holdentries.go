@@ -5,38 +5,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IsAboutComplaintHolds reports whether an inbox entry is about holds that are affected because a
-// complaint has ended.
+// IsAboutComplaintHolds reports whether an inbox entry reports how the outcome of a complaint
+// affects holds. A hold is a request to withhold the payment for a purchase order.
 func IsAboutComplaintHolds(e *apiv1.InboxEntry) bool {
 	return e.What == "holds_conceded" || e.What == "holds_kept" || e.What == "holds_unmatched" || e.What == "holds_doubted"
 }
 
-// holdEntry explains an inbox entry about a group of holds, the end of a hold, or the holds
+// explainHoldEntry explains an inbox entry about a group of holds, the end of a hold, or the holds
 // affected by a complaint. It returns nil for other entries.
-func holdEntry(e *apiv1.InboxEntry) (list []Text) {
+func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 	if IsAboutComplaintHolds(e) {
-		return []Text{complaintEnd(e.Outcome, e.What == "holds_doubted"), ComplaintHolds(e.What, int(e.Count))}
+		return []Text{explainComplaintOutcome(e.Outcome, e.What == "holds_doubted"), ComplaintHolds(e.What, int(e.Count))}
 	}
 	switch {
 	case e.Group != "" && e.Count < e.GroupSize:
-		list = append(list, Textf("%[1]s of %[2]s orders of one merchant", "同一商户 %[2]s 笔订单中的 %[1]s 笔", FormatNumber(int(e.Count)), FormatNumber(int(e.GroupSize))))
+		texts = append(texts, Textf("%[1]s of %[2]s orders of one merchant", "同一商户 %[2]s 笔订单中的 %[1]s 笔", FormatNumber(int(e.Count)), FormatNumber(int(e.GroupSize))))
 	case e.Group != "":
-		list = append(list, Textf("%[1]s of one merchant", "同一商户的 %[1]s", countText(int(e.Count), "order", "笔订单")))
+		texts = append(texts, Textf("%[1]s of one merchant", "同一商户的 %[1]s", countText(int(e.Count), "order", "笔订单")))
 	}
 	if e.What == "hold_ending" && e.State != "done" {
-		list = append(list, Textf("the merchant gets the money when the hold ends, unless it is returned to the payer or police or a court want it held for longer",
+		texts = append(texts, Textf("the merchant gets the money when the hold ends, unless it is returned to the payer or police or a court want it held for longer",
 			"止付到期后资金将结算给商户，除非此前退回付款人，或公安机关、法院要求延长止付"))
 	}
-	return list
+	return texts
 }
 
-func complaintEnd(state string, isAnotherReporter bool) Text {
+func explainComplaintOutcome(outcome string, isAnotherReporter bool) Text {
 	switch {
-	case state == risk.Lapsed.String():
+	case outcome == risk.Lapsed.String():
 		return Textf("a listing of this merchant has ended, because its reporter did not answer a complaint", "报送机构未答复异议申诉，该商户的一条名单记录已失效")
 	case isAnotherReporter:
 		return Textf("a complaint has ended a listing of this merchant", "该商户的一条名单记录已因异议申诉解除")
-	case state == risk.Overturned.String():
+	case outcome == risk.Overturned.String():
 		return Textf("the hub has overturned your listing of this merchant", "清算机构已撤销贵机构对该商户的报送")
 	}
 	return Textf("you have conceded a complaint about this merchant", "贵机构已接受关于该商户的异议申诉")

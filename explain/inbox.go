@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// lossReasons explains why an institution's reports now carry less weight. It is keyed by the
+// weightLossReasons explains why an institution's reports now carry less weight. It is keyed by the
 // Reason of a "word_lost_weight" entry.
-var lossReasons = map[string]Text{
+var weightLossReasons = map[string]Text{
 	risk.LostByComplaint.String():  Textf("a complaint was decided against you", "有申诉裁定贵机构报送有误"),
 	risk.LostByError.String():      Textf("one or more listings of yours were lifted as errors", "贵机构报送的记录因误报被解除"),
 	risk.LostByUndo.String():       Textf("reports of yours were undone", "贵机构报送的记录被撤回"),
@@ -23,9 +23,9 @@ var lossReasons = map[string]Text{
 }
 
 // Entry explains why an inbox entry exists and what to do about it. It returns nil if the entry's
-// name is self-explanatory.
+// kind (e.What) is self-explanatory.
 func Entry(e *apiv1.InboxEntry) (texts []Text) {
-	if texts = holdEntry(e); texts != nil {
+	if texts = explainHoldEntry(e); texts != nil {
 		return texts
 	}
 	isDone := e.State == "done"
@@ -35,7 +35,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.MerchantLink != nil:
 		texts = append(texts, Link(e.MerchantLink))
 	case e.What == "word_lost_weight":
-		reason, ok := lossReasons[e.Reason]
+		reason, ok := weightLossReasons[e.Reason]
 		if !ok { // unknown reason from a newer node
 			reason = Textf("%[1]s", "%[1]s", Word(e.Reason))
 		}
@@ -72,7 +72,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "payments_can_go_on" && !isDone:
 		texts = append(texts, ReleasedPayments(e.Reason))
 	case e.What == "listings_doubted":
-		texts = append(texts, explainListingHint(e))
+		texts = append(texts, explainDoubtedListings(e))
 	case e.What == "rule_refuses_good_customers":
 		texts = append(texts, explainGoodCustomersRefused(e)...)
 	case e.What == "rules_braked" || e.What == "members_braked":
@@ -94,9 +94,9 @@ func formatShare(share uint32) string {
 	return fmt.Sprintf("%d.%d%%", share/100, share%100/10)
 }
 
-// UndoCommandOf returns the command line that undoes the listings of an open entry. It returns ""
-// if there is nothing that the reader may undo. Only the hub may undo another institution's
-// listings.
+// UndoCommandOf returns the command line that undoes the listings (blacklist entries) that an open
+// inbox entry refers to. It returns "" if the user may not undo any. Only the network's operator
+// may undo another institution's listings.
 func UndoCommandOf(e *apiv1.InboxEntry) string {
 	if e.State == "done" || e.UndoFrom >= e.UndoTo || e.What == "reports_undone" || e.Reason == "undone" || e.Reporter != "" && e.What != "listings_doubted" {
 		return ""

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestEachLossReasonHasAText(t *testing.T) {
-	for reason := risk.LostByComplaint; !strings.Contains(reason.String(), "("); reason++ {
-		if _, hasText := lossReasons[reason.String()]; !hasText {
+func TestAllWeightLossReasonsHaveText(t *testing.T) {
+	for reason := risk.LostByComplaint; !strings.Contains(reason.String(), "("); reason++ { // unknown values print with parentheses
+		if _, hasText := weightLossReasons[reason.String()]; !hasText {
 			t.Errorf("%s has no text", reason)
 		}
 	}
@@ -32,7 +32,7 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 		"an undone report in a settled entry":               {&apiv1.InboxEntry{What: "subject_cleared", State: "done", Reason: "undone"}, "this report was a mistake and was undone", "已撤回", ""},
 		"the hub has suspended a listing":                   {&apiv1.InboxEntry{What: "subject_suspended", State: "new", Action: "hold_funds"}, "the hub has suspended this; review your measure: hold_funds", "清算机构已暂停该记录", ""},
 		"the hub has suspended listings of the institution": {&apiv1.InboxEntry{What: "report_suspended", Count: 30}, "30 listings", "30 条名单记录", ""},
-		"an import has listed many merchants": {&apiv1.InboxEntry{What: "subject_listed", Kind: "merchant", Count: 800, Reporter: "0a", UndoFrom: 51, UndoTo: 57},
+		"an import has blacklisted many merchants": {&apiv1.InboxEntry{What: "subject_listed", Kind: "merchant", Count: 800, Reporter: "0a", UndoFrom: 51, UndoTo: 57},
 			"800 merchants of yours, all listed by one import of 0a, which may be a mistake", "涉及本机构 800 个商户，均来自 0a 的同一次批量导入", ""},
 		"reports weigh less after an undone import": {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "import_undone", Share: 6250, UsualShare: 10000},
 			"the weight of your reports is now 62.5% and no longer 100%, because reports of yours were undone", "由 100% 降至 62.5%", ""},
@@ -46,18 +46,18 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 		"listings of the institution stop payments": {&apiv1.InboxEntry{What: "payments_stopped", Reason: "listings", Share: 9400, UsualShare: 70, Tenths: 10, Count: 3000, UndoFrom: 51, UndoTo: 57},
 			"; nearly all by 3,000 new listings of your own", "几乎全部源于本机构的 3,000 条新增名单记录", "risknet list undo 51-57"},
 		"rules stop payments": {&apiv1.InboxEntry{What: "payments_stopped", Reason: "rules", Tenths: 5, RulesVersion: 7}, "; half since rules have changed", "约一半发生在规则变更之后", ""},
-		"an import has listed payees of the institution": {&apiv1.InboxEntry{What: "import_hits_payees", Kind: "merchant", Count: 240, Subjects: 3000, SinceMs: 1_797_000_000_000, UndoFrom: 51, UndoTo: 57},
+		"an import has blacklisted payees of the institution": {&apiv1.InboxEntry{What: "import_hits_payees", Kind: "merchant", Count: 240, Subjects: 3000, SinceMs: 1_797_000_000_000, UndoFrom: 51, UndoTo: 57},
 			"240 of these 3,000 merchants were paid since 2026-12-1", "这 3,000 个商户中有 240 个发生过交易；如名单无误，请以“属实”办结", "risknet list undo 51-57"},
 		"listings of the institution may be wrong": {&apiv1.InboxEntry{What: "listings_doubted", Count: 3000, UndoFrom: 51, UndoTo: 57}, "3,000 new listings of yours stop unusually many payments of others; this is not verified",
 			"尚未核实，请检查", "risknet list undo 51-57"},
-		"the hub reads that listings may be wrong": {&apiv1.InboxEntry{What: "listings_doubted", Count: 3000, UndoFrom: 51, UndoTo: 57, Reporter: "0a"}, "members have reported this, and it is not verified", "尚未核实", "risknet list undo 51-57 --reporter 0a"},
-		"exceptions are left for subjects that are no longer listed": {&apiv1.InboxEntry{What: "exceptions_unneeded", State: "new", Count: 2}, "2 exceptions of yours let somebody pass whose listing was undone",
+		"the hub is warned about suspect listings": {&apiv1.InboxEntry{What: "listings_doubted", Count: 3000, UndoFrom: 51, UndoTo: 57, Reporter: "0a"}, "members have reported this, and it is not verified", "尚未核实", "risknet list undo 51-57 --reporter 0a"},
+		"exceptions remain after their listings were undone": {&apiv1.InboxEntry{What: "exceptions_unneeded", State: "new", Count: 2}, "2 exceptions of yours let somebody pass whose listing was undone",
 			"贵机构有 2 条例外放行的主体，其名单记录已被撤回", ""},
-		"payments can go on after a rule was turned off": {&apiv1.InboxEntry{What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}, "the hub has turned a rule off, and nothing else stops these payments; check each of them again",
+		"payments may proceed after a rule was turned off": {&apiv1.InboxEntry{What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}, "the hub has turned a rule off, and nothing else stops these payments; check each of them again",
 			"清算机构已停用规则，且这些交易已不受其他拦截", ""},
-		"rules are braked at the institution": {&apiv1.InboxEntry{What: "rules_braked", Rules: []string{"night-large", "new-device"}, RulesVersion: 8},
+		"rules are reverted at the institution": {&apiv1.InboxEntry{What: "rules_braked", Rules: []string{"night-large", "new-device"}, RulesVersion: 8},
 			"these rules run as in the previous rule set at your nodes: night-large, new-device", "以下规则在本机构节点已退回上一版：night-large，new-device", ""},
-		"rules are braked at other institutions": {&apiv1.InboxEntry{What: "members_braked", Rules: []string{"night-large"}, Count: 3, RulesVersion: 8},
+		"rules are reverted at other institutions": {&apiv1.InboxEntry{What: "members_braked", Rules: []string{"night-large"}, Count: 3, RulesVersion: 8},
 			"these rules run as in the previous rule set at 3 institutions: night-large; roll the set back with risknet rules rollback", "3 家机构已将以下规则退回上一版：night-large", ""},
 		"a rule refuses good customers": {&apiv1.InboxEntry{What: "rule_refuses_good_customers", Refusals: &apiv1.Refusals{Rule: "night", Payments: &apiv1.Count{Payments: 900}, Good: &apiv1.Count{Payments: 100}}},
 			"rule night: of 900 refusals like this the end of 100 is known; 0 to 4% of them were fraud; most of these payers were good customers", "多数为正常客户", ""},

@@ -9,8 +9,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// explainItems explains every field of each report and protection.
-func (e *Explainer) explainItems(ctx context.Context, deed *Effect, items []risk.Item, bodies []risk.Body) error {
+// explainItems explains each item of a command. An item adds or changes either a listing (blacklist
+// entry) or a protection, which shields an identifier from listings. bodies[i] belongs to items[i].
+func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []risk.Item, bodies []risk.Body) error {
 	var protections []*apiv1.Protection
 	if slices.ContainsFunc(items, func(item risk.Item) bool { return item.Op == risk.ItemUnprotect }) {
 		var err error
@@ -18,12 +19,12 @@ func (e *Explainer) explainItems(ctx context.Context, deed *Effect, items []risk
 			return err
 		}
 	}
-	deed.addEffect("%s, on every node:", "%s，在所有节点生效：", countText(len(items), "item", "项内容"))
+	effect.addEffect("%s, on every node:", "%s，在所有节点生效：", countText(len(items), "item", "项内容"))
 	for i := range items {
-		item, text := &items[i], string(bodies[i].Data)
+		item, note := &items[i], string(bodies[i].Data)
 		switch item.Op {
 		case risk.ItemPublish, risk.ItemAddIdentifier:
-			if err := e.explainReport(deed, item, bodies[i].Data); err != nil {
+			if err := e.explainReport(effect, item, bodies[i].Data); err != nil {
 				return err
 			}
 		case risk.ItemProtect:
@@ -31,17 +32,17 @@ func (e *Explainer) explainItems(ctx context.Context, deed *Effect, items []risk
 			if err != nil {
 				return fmt.Errorf("has a protection that the network would refuse: %w", err)
 			}
-			deed.addEffect("protects %s until %s: reports alone stop none of its payments. It covers %q; comment: %q",
+			effect.addEffect("protects %s until %s: reports alone stop none of its payments. It covers %q; comment: %q",
 				"将%s列入保护名单，至 %s 止：仅凭报送信息不会拦截其交易。保护范围：%q；备注：%q",
 				e.describeSubject(item.Kind, item.Scope, content.Token), formatUTC(item.Expiry), content.Covers, content.Comment)
 		case risk.ItemUnprotect:
-			deed.addEffect("ends protection %s%s; note: %q", "终止保护 %s%s；备注：%q", item.Target, describeProtection(protections, item.Target), text)
+			effect.addEffect("ends protection %s%s; note: %q", "终止保护 %s%s；备注：%q", item.Target, describeProtection(protections, item.Target), note)
 		case risk.ItemLift:
-			deed.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Word(item.Reason.String()), text)
+			effect.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Word(item.Reason.String()), note)
 		case risk.ItemSuspend:
-			deed.addEffect("suspends listing %s; note: %q", "暂停名单记录 %s；备注：%q", item.Target, text)
+			effect.addEffect("suspends listing %s; note: %q", "暂停名单记录 %s；备注：%q", item.Target, note)
 		case risk.ItemResume:
-			deed.addEffect("resumes listing %s; note: %q", "恢复名单记录 %s；备注：%q", item.Target, text)
+			effect.addEffect("resumes listing %s; note: %q", "恢复名单记录 %s；备注：%q", item.Target, note)
 		default:
 			return fmt.Errorf("has an item of operation %d, which this program cannot explain; sign with a newer one", item.Op)
 		}
@@ -58,14 +59,14 @@ func describeProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
 	return Textf(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[index].Kind, kindText(kind), protections[index].Covers)
 }
 
-func (e *Explainer) explainReport(deed *Effect, item *risk.Item, data []byte) error {
+func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) error {
 	body, err := risk.DecodeListingBody(data)
 	if err != nil {
 		return fmt.Errorf("has a report that the network would refuse: %w", err)
 	}
 	subject := e.describeSubject(item.Kind, item.Scope, body.Token)
 	if item.Op == risk.ItemAddIdentifier {
-		deed.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
+		effect.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
 		return nil
 	}
 	note := Textf("", "")
@@ -76,7 +77,7 @@ func (e *Explainer) explainReport(deed *Effect, item *risk.Item, data []byte) er
 	if body.Part == risk.PartVictim {
 		victimNote = Textf("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
 	}
-	deed.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
+	effect.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
 		"将%s列入%s名单，至 %s 止：风险类型代码 %02d，等级 %d，建议措施 %s，信息来源 %s%s%s",
 		subject, Word(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Word(body.Action.String()), Word(item.Origin.Kind.String()), victimNote, note)
 	return nil

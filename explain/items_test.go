@@ -8,26 +8,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestReportOfAVictimIsExplained(t *testing.T) {
+func TestVictimReportIsExplained(t *testing.T) {
 	explainer, err := explain.New(t.Context(), &testNetwork{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for part, want := range map[risk.Part]bool{risk.PartVictim: true, risk.PartSuspect: false} {
+	for part, wantVictimNote := range map[risk.Part]bool{risk.PartVictim: true, risk.PartSuspect: false} {
 		content := risk.ListingBody{Epoch: 1, Part: part, Action: risk.StepUp, Purposes: risk.AllPurposes}
 		data, err := content.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
 		item := risk.Item{Op: risk.ItemPublish, Kind: risk.KindCard, Code: 1004, Level: 2, List: risk.ListBlack, Origin: risk.Origin{Kind: risk.OriginOwn}, Expiry: 1}
-		deed, err := explainer.Command(t.Context(), &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{item}}, []risk.Body{risk.NewBody(data)})
+		effect, err := explainer.Command(t.Context(), &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{item}}, []risk.Body{risk.NewBody(data)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := strings.Join(explain.Strings(deed.Does), "\n")
-		if !strings.Contains(text, "code 1004") || strings.Contains(text, "it is a victim, who is warned and never refused") != want {
-			t.Errorf("the report of a %s: %s", part, text)
+		text := strings.Join(explain.Strings(effect.Does), "\n")
+		if !strings.Contains(text, "code 1004") || strings.Contains(text, "it is a victim, who is warned and never refused") != wantVictimNote {
+			t.Errorf("report about a %s: got unexpected text %s", part, text)
 		}
-		requireChinese(t, deed.Does...)
+		requireChinese(t, effect.Does...)
 	}
 }

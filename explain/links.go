@@ -23,25 +23,25 @@ func LinkReason(reason string) Text {
 	return Textf("%[1]q", "%[1]q", reason) // unknown reason from a newer node
 }
 
-// Link explains the state of a link. A link adds a merchant number to the fraud case of an existing
-// listing. First the merchant's acquirer is asked whether the number belongs to that case. If it
-// says yes, the hub enters or refuses the link.
+// Link explains the state of a link. A link adds another merchant number to an existing fraud case.
+// The merchant's acquirer first confirms that the number belongs to the case. The hub (the
+// network's operator) then accepts ("enters") or refuses the link.
 func Link(link *apiv1.MerchantLink) Text {
-	isRequest := link.Institution != ""
+	isHubView := link.Institution != "" // Institution is the acquirer that requests the link
 	switch state := link.State; {
 	case state == "asked":
 		return Textf("its credit code is in the case of listing %[1]s (code %02[2]d), but its number is not. Does the number belong to this case?",
 			"该商户的统一社会信用代码属于名单记录 %[1]s 的案件（风险类型 %02[2]d），但其商户编号不在该案件中。该商户编号是否属于该案件？", link.CaseListing, link.Code)
-	case state == "no" && isRequest:
+	case state == "no" && isHubView:
 		return Textf("%[1]s has withdrawn its request", "%[1]s 已撤回申请", link.Institution)
 	case state == "no":
 		return Textf("the number does not belong to the case of listing %[1]s; you will not be asked again", "该商户编号不属于名单记录 %[1]s 的案件，此后不再询问", link.CaseListing)
-	case state == "yes" && isRequest && link.Reason != "":
+	case state == "yes" && isHubView && link.Reason != "":
 		return Textf("%[1]s says again that one of its merchants belongs to the case of listing %[2]s (code %02[3]d). An earlier link of this number has ended, because %[4]s; ask what is new before you enter it",
 			"%[1]s 再次确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）。该商户编号此前的关联已终止，原因：%[4]s；登记前请向其核实有何新情况", link.Institution, link.CaseListing, link.Code, LinkReason(link.Reason))
-	case state == "yes" && isRequest:
+	case state == "yes" && isHubView:
 		return Textf("%[1]s says that one of its merchants belongs to the case of listing %[2]s (code %02[3]d); %[4]s",
-			"%[1]s 确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）；%[4]s", link.Institution, link.CaseListing, link.Code, explainOwner(link))
+			"%[1]s 确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）；%[4]s", link.Institution, link.CaseListing, link.Code, explainAcquirerCode(link))
 	case state == "yes" && link.IsDelivered:
 		return Textf("the hub has received your answer and will decide; the number is not listed until then", "清算机构已收到答复，待其处理；此前该商户编号不列入名单")
 	case state == "yes":
@@ -55,7 +55,7 @@ func Link(link *apiv1.MerchantLink) Text {
 	return Textf("the number is not linked to the case of listing %[1]s, because %[2]s", "该商户编号未关联至名单记录 %[1]s 的案件，原因：%[2]s", link.CaseListing, LinkReason(link.Reason))
 }
 
-func explainOwner(request *apiv1.MerchantLink) Text {
+func explainAcquirerCode(request *apiv1.MerchantLink) Text {
 	switch {
 	case request.IsOwnCode:
 		return Textf("it names the acquirer's code %[1]s, which is its own", "所填收单机构代码 %[1]s 属于该机构", request.Acquirer)

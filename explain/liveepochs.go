@@ -9,7 +9,7 @@ import (
 )
 
 // VerifyEpochCanOpen returns an error if the network would refuse to open the epoch. An epoch is
-// the period during which one token key is in use.
+// the period during which one key is used to hash identifiers.
 func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error {
 	openEpochs := network.Epochs
 	if len(openEpochs) == 0 {

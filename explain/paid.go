@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// englishPlurals maps each kind of subject to its plural. The first four kinds are always payees;
-// the rest can also be payers.
+// englishPlurals maps each kind of identifier to its plural. The first four kinds are always
+// payees; the rest can also be payers.
 var englishPlurals = map[risk.Kind]string{
 	risk.KindMerchant: "merchants", risk.KindStore: "stores", risk.KindTerminal: "terminals", risk.KindMiniProgram: "mini programs",
 	risk.KindPerson: "persons", risk.KindCompany: "companies", risk.KindAccount: "accounts", risk.KindCard: "cards",
@@ -16,8 +16,9 @@ var englishPlurals = map[risk.Kind]string{
 	risk.KindDomain: "domains", risk.KindURL: "URLs", risk.KindWallet: "wallets", risk.KindAgent: "agents",
 }
 
-// PaidSubjects describes how many subjects of a list took part in payments, such as "240 of these
-// 3,000 merchants were paid since yesterday 18:00". A zero kind means that the kinds are mixed.
+// PaidSubjects describes how many of the identifiers (subjects) in a blacklist took part in
+// payments, such as "240 of these 3,000 merchants were paid since yesterday 18:00". A zero kind
+// means that the kinds are mixed.
 func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) Text {
 	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)
 	if english == "" {

@@ -5,18 +5,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// explainProducts explains commands that add products, or change which acquirers may use them.
-func (e *Explainer) explainProducts(d *Effect, params risk.Params) {
+// explainProducts explains commands that add payment products, or change which acquirers may use
+// them.
+func (e *Explainer) explainProducts(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.SetProducts:
-		d.addEffect("adds %d products, which the hub can then open to acquirers; they cannot be removed again", "登记 %d 个产品，之后清算机构可向收单机构开放；登记后不能删除", len(p.Products))
+		effect.addEffect("adds %d products, which the hub can then open to acquirers; they cannot be removed again", "登记 %d 个产品，之后清算机构可向收单机构开放；登记后不能删除", len(p.Products))
 		for _, product := range p.Products {
-			d.addEffect("%[1]s: %[2]s", "%[1]s：%[3]s", product.ID, product.Name, product.Chinese)
+			effect.addEffect("%[1]s: %[2]s", "%[1]s：%[3]s", product.ID, product.Name, product.Chinese)
 		}
 	case *risk.Permits:
-		d.addEffect("changes which acquirers may use a product for their merchants; everybody can read it", "变更收单机构可为其商户使用的产品；所有机构均可查看")
+		effect.addEffect("changes which acquirers may use a product for their merchants; everybody can read it", "变更收单机构可为其商户使用的产品；所有机构均可查看")
 		for i := range p.Changes {
-			d.Does = append(d.Does, PermitChange(&p.Changes[i]))
+			effect.Does = append(effect.Does, PermitChange(&p.Changes[i]))
 		}
 	}
 }

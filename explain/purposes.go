@@ -13,22 +13,22 @@ func purposeList(purposes risk.Purpose) commaList {
 }
 
 // explainPurposes explains a change of the purposes for which an institution may use the shared data.
-func (e *Explainer) explainPurposes(d *Effect, p *risk.SetPurposes) {
-	d.addEffect("lets %s use shared data for %s", "将%s的数据用途变更为：%s", e.NameInstitution(p.Reporter), purposeList(p.To))
+func (e *Explainer) explainPurposes(effect *Effect, p *risk.SetPurposes) {
+	effect.addEffect("lets %s use shared data for %s", "将%s的数据用途变更为：%s", e.NameInstitution(p.Reporter), purposeList(p.To))
 	if added := p.To &^ p.From; added != 0 {
-		d.addEffect("new: %s", "新增用途：%s", purposeList(added))
+		effect.addEffect("new: %s", "新增用途：%s", purposeList(added))
 	}
 	if removed := p.From &^ p.To; removed != 0 {
-		d.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(removed))
+		effect.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(removed))
 	}
 	if p.Comment != "" {
-		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
+		effect.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
 	}
 	if p.From&^p.To&risk.PurposeScreening != 0 {
-		d.Warnings = append(d.Warnings, Textf("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
+		effect.Warnings = append(effect.Warnings, Textf("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
 	}
 	if institution := e.institution(p.Reporter); institution != nil {
-		d.addWarning("网络将拒绝该指令", client.ValidatePurposes(p, institution))
+		effect.addWarning("网络将拒绝该指令", client.ValidatePurposes(p, institution))
 	}
 }
 

@@ -3,7 +3,7 @@ package explain
 import apiv1 "github.com/risknet/risknet/api/v1"
 
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
-// refused by the same rule, or by listings with the same risk code.
+// refused by the same rule, or by listings (blacklist entries) with the same risk code.
 func Refusals(r *apiv1.Refusals) Text {
 	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {

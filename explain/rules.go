@@ -133,12 +133,12 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 	return changes
 }
 
-// NotTried is the text of [Effect.Trial] if nobody has tried a rule set or policy on past payments.
+// NotTried is the text of [Effect.Trial] if a rule set or policy has not been tested on past
+// payments.
 const NotTried = "not tried"
 
-// trialResult returns the trial result attached to the draft. A trial replays past payments against
-// a rule set. If the draft has no trial of the given compiled rule set, trialResult returns
-// [NotTried].
+// trialResult returns the result of replaying past payments against program, as attached to the
+// draft command. It returns [NotTried] if the draft has no such result.
 func (e *Explainer) trialResult(program *rules.Program) string {
 	if e.trial != nil && e.trial.Set == program.Hash().String() {
 		return oneLine(e.trial.Text)
@@ -147,16 +147,16 @@ func (e *Explainer) trialResult(program *rules.Program) string {
 }
 
 // explainActivateCommand explains a command that activates a rule set on every node at once.
-func (e *Explainer) explainActivateCommand(ctx context.Context, deed *Effect, version uint32) error {
+func (e *Explainer) explainActivateCommand(ctx context.Context, effect *Effect, version uint32) error {
 	sets, err := e.node.RuleSets(ctx)
 	if err != nil {
 		return err
 	}
-	return e.explainActivation(ctx, deed, sets, &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: risk.DefaultStopLimit})
+	return e.explainActivation(ctx, effect, sets, &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: risk.DefaultStopLimit})
 }
 
 // explainActivation explains the activation of a rule set and how it differs from the current set.
-func (e *Explainer) explainActivation(ctx context.Context, deed *Effect, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
+func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
 	version := params.Version
 	source, err := e.node.RuleSource(ctx, version)
 	if err != nil {
@@ -166,24 +166,24 @@ func (e *Explainer) explainActivation(ctx context.Context, deed *Effect, sets *a
 	if err != nil {
 		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer one", version, err)
 	}
-	deed.Set, deed.Trial = version, e.trialResult(program)
-	deed.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
+	effect.Set, effect.Trial = version, e.trialResult(program)
+	effect.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
-		deed.Warnings = append(deed.Warnings, Textf("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
+		effect.Warnings = append(effect.Warnings, Textf("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
 	}
-	deed.Warnings = append(deed.Warnings, ReenabledRuleWarnings(sets, version, program.Rules())...)
+	effect.Warnings = append(effect.Warnings, ReenabledRuleWarnings(sets, version, program.Rules())...)
 	if sets.Active == 0 {
 		return nil
 	}
-	if err := e.explainChanges(ctx, deed, source, sets.Active); err != nil {
+	if err := e.explainChanges(ctx, effect, source, sets.Active); err != nil {
 		return err
 	}
-	deed.addStopLimit(params, sets.Active)
+	effect.addStopLimit(params, sets.Active)
 	return nil
 }
 
 // explainChanges explains the differences between the source of a rule set and the active rule set.
-func (e *Explainer) explainChanges(ctx context.Context, deed *Effect, source []byte, active uint32) error {
+func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source []byte, active uint32) error {
 	after, err := rules.Parse(source)
 	if err != nil {
 		return err
@@ -200,14 +200,14 @@ func (e *Explainer) explainChanges(ctx context.Context, deed *Effect, source []b
 	if len(changes) == 0 {
 		changes = []Text{Textf("the rules are the same", "规则没有变化")}
 	}
-	deed.Does = append(deed.Does, changes...)
+	effect.Does = append(effect.Does, changes...)
 	oldConditions := map[string]string{}
 	for _, r := range before.Rules {
 		oldConditions[r.ID] = r.When
 	}
 	for _, rule := range after.Rules {
 		if oldCondition, existed := oldConditions[rule.ID]; !existed || oldCondition != rule.When {
-			deed.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Word(rule.Advice.String()), rule.When)
+			effect.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Word(rule.Advice.String()), rule.When)
 		}
 	}
 	return nil
@@ -223,9 +223,9 @@ func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after [
 	if hashes[version] == hashes[sets.Active] {
 		return nil
 	}
-	for _, off := range sets.Off {
-		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == off.Rule }) {
-			texts = append(texts, Textf("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", off.Rule, formatUTC(off.UntilMs)))
+	for _, disabled := range sets.Off {
+		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == disabled.Rule }) {
+			texts = append(texts, Textf("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", disabled.Rule, formatUTC(disabled.UntilMs)))
 		}
 	}
 	return texts
@@ -240,7 +240,7 @@ func WasInForce(sets *apiv1.RuleSetsResponse, source []byte) bool {
 	})
 }
 
-// RuleInForce looks up a rule by id. The version must be the active rule set's.
+// RuleInForce looks up a rule by id. version must be the version of the active rule set.
 func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*rules.Rule, error) {
 	source, err := node.RuleSource(ctx, version)
 	if err != nil {
@@ -262,24 +262,24 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 
 // explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
 // change the rollout stage of a rule set.
-func (e *Explainer) explainRules(ctx context.Context, deed *Effect, params risk.Params) error {
+func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params risk.Params) error {
 	if p, ok := params.(*risk.StageRules); ok {
-		return e.explainStage(ctx, deed, p)
+		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		deed.addEffect("brings rule set %d back on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
+		effect.addEffect("brings rule set %d back on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)
 	if !ok || p.Millis == 0 {
-		deed.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
+		effect.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
 		return nil
 	}
-	deed.addEffect("turns rule %s of rule set %d off for %gh, from when it is sent: every node skips it", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
+	effect.addEffect("turns rule %s of rule set %d off for %gh, from when it is sent: every node skips it", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {
-		deed.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Word(rule.Advice.String()), rule.When)
+		effect.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Word(rule.Advice.String()), rule.When)
 	}
 	return err
 }

@@ -15,45 +15,45 @@ import (
 )
 
 // explainSettings explains commands that change network-wide settings.
-func (e *Explainer) explainSettings(ctx context.Context, deed *Effect, params risk.Params) error {
+func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params risk.Params) error {
 	switch p := params.(type) {
 	case *risk.OpenEpoch:
-		deed.addEffect("puts token key %d in use on every node, beside the older one: a node without exactly this key stops", "在所有节点启用第 %d 号令牌密钥，与旧密钥并用：没有该密钥的节点将停止运行", p.Epoch)
+		effect.addEffect("puts token key %d in use on every node, beside the older one: a node without exactly this key stops", "在所有节点启用第 %d 号令牌密钥，与旧密钥并用：没有该密钥的节点将停止运行", p.Epoch)
 		nodes, err := e.node.Status(ctx)
 		if err != nil {
 			return err
 		}
-		deed.addWarning("部分节点会停止运行", VerifyNodesHaveKey(nodes, p.Epoch, p.Commitment))
+		effect.addWarning("部分节点会停止运行", VerifyNodesHaveKey(nodes, p.Epoch, p.Commitment))
 	case *risk.CloseEpoch:
-		deed.addEffect("ends the use of token key %d: listings that were made only with it are no longer found", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
+		effect.addEffect("ends the use of token key %d: listings that were made only with it are no longer found", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
-		deed.addWarning("部分机构的自定义例外会失效", err)
-		deed.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch)))
+		effect.addWarning("部分机构的自定义例外会失效", err)
+		effect.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch)))
 	case *risk.RaiseProtocol:
-		deed.addEffect("raises the network from protocol %d to %d: nodes with an older program stop, and there is no way back", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
-		deed.addWarning("部分节点会停止运行", VerifyNodesSupportProtocol(ctx, e.node, p.Version))
+		effect.addEffect("raises the network from protocol %d to %d: nodes with an older program stop, and there is no way back", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
+		effect.addWarning("部分节点会停止运行", VerifyNodesSupportProtocol(ctx, e.node, p.Version))
 	case *risk.SetPolicy:
-		return e.explainPolicy(ctx, deed, &p.Policy)
+		return e.explainPolicy(ctx, effect, &p.Policy)
 	case *risk.SetMaxLifetimes:
-		return e.explainLifetimes(ctx, deed, p.Lives)
+		return e.explainLifetimes(ctx, effect, p.Lives)
 	case *risk.SetInstitutionCodes:
-		return e.explainCodes(ctx, deed, p)
+		return e.explainCodes(ctx, effect, p)
 	}
 	return nil
 }
 
-func (e *Explainer) explainPolicy(ctx context.Context, deed *Effect, after *risk.Policy) error {
+func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *risk.Policy) error {
 	before, err := e.node.Policy(ctx)
 	if err != nil {
 		return err
 	}
-	deed.addEffect("puts policy %d in force in place of %d: every answer in the network follows it", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
-	deed.Does = append(deed.Does, PolicyChanges(before, after)...)
-	if deed.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
-		deed.Trial = oneLine(e.trial.Text)
+	effect.addEffect("puts policy %d in force in place of %d: every answer in the network follows it", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
+	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
+	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
+		effect.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {
-		deed.Warnings = append(deed.Warnings, Textf("the network will refuse it, because policy %d has come into force since it was written; ask its author to write it again",
+		effect.Warnings = append(effect.Warnings, Textf("the network will refuse it, because policy %d has come into force since it was written; ask its author to write it again",
 			"网络将拒绝该命令：起草之后第 %d 版共享策略已生效，请重新起草", before.Version))
 	}
 	return nil
@@ -77,9 +77,9 @@ func PolicyChanges(before, after *risk.Policy) (changes []Text) {
 // policyFields formats each field of a policy, keyed by name. The "kinds" map is flattened into one
 // field per kind of identifier.
 func policyFields(p *risk.Policy) map[string]string {
-	text := client.WritePolicy(p)
+	document := client.WritePolicy(p)
 	fields := map[string]json.RawMessage{}
-	raw, err := json.Marshal(text)
+	raw, err := json.Marshal(document)
 	if err == nil {
 		err = json.Unmarshal(raw, &fields)
 	}
@@ -87,22 +87,22 @@ func policyFields(p *risk.Policy) map[string]string {
 		panic(err)
 	}
 	delete(fields, "kinds")
-	texts := map[string]string{}
+	formatted := map[string]string{}
 	for name, value := range fields {
-		texts[name] = string(value)
+		formatted[name] = string(value)
 	}
-	for kind, share := range text.Kinds {
-		texts["kinds."+kind] = fmt.Sprint(share)
+	for kind, share := range document.Kinds {
+		formatted["kinds."+kind] = fmt.Sprint(share)
 	}
-	return texts
+	return formatted
 }
 
-func (e *Explainer) explainLifetimes(ctx context.Context, deed *Effect, after []risk.MaxLifetime) error {
+func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after []risk.MaxLifetime) error {
 	before, defaultDays, err := e.node.Lives(ctx)
 	if err != nil {
 		return err
 	}
-	deed.addEffect("sets how long listings may live; new reports that would live longer are refused on every node", "设定名单记录的最长有效期；超过期限的新报送在所有节点都会被拒绝")
+	effect.addEffect("sets how long listings may live; new reports that would live longer are refused on every node", "设定名单记录的最长有效期；超过期限的新报送在所有节点都会被拒绝")
 	maxDays := func(limits []risk.MaxLifetime, code uint16) uint32 {
 		if index := slices.IndexFunc(limits, func(l risk.MaxLifetime) bool { return l.Code == code }); index >= 0 {
 			return uint32(limits[index].Days)
@@ -116,15 +116,15 @@ func (e *Explainer) explainLifetimes(ctx context.Context, deed *Effect, after []
 	slices.Sort(codes)
 	for _, code := range slices.Compact(codes) {
 		if daysBefore, daysAfter := maxDays(before, code), maxDays(after, code); daysBefore != daysAfter {
-			deed.addEffect("code %02d: %d days instead of %d", "风险类型代码 %02d：%d 天，原为 %d 天", code, daysAfter, daysBefore)
+			effect.addEffect("code %02d: %d days instead of %d", "风险类型代码 %02d：%d 天，原为 %d 天", code, daysAfter, daysBefore)
 		}
 	}
 	return nil
 }
 
-func (e *Explainer) explainCodes(ctx context.Context, deed *Effect, p *risk.SetInstitutionCodes) error {
+func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.SetInstitutionCodes) error {
 	if p.StopsOlderPrograms() {
-		deed.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: the directory of institution codes gets an empty record, and no code",
+		effect.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: the directory of institution codes gets an empty record, and no code",
 			"使只支持协议 1 和 2 的旧程序拒绝读取本网络的数据：仅在机构代码目录中写入一条空记录，不增加任何代码")
 		return nil
 	}
@@ -133,11 +133,11 @@ func (e *Explainer) explainCodes(ctx context.Context, deed *Effect, p *risk.SetI
 	if err != nil {
 		return err
 	}
-	deed.addEffect("changes %s of the directory of institution codes", "变更机构代码目录中的 %s", countText(len(change.List), "institution", "家机构"))
+	effect.addEffect("changes %s of the directory of institution codes", "变更机构代码目录中的 %s", countText(len(change.List), "institution", "家机构"))
 	for i := range change.List {
 		code := &change.List[i]
 		if code.Kinds == 0 {
-			deed.addEffect("%s is removed, with all its names", "删除 %s 及其全部名称", code.Code())
+			effect.addEffect("%s is removed, with all its names", "删除 %s 及其全部名称", code.Code())
 			continue
 		}
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCode) bool { return o.Code() == code.Code() })
@@ -145,13 +145,13 @@ func (e *Explainer) explainCodes(ctx context.Context, deed *Effect, p *risk.SetI
 		if index >= 0 {
 			previous = Textf("; before, %s", "；原为 %s", codeText(&before.List[index]))
 		}
-		deed.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), codeText(code), previous)
+		effect.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), codeText(code), previous)
 	}
 	if change.Closed != before.Closed {
 		if change.Closed {
-			deed.addEffect("imports refuse codes that are not in the directory", "导入时拒绝目录以外的代码")
+			effect.addEffect("imports refuse codes that are not in the directory", "导入时拒绝目录以外的代码")
 		} else {
-			deed.addEffect("imports accept codes that are not in the directory", "导入时接受目录以外的代码")
+			effect.addEffect("imports accept codes that are not in the directory", "导入时接受目录以外的代码")
 		}
 	}
 	return nil

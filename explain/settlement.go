@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Settlement explains what an answer advises to do with the payee's money. until is the end time, formatted for
-// display, or empty if there is no fixed end.
+// Settlement explains the advice of a payment check about paying out the payee's money. until is
+// the end time, formatted for display, or empty if there is no fixed end.
 func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():
@@ -20,13 +20,13 @@ func Settlement(settlement, until string) Text {
 		"请延迟向收款方结算至 %[1]s；届时若无第二个独立来源证实，即恢复结算", until)
 }
 
-// explainSettlement explains what an inbox entry advises to do with the money of a watched merchant.
+// explainSettlement explains an inbox entry's advice about paying out a merchant's money.
 func explainSettlement(e *apiv1.InboxEntry) Text {
 	until := ""
 	if e.SettlementUntilMs != 0 {
 		until = formatUTC(e.SettlementUntilMs)
 	}
-	if e.UndoTo > 0 {
+	if e.UndoTo > 0 { // the entry covers a whole import, and so several merchants
 		return Textf("prepaid money may be in danger at some of these merchants, and a check of each says whether: %[1]s",
 			"其中部分商户的预付款可能存在风险，请逐一查询确认：%[1]s", Settlement(e.Settlement, until))
 	}

@@ -14,12 +14,12 @@ func FormatMillionths(millionths uint32) string {
 	return strconv.FormatFloat(float64(millionths)/10_000, 'f', -1, 64) + "%"
 }
 
-// StoppedShare returns the fraction of all payments, in millionths, that pass today but that the
-// new rules would stop. The figures come from a trial, which replays past payments against a rule
-// set.
+// StoppedShare returns the fraction of all payments, in millionths, that the new rules would stop
+// and the current rules allow. The figures come from a trial, which replays past payments against a
+// rule set.
 //
-// It returns false if the trial covered no payments, or if members reported the stopped payments
-// only as "few".
+// It returns false if the trial covered no payments, or if the number of stopped payments was too
+// small to be disclosed.
 func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll()
 	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
@@ -29,7 +29,7 @@ func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 }
 
 // Stage explains where a rule set is in force during its rollout, and where it runs in shadow.
-// Rules in shadow are evaluated but do not affect answers.
+// Rules in shadow are evaluated but do not affect the result of a check.
 func Stage(s *apiv1.StagedRules) Text {
 	if s.GetStage() == risk.RulesAtSomeInstitutions.String() {
 		return Textf("in force at %s, in shadow elsewhere", "已在%s启用，其他节点影子运行", institutionList(s.GetInstitutions()))
@@ -45,13 +45,13 @@ func institutionList(names []string) (list commaList) {
 }
 
 // explainStage explains a command that changes the rollout stage of a rule set.
-func (e *Explainer) explainStage(ctx context.Context, d *Effect, p *risk.StageRules) error {
+func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.StageRules) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
-		d.addEffect("ends the trial of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
+		effect.addEffect("ends the trial of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
 		return nil
 	case risk.RulesInShadow:
-		d.addEffect("runs rule set %d in shadow on every node: answers name its rules, and their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
+		effect.addEffect("runs rule set %d in shadow on every node: answers name its rules, and their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
 		return nil
 	}
 	sets, err := e.node.RuleSets(ctx)
@@ -59,17 +59,17 @@ func (e *Explainer) explainStage(ctx context.Context, d *Effect, p *risk.StageRu
 		return err
 	}
 	if p.Stage == risk.RulesEverywhere && p.Version == sets.Active {
-		d.addEffect("rule set %d, which is in force, is allowed to stop %s more of all payments than the set before it", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimit))
+		effect.addEffect("rule set %d, which is in force, is allowed to stop %s more of all payments than the set before it", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimit))
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
-		d.Warnings = append(d.Warnings, Textf("no node belongs to %s", "%s没有节点", institutionList(missing)))
+		effect.Warnings = append(effect.Warnings, Textf("no node belongs to %s", "%s没有节点", institutionList(missing)))
 	}
-	return e.explainActivation(ctx, d, sets, p)
+	return e.explainActivation(ctx, effect, sets, p)
 }
 
-// InstitutionsWithoutNodes returns those of the institution names that have no node in the network.
-// Such names are probably misspelled.
+// InstitutionsWithoutNodes returns the names that match no node's institution. Such names are
+// probably misspelled.
 func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (missing []string, err error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -87,17 +87,17 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 }
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
-func (d *Effect) addStopLimit(p *risk.StageRules, previousVersion uint32) {
-	d.addEffect("it is allowed to stop %s more of all payments than rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
+func (effect *Effect) addStopLimit(p *risk.StageRules, previousVersion uint32) {
+	effect.addEffect("it is allowed to stop %s more of all payments than rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimit), previousVersion)
 }
 
 // addReplacement explains which rule set becomes active, and which one it replaces.
-func (d *Effect) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
+func (effect *Effect) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
 	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
-		d.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)
+		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)
 		return
 	}
-	d.addEffect("puts %s in force on every node, in place of %d", "在所有节点启用%s，取代规则集 %d", set, previousVersion)
+	effect.addEffect("puts %s in force on every node, in place of %d", "在所有节点启用%s，取代规则集 %d", set, previousVersion)
 }

@@ -13,8 +13,8 @@ var fractionTexts = [...]Text{
 }
 
 // explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
-// shows the old and new share, the start time and the cause, as in "0.7% → 94% since 18:02; nine of
-// ten by 3,000 new listings of one reporter".
+// shows the old and new share, the start time and the cause, such as new listings (blacklist
+// entries) or changed rules.
 func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	since := time.UnixMilli(entry.SinceMs).Format("15:04")
 	if entry.AtMs-entry.SinceMs >= 24*time.Hour.Milliseconds() {
@@ -36,9 +36,9 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	return append(texts, Textf("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
 
-// explainListingHint explains a member's claim that some listings stop too many payments. The claim
+// explainDoubtedListings explains a member's claim that some listings stop too many payments. The claim
 // could be false, so the text marks it as unverified.
-func explainListingHint(e *apiv1.InboxEntry) Text {
+func explainDoubtedListings(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {
 		return Textf("%[1]s of yours stop unusually many payments of others; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)

@@ -1,6 +1,7 @@
-// Package explain describes the hub's commands, changes to rule sets, and trial results in English
-// and Chinese. The command line and the console both use it, so signers read the same description
-// in either. Descriptions are derived from the signed bytes and the current state of the network.
+// Package explain describes administrative commands, rule set changes and the results of rule
+// trials in English and Chinese. The command line and the web console share it, so a person who
+// signs a command sees the same description in both. Descriptions are derived from the signed bytes
+// and the current state of the network.
 package explain
 
 import (
@@ -14,8 +15,8 @@ type Text struct {
 	args             []any
 }
 
-// Word is a fixed word of the protocol, such as hold_funds. The command line prints it unchanged,
-// and the console translates it.
+// Word is a protocol keyword, such as hold_funds. The command line prints it unchanged, and the
+// console translates it.
 type Word string
 
 // commaList is a list of values that is printed with commas between them.
@@ -28,7 +29,7 @@ func Textf(english, chinese string, args ...any) Text { return Text{english, chi
 // String returns the English text.
 func (t Text) String() string { return t.In(false, func(w string) string { return w }) }
 
-// Chinese returns the Chinese text, with the words of the protocol unchanged.
+// Chinese returns the Chinese text, leaving each [Word] untranslated.
 func (t Text) Chinese() string { return t.In(true, func(w string) string { return w }) }
 
 // In renders the text in Chinese or English. It calls translate for each [Word].

@@ -7,7 +7,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Payments formats a payment count. Members report small counts only as "few".
+// Payments formats a payment count. To protect privacy, institutions report a small count only as
+// "few". c.Few is the number of such reports.
 func Payments(c *apiv1.Count) Text {
 	total := FormatNumber(c.GetPayments())
 	switch {
@@ -20,8 +21,8 @@ func Payments(c *apiv1.Count) Text {
 }
 
 // TrialCoverage describes the scope of a trial: the number of payments, the institutions and the
-// period. A trial replays past payments against a rule set or policy. The text calls an institution
-// "quiet" if it had few or no payments.
+// period. A trial replays past payments against a rule set or policy. Institutions with few or no
+// payments ("quiet" ones) are counted separately.
 func TrialCoverage(reach *apiv1.Reach) Text {
 	institutionsText := Textf("", "")
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
@@ -76,15 +77,15 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 	return Textf("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
-// FewMeans explains the word "few". A result can consist of this word alone, for example if a rule
-// stops only the payments of one large merchant.
+// FewMeans explains the word "few". Even a large count is reported as "few" if it would expose a
+// single merchant.
 var FewMeans = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
 
-// passingToday returns the number of payments that pass today, capped at the total number of
-// payments. It could otherwise exceed the total, because members add noise to their counts to hide
-// individual payments.
-func passingToday(result *apiv1.TrialResult) *apiv1.Count {
+// currentlyAllowed returns the number of payments that the current rules allow, capped at the total
+// number of payments. It could otherwise exceed the total, because members add noise to their
+// counts to hide individual payments.
+func currentlyAllowed(result *apiv1.TrialResult) *apiv1.Count {
 	total, passing := result.GetReach().GetPayments(), result.GetPassing()
 	if total.GetPayments() == 0 || passing.GetPayments() <= total.GetPayments() {
 		return passing
@@ -94,7 +95,7 @@ func passingToday(result *apiv1.TrialResult) *apiv1.Count {
 
 // NewlyStopped describes how many currently passing payments a rule set or policy would stop.
 func NewlyStopped(result *apiv1.TrialResult) Text {
-	passing, stopped := passingToday(result), result.GetStopped().GetAll()
+	passing, stopped := currentlyAllowed(result), result.GetStopped().GetAll()
 	share := Textf("", "")
 	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
 		return Textf("too few payments to say what it would stop", "交易过少，无法判断会拦截多少")

@@ -8,10 +8,10 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-func TestPolicyTrialCountsPaymentsWithoutAResult(t *testing.T) {
-	few, many := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
-	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: many, Institutions: 2}, Unknown: many,
-		Stopped: &apiv1.Change{All: &apiv1.Tally{All: few}}, Released: &apiv1.Change{All: &apiv1.Tally{All: few, ConfirmedFraud: few}}}
+func TestPolicyTrialReportsUnknownPayments(t *testing.T) {
+	smallCount, largeCount := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
+	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2}, Unknown: largeCount,
+		Stopped: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount, ConfirmedFraud: smallCount}}}
 	text := explain.Trial(result)
 	for _, want := range []string{"; would let few through that are stopped today: few proved fraudulent", "; not known for 3,930+few payments, because"} {
 		if !strings.Contains(text.String(), want) {
@@ -19,8 +19,8 @@ func TestPolicyTrialCountsPaymentsWithoutAResult(t *testing.T) {
 		}
 	}
 	requireChinese(t, text, explain.UnknownPayments(result))
-	result.Unknown = few
+	result.Unknown = smallCount
 	if text := explain.UnknownPayments(result); text.String() != "" {
-		t.Errorf("the text for a few unknown payments is %q, want none", text)
+		t.Errorf("got %q for an undisclosed count, want no text", text)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // reports, such as holding money.
 func explainUndone(entry *apiv1.InboxEntry) Text {
 	noun := Textf("report", "报送")
-	if entry.UndoTo > 0 {
+	if entry.UndoTo > 0 { // set only for imports
 		noun = Textf("import", "批量导入")
 	}
 	text := Textf("this %[1]s was a mistake and was undone", "该%[1]s有误，已撤回", noun)
@@ -37,7 +37,8 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	return Textf("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
-// explainImport describes how many of the institution's customers were listed by a single import.
+// explainImport describes how many of the institution's customers were blacklisted by a single
+// import.
 func explainImport(e *apiv1.InboxEntry) Text {
 	kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)

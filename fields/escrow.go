@@ -33,7 +33,8 @@ func wordValue[M any](words Words, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }
 
-// Escrow describes the fields of an escrow, in which an acquirer keeps the money of orders until delivery.
+// Escrow describes the fields of an escrow, in which an acquirer withholds the payment for each
+// purchase order until delivery.
 var Escrow = Table[escrowView]{
 	{"id", Always, "Id", "编号", plainValue(escrowView.GetId)},
 	{"state", Always, "State", "状态", wordValue(EscrowStates, escrowView.GetState)},
@@ -105,11 +106,11 @@ var Confirmation = Table[confirmation]{
 // titles as in a hold request, because both refer to the same order.
 var EscrowOrderForm = Form[newOrder]{
 	{Field: HoldRequestForm[0].Field, English: "Order", Chinese: "订单号", Advice: "give the number of the order",
-		Set: func(in newOrder, text string) (err error) { in.Order, err = client.OrderNumber(text); return err }},
+		Set: func(order newOrder, text string) (err error) { order.Order, err = client.OrderNumber(text); return err }},
 	{Field: listfile.Field{Name: "paid_by", Required: true, Hint: "or give --paid-by for all lines", Titles: "buyer_institution payer_institution 付款机构 付款人机构 付款方机构 买家机构", FallbackTitles: "institution 机构"},
-		English: "Buyer's institution", Chinese: "付款机构", Advice: "name the institution whose customer paid, or write other if it has no node", Set: setText(func(in newOrder) *string { return &in.PaidBy })},
+		English: "Buyer's institution", Chinese: "付款机构", Advice: "name the institution whose customer paid, or write other if it has no node", Set: setText(func(order newOrder) *string { return &order.PaidBy })},
 	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
-		English: "Currency", Chinese: "币种", Default: "CNY", Set: setCurrency(func(in newOrder) *string { return &in.Currency })},
+		English: "Currency", Chinese: "币种", Default: "CNY", Set: setCurrency(func(order newOrder) *string { return &order.Currency })},
 	{Field: listfile.Field{Name: "amount", Required: true, Titles: "amount_decimal 订单金额 支付金额"},
-		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(in newOrder) *int64 { return &in.Amount }, newOrder.GetCurrency)},
+		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(order newOrder) *int64 { return &order.Amount }, newOrder.GetCurrency)},
 }

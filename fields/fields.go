@@ -48,7 +48,7 @@ type Object struct{ text []byte }
 
 func (o Object) MarshalJSON() ([]byte, error) { return o.text, nil }
 
-// Object returns a message as JSON.
+// Object encodes a message as JSON.
 func (t Table[M]) Object(m M) Object {
 	out := bytes.NewBufferString("{")
 	encoder := json.NewEncoder(out)
@@ -67,7 +67,7 @@ func (t Table[M]) Object(m M) Object {
 	return Object{out.Bytes()}
 }
 
-// Objects returns several messages as JSON.
+// Objects encodes each message as JSON.
 func (t Table[M]) Objects(messages []M) []Object {
 	objects := make([]Object, len(messages))
 	for i, m := range messages {
@@ -148,17 +148,17 @@ func timeText(millis int64) string {
 
 // amountValue returns a Field.Value for an amount in minor units. The amount is displayed in major
 // units and without commas, so that spreadsheets can sum it.
-func amountValue[M any](minor func(M) int64, currency func(M) string) func(M) Value {
+func amountValue[M any](minorUnits func(M) int64, currency func(M) string) func(M) Value {
 	return func(m M) Value {
-		return Value{minor(m), untranslated(strings.ReplaceAll(figures.Money(minor(m), currency(m)), ",", ""))}
+		return Value{minorUnits(m), untranslated(strings.ReplaceAll(figures.Money(minorUnits(m), currency(m)), ",", ""))}
 	}
 }
 
 func riskTypeValue[M any](get func(M) uint32) func(M) Value {
 	return func(m M) Value {
 		v := plainValue(get)(m)
-		if name, ok := risk.RiskTypeOf(uint16(min(get(m), 0xffff))); ok {
-			v.Text = explain.Textf(name.English, name.Chinese)
+		if riskType, ok := risk.RiskTypeOf(uint16(min(get(m), 0xffff))); ok {
+			v.Text = explain.Textf(riskType.English, riskType.Chinese)
 		}
 		return v
 	}

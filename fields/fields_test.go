@@ -9,7 +9,7 @@ import (
 )
 
 // Scripts depend on these names and on the order of the fields.
-func TestJSONOfAHoldIsCompatible(t *testing.T) {
+func TestHoldJSONIsStable(t *testing.T) {
 	const millis = 1_767_225_600_000
 	for _, c := range []struct {
 		hold *apiv1.Hold
@@ -28,12 +28,12 @@ func TestJSONOfAHoldIsCompatible(t *testing.T) {
 	}
 }
 
-func TestSheetHasTheChosenColumns(t *testing.T) {
-	list := []*apiv1.Hold{{Id: "8c1f", Amount: 125_000, Currency: "CNY", State: "lapsed", Withdrawn: true}, {Id: "9d", Held: 5, Currency: "JPY", State: "from_tomorrow"}}
-	sheet := Hold.Sheet(list, explain.Text.Chinese, "id", "amount", "held", "state")
+func TestSheetSelectsColumns(t *testing.T) {
+	holds := []*apiv1.Hold{{Id: "8c1f", Amount: 125_000, Currency: "CNY", State: "lapsed", Withdrawn: true}, {Id: "9d", Held: 5, Currency: "JPY", State: "from_tomorrow"}}
+	sheet := Hold.Sheet(holds, explain.Text.Chinese, "id", "amount", "held", "state")
 	for i, want := range [][]string{{"编号", "请求止付金额", "已止付金额", "状态"}, {"8c1f", "1250.00", "", "请求机构已撤回"}, {"9d", "0", "5", "from_tomorrow"}} {
 		if got := sheet[i]; len(got) != 4 || got[0] != want[0] || got[1] != want[1] || got[2] != want[2] || got[3] != want[3] {
-			t.Errorf("line %d is %q, want %q", i, got, want)
+			t.Errorf("row %d: got %q, want %q", i, got, want)
 		}
 	}
 }

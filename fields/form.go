@@ -22,8 +22,8 @@ type Form[M any] []Input[M]
 // Input is a field that a user sets with a flag, in a table column, or on a console page.
 type Input[M any] struct {
 	listfile.Field                // field name and accepted column titles
-	English, Chinese       string // label; empty if pages omit the field or render it specially
-	Type, Default, Example string // for pages; Type is "number", "date" or ""
+	English, Chinese       string // label; empty if web forms omit the field or render it specially
+	Type, Default, Example string // for web forms; Type is "number", "date" or ""
 	Flag                   string // flag usage; empty if the form defines no flag
 	Advice                 string // hint for a missing required field; default "fill it in"
 	Set                    func(M, string) error
@@ -34,8 +34,8 @@ type Texts map[string]string
 
 func (t Texts) Get(name string) string { return t[name] }
 
-// Read parses a user's input into m. Errors begin with the field name. The exception is a missing
-// field on a console page: pages do not show field names, so that error uses the field's label.
+// Read parses a user's input into m. Errors begin with the field name. If texts is a url.Values
+// from a web form, an error about a missing field begins with the field's label instead.
 func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 	for _, input := range f {
 		text := strings.TrimSpace(texts.Get(input.Name))
@@ -46,7 +46,7 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 			}
 		case input.Required:
 			name := input.Name
-			if _, isPage := texts.(url.Values); isPage {
+			if _, isWebForm := texts.(url.Values); isWebForm {
 				name = cmp.Or(input.English, name)
 			}
 			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Textf(name, input.Chinese), cmp.Or(input.Advice, "fill it in"))
@@ -84,8 +84,7 @@ func setText[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return nil }
 }
 
-// setNote returns a setter for a note to the partner, which is the other institution in a hold or
-// warning.
+// setNote returns a setter for a note to another institution (the partner).
 func setNote[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return ValidNote(text) }
 }

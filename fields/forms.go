@@ -18,8 +18,8 @@ type (
 	acceptanceRequest = *apiv1.SetAcceptanceRequest
 )
 
-// HoldRequestForm is the form for a hold request, which asks an acquirer not to pay out an order
-// yet. The "direction" field appears only in tables exported from the console.
+// HoldRequestForm is the form for a hold request, which asks an acquirer to withhold the payment
+// for a purchase order. The "direction" field appears only in tables exported from the console.
 var HoldRequestForm = Form[holdRequest]{
 	// Prefer the order number assigned by the clearing house or platform, because both institutions
 	// know it. The merchant's order number may be known only to its acquirer.

@@ -58,10 +58,12 @@ var (
 		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "police or a court have ended the hold", "公安机关或法院已解除止付"}}
 )
 
-// AllowedHoldState is the label for a hold that this institution approved but has not placed yet.
+// AllowedHoldState is the label for a hold request that this institution has approved but not yet
+// carried out.
 var AllowedHoldState = explain.Textf("Allowed, not held yet", "已批准，尚未止付")
 
-// merchantToken returns the newest token of the merchant in hex, or "" if the merchant is unknown.
+// merchantToken returns the newest token (hashed identifier) of the merchant in hex, or "" if the
+// merchant is unknown.
 func merchantToken(h hold) string {
 	if len(h.MerchantTokens) == 0 {
 		return ""
@@ -97,13 +99,13 @@ func IsHeld(h *apiv1.Hold) bool { return h.State == partner.Held || h.State == p
 func WantsLaterEnd(h *apiv1.Hold) bool { return IsHeld(h) && h.Longer == partner.Asked }
 
 // WaitsForPerson reports whether someone at this institution must approve or refuse a hold or its
-// extension. While an extension awaits approval, AllowedBy is empty again.
+// extension. A request for an extension resets AllowedBy.
 func WaitsForPerson(h *apiv1.Hold) bool {
 	return h.Received && h.AllowedBy == "" && (h.State == partner.Asked || WantsLaterEnd(h) && !h.Withdrawn)
 }
 
 // NextStep returns the next step for a hold and its deadline. Both are empty if the hold has ended.
-func NextStep(h *apiv1.Hold) (step explain.Text, untilMS int64) {
+func NextStep(h *apiv1.Hold) (step explain.Text, deadlineMs int64) {
 	wantedUntil := timeText(h.WantedUntilMs)
 	switch {
 	case WaitsForPerson(h) && h.State == partner.Asked:

@@ -15,7 +15,7 @@ import (
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as channel
 // and currency.
 type Figure struct {
-	Words        // deprecated alias of Dimensions, kept as the field's name
+	Words        // the Dimensions; Words is an older name of that type
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
@@ -35,9 +35,9 @@ type Day struct {
 // CommitmentText returns the text that the institution hashes and publishes in the ledger when it closes
 // the day. The random salt keeps others from recovering the figures by hashing guesses.
 //
-// There are two formats, and neither may ever change. A day without wallet names uses the first, so
-// its hash is the same in all releases. The second adds a header line and a wallet field. Older
-// releases do not know the second format, and would report a hash mismatch.
+// There are two formats, and neither may ever change. A day without wallet names uses the original
+// format, so that older releases compute the same hash. The newer format adds a header line and a
+// wallet field.
 func (d *Day) CommitmentText() (text []byte) {
 	hasWallets := d.HasWallets()
 	if hasWallets {
@@ -59,15 +59,15 @@ func appendFigures(text []byte, figures []Figure, withWallets bool) []byte {
 }
 
 const (
-	// maxSum is the largest total of a day, in minor units. It keeps the total of a year within 64
-	// bits.
+	// maxSum is the largest count or amount (in minor units) of one figure. It keeps the total of a
+	// year within 64 bits.
 	maxSum = 10_000_000_000_000_000
 	// maxFigures is the largest number of figures in a day.
 	maxFigures = 5_000
 )
 
-// Validate validates a day received from another institution. It also replaces unknown rails and
-// channels with "other".
+// Validate validates a day received from another institution. It also replaces unknown rails
+// (clearing networks) and channels with "other".
 func (d *Day) Validate() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
 		return fmt.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
@@ -153,13 +153,13 @@ type countedPayment struct {
 }
 
 // Add is like [Book.AddWithParties], for a payment whose payee and payer are unknown.
-func (b *Book) Add(transactionID string, paidAt time.Time, words Dimensions, amount int64) error {
-	return b.AddWithParties(Parties{}, transactionID, paidAt, words, amount)
+func (b *Book) Add(transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {
+	return b.AddWithParties(Parties{}, transactionID, paidAt, dims, amount)
 }
 
 // AddWithParties counts a payment unless it is a duplicate. A payment without a transaction ID is
 // never a duplicate.
-func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, words Dimensions, amount int64) error {
+func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {
 	if amount < 0 {
 		return errors.New("amount: is negative; leave out refunds")
 	}
@@ -167,30 +167,30 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 		b.days, b.payments = map[string]map[Dimensions]*Figure{}, map[[16]byte]countedPayment{}
 	}
 	date := paidAt.Format(time.DateOnly)
-	id, earlier, isDuplicate := b.findPayment(transactionID, parties)
+	key, earlier, isDuplicate := b.findPayment(transactionID, parties)
 	isDuplicate = isDuplicate && transactionID != ""
 	if isDuplicate && earlier.amount == amount {
-		words = b.mergeWallet(&earlier, date, words)
+		dims = b.mergeWallet(&earlier, date, dims)
 	}
-	figure := b.days[date][words]
+	figure := b.days[date][dims]
 	if isDuplicate {
 		if earlier.figure != figure || earlier.amount != amount {
-			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, words, amount))
+			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
 		}
 		b.Twice++
 		earlier.parties = Parties{cmp.Or(earlier.parties.Payee, parties.Payee), cmp.Or(earlier.parties.Payer, parties.Payer)}
-		b.payments[id] = earlier
+		b.payments[key] = earlier
 		return nil
 	}
 	if amount > maxSum || figure != nil && figure.Amount > maxSum-amount {
 		return errors.New("amount: the sum of the day is too large; check that the amounts are in the right unit")
 	}
 	if figure == nil {
-		figure = b.newFigure(date, words)
+		figure = b.newFigure(date, dims)
 	}
 	figure.Count, figure.Amount = figure.Count+1, figure.Amount+amount
 	if transactionID != "" {
-		b.payments[id] = countedPayment{figure, amount, parties}
+		b.payments[key] = countedPayment{figure, amount, parties}
 	}
 	return nil
 }
@@ -198,36 +198,36 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 // mergeWallet reconciles two rows for the same payment when only one of them specifies a wallet.
 // The payment is then counted under that wallet. mergeWallet returns the updated dimensions of the
 // new row.
-func (b *Book) mergeWallet(earlier *countedPayment, date string, words Dimensions) Dimensions {
-	withoutWallet := words
+func (b *Book) mergeWallet(earlier *countedPayment, date string, dims Dimensions) Dimensions {
+	withoutWallet := dims
 	withoutWallet.Wallet = ""
 	switch {
-	case words.Wallet == "":
-		words.Wallet = earlier.figure.Wallet
+	case dims.Wallet == "":
+		dims.Wallet = earlier.figure.Wallet
 	case earlier.figure == b.days[date][withoutWallet]:
 		if earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count-1, earlier.figure.Amount-earlier.amount; earlier.figure.Count == 0 {
 			delete(b.days[date], withoutWallet)
 		}
-		if earlier.figure = b.days[date][words]; earlier.figure == nil {
-			earlier.figure = b.newFigure(date, words)
+		if earlier.figure = b.days[date][dims]; earlier.figure == nil {
+			earlier.figure = b.newFigure(date, dims)
 		}
 		earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count+1, addCapped(earlier.figure.Amount, earlier.amount)
 	}
-	return words
+	return dims
 }
 
 // describeDifferences lists the fields in which a payment differs from an earlier payment with the
 // same transaction ID.
-func (b *Book) describeDifferences(earlier countedPayment, date string, words Dimensions, amount int64) string {
-	earlierWords, differences := earlier.figure.Words, []string{}
-	if earlier.amount != amount && earlierWords.Currency == words.Currency {
-		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, earlierWords.Currency), Money(amount, words.Currency)))
+func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dimensions, amount int64) string {
+	earlierDims, differences := earlier.figure.Words, []string{}
+	if earlier.amount != amount && earlierDims.Currency == dims.Currency {
+		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
 	}
-	if b.days[date][earlierWords] != earlier.figure {
+	if b.days[date][earlierDims] != earlier.figure {
 		differences = append(differences, "day")
 	}
-	for _, field := range []struct{ name, old, current string }{{"currency", earlierWords.Currency, words.Currency}, {"rail", earlierWords.Rail, words.Rail}, {"channel", earlierWords.Channel, words.Channel},
-		{"scene", earlierWords.Scene, words.Scene}, {"country", earlierWords.Country, words.Country}, {"wallet", earlierWords.Wallet, words.Wallet}} {
+	for _, field := range []struct{ name, old, current string }{{"currency", earlierDims.Currency, dims.Currency}, {"rail", earlierDims.Rail, dims.Rail}, {"channel", earlierDims.Channel, dims.Channel},
+		{"scene", earlierDims.Scene, dims.Scene}, {"country", earlierDims.Country, dims.Country}, {"wallet", earlierDims.Wallet, dims.Wallet}} {
 		if field.old != field.current {
 			differences = append(differences, fmt.Sprintf("%s (%s, and here %s)", field.name, cmp.Or(field.old, "none"), cmp.Or(field.current, "none")))
 		}
@@ -242,12 +242,12 @@ func shortHash(transactionID string) [16]byte {
 	return [16]byte(hash[:])
 }
 
-func (b *Book) newFigure(date string, words Dimensions) *Figure {
+func (b *Book) newFigure(date string, dims Dimensions) *Figure {
 	if b.days[date] == nil {
 		b.days[date] = map[Dimensions]*Figure{}
 	}
-	figure := &Figure{Words: words}
-	b.days[date][words] = figure
+	figure := &Figure{Words: dims}
+	b.days[date][dims] = figure
 	return figure
 }
 
@@ -264,7 +264,7 @@ func (b *Book) Days() (days []Day) {
 	return days
 }
 
-func (w *Dimensions) compare(other *Dimensions) int {
-	return cmp.Or(cmp.Compare(w.Rail, other.Rail), cmp.Compare(w.Channel, other.Channel), cmp.Compare(w.Scene, other.Scene), cmp.Compare(w.Country, other.Country),
-		cmp.Compare(w.Currency, other.Currency), cmp.Compare(w.Wallet, other.Wallet))
+func (d *Dimensions) compare(other *Dimensions) int {
+	return cmp.Or(cmp.Compare(d.Rail, other.Rail), cmp.Compare(d.Channel, other.Channel), cmp.Compare(d.Scene, other.Scene), cmp.Compare(d.Country, other.Country),
+		cmp.Compare(d.Currency, other.Currency), cmp.Compare(d.Wallet, other.Wallet))
 }

@@ -12,29 +12,29 @@ import (
 // prose.
 
 // chapterChannels lists the channels in display order.
-var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherWord, ""}
+var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
 
-// chapterChannelNames holds the channel names that differ from, or are missing in,
-// reportSceneNames.
+// chapterChannelNames holds display names for channels. Other channels take theirs from
+// scenarioNames.
 var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
 
 // chapterChannel returns the channel under which a payment is shown. Static and dynamic QR codes
 // are combined.
-func (w *Dimensions) chapterChannel() string {
-	switch w.Channel {
+func (d *Dimensions) chapterChannel() string {
+	switch d.Channel {
 	case "qr_static", "qr_dynamic":
 		return "code"
 	case "pos":
-		return w.Channel
+		return d.Channel
 	}
-	return w.reportScene()
+	return d.scenario()
 }
 
 func (l Language) channelName(channel string) string {
 	if n, ok := chapterChannelNames[channel]; ok {
 		return l.choose(n)
 	}
-	return l.displayName(reportSceneNames, channel)
+	return l.displayName(scenarioNames, channel)
 }
 
 // sortByRailAndChannel sorts lines into a fixed order that does not depend on the amounts.
@@ -45,9 +45,9 @@ func sortByRailAndChannel(lines []Line) {
 	})
 }
 
-// findLine returns the line with the given subject and currency, or nil.
-func findLine(lines []Line, subject, currency string) *Line {
-	if i := slices.IndexFunc(lines, func(line Line) bool { return line.Of == subject && line.Currency == currency }); i >= 0 {
+// findLine returns the line with the given name (Line.Of) and currency, or nil.
+func findLine(lines []Line, name, currency string) *Line {
+	if i := slices.IndexFunc(lines, func(line Line) bool { return line.Of == name && line.Currency == currency }); i >= 0 {
 		return &lines[i]
 	}
 	return nil
@@ -216,10 +216,10 @@ func (m *Month) Summary(l Language) (s Summary) {
 	return s
 }
 
-// describe returns a paragraph about a line and its breakdown into parts. A single part is omitted,
-// because it would repeat the line.
-func (l Language) describe(opening string, line *Line, parts []NamedLine) string {
-	text := opening + l.describeAverage(line) + l.format("; since launch, %s payments and %s CNY.", "；上线以来累计%s笔、%s元。",
+// describe returns a paragraph about a table line and its breakdown into parts. The breakdown is
+// omitted if it has only one part.
+func (l Language) describe(prefix string, line *Line, parts []NamedLine) string {
+	text := prefix + l.describeAverage(line) + l.format("; since launch, %s payments and %s CNY.", "；上线以来累计%s笔、%s元。",
 		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount))
 	if len(parts) < 2 {
 		return text

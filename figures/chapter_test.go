@@ -31,7 +31,7 @@ func wantRows(t *testing.T, table *Table, want ...string) {
 
 // The ledger stores hashes of these texts, so they must never change. The first is the format of
 // release e40fe86b.
-func TestTextsOfHashesAreFrozen(t *testing.T) {
+func TestCommitmentTextIsStable(t *testing.T) {
 	day := newDay("2026-12-03", walletFigure("", "TH", 2, 300), domesticFigure("unionpay", "app", 1, 5))
 	day.Salt = []byte{1, 2}
 	dayWithWallets := day
@@ -52,7 +52,7 @@ func TestTextsOfHashesAreFrozen(t *testing.T) {
 	}
 }
 
-func TestFirstChapterHasRailsByChannelAndWalletsByName(t *testing.T) {
+func TestRailAndWalletTables(t *testing.T) {
 	m := mustReport(t, "2027-01",
 		newDay("2025-06-01", domesticFigure("unionpay", "app", 1000, 1000)),
 		newDay("2026-12-31", domesticFigure("unionpay", "qr_static", 100, 10_000), walletFigure("kplus", "TH", 4, 800)),
@@ -91,21 +91,21 @@ func TestTotalsSinceLaunchCountEachPaymentOnce(t *testing.T) {
 		{"earlier totals end with the month", "2026-11-30", "for 2023-09-01 to 2026-11-30", 5000},
 		{"earlier totals end after the month", "2026-12-01", "the first closed day, 2026-10-31", 111},
 	} {
-		earlier := &EarlierTotals{Launched: "2023-09-01", Until: c.until, Version: 1, Figures: []Figure{{domesticWords, 5000, 5000}}}
+		earlier := &EarlierTotals{Launched: "2023-09-01", Until: c.until, Version: 1, Figures: []Figure{{domesticDims, 5000, 5000}}}
 		m, err := ReportSinceLaunch("2026-11", earlier, days, nil, noonOn("2026-12-05"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		line, note := m.RailChannels[0], m.RailTable(English).Note
 		if line.SinceLaunch != (Total{c.want, c.want}) || line.Count != 110 || line.Sum.Count != 111 || len(m.By) != 1 || !strings.Contains(note, c.note) {
-			t.Errorf("%s: %+v, %q; want %d since launch", c.name, line, note, c.want)
+			t.Errorf("%s: got line %+v and note %q; want %d since launch", c.name, line, note, c.want)
 		}
 	}
 }
 
 // When an institution starts reporting wallet names, each wallet would appear to grow even if
 // payments are unchanged. The report must omit the month-on-month change in that case.
-func TestWalletHasNoChangeIfItWasNamedOnSomeDaysOnly(t *testing.T) {
+func TestWalletChangeOmittedWhenNamesAreIncomplete(t *testing.T) {
 	m := mustReport(t, "2026-12", newDay("2026-11-01", walletFigure("", "TH", 9, 9)), newDay("2026-11-02", walletFigure("kplus", "TH", 9, 9)), newDay("2026-12-01", walletFigure("kplus", "TH", 9, 9)))
 	if wallet, total := m.ForeignWallets[0], m.AllForeignWallets[0]; wallet.Of != "kplus" || wallet.Change != nil || total.Change == nil || *total.Change != (Change{}) {
 		t.Errorf("got wallet %+v and total %+v, want a change only for the total", wallet, total)
@@ -115,7 +115,7 @@ func TestWalletHasNoChangeIfItWasNamedOnSomeDaysOnly(t *testing.T) {
 	}
 }
 
-func TestPaymentInTwoFilesKeepsItsWallet(t *testing.T) {
+func TestDuplicatePaymentKeepsWallet(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
 		{"kplus", "", "kplus 1 100"}, {"", "kplus", "kplus 1 100"}, {"kplus", "kplus", "kplus 1 100"},
 		{"kplus", "truemoney", "another wallet (kplus, and here truemoney)"},

@@ -35,9 +35,8 @@ type monthCounter struct {
 	isComparable      bool // the same institutions reported in both months
 	tables            [tableCount]map[lineKey]*lineSums
 	launch            Launch
-	// withWallets holds the institutions that reported a day with wallet names. withoutWallets
-	// holds the institutions that reported a day of inbound payments without any. Both cover the
-	// report's month and the previous month.
+	// withWallets and withoutWallets are sets of institutions. They record who reported inbound
+	// payments with, and without, wallet names on some day of this month or the previous one.
 	withWallets, withoutWallets map[string]bool
 }
 
@@ -66,7 +65,7 @@ func (c *monthCounter) visitLines(institution string, f *Figure, visit func(*lin
 		railChannelTable:   {name: f.Rail, channel: f.chapterChannel()},
 		foreignWalletTable: {name: f.Wallet, country: cmp.Or(f.Country, wallets[f.Wallet].homeCountry)},
 		institutionTable:   {name: institution},
-		sceneTable:         {name: f.reportScene()},
+		sceneTable:         {name: f.scenario()},
 		countryTable:       {name: f.Scene, country: f.Country},
 	} {
 		isForeignWalletTable := table == foreignWalletTable || table == allForeignWalletTable
@@ -125,8 +124,7 @@ func (c *monthCounter) recordWalletNames(d *Day) {
 }
 
 // areWalletsPartlyNamed reports whether any institution supplied wallet names on some days but not
-// on others. A wallet's month-on-month change would then show how often its name was supplied, not
-// how its payments changed.
+// on others. The month-on-month change of a wallet would then be misleading.
 func (c *monthCounter) areWalletsPartlyNamed() bool {
 	for institution := range c.withWallets {
 		if c.withoutWallets[institution] {
@@ -148,9 +146,9 @@ func (c *monthCounter) fillTables(m *Month) {
 // sortedLines returns the rows of a table, ordered by currency with CNY first, and then by
 // descending amount. An institution's averages are computed over the days that it closed.
 func (c *monthCounter) sortedLines(table int) []Line {
-	lines, mayCompare := []Line{}, c.isComparable && (table != foreignWalletTable || !c.areWalletsPartlyNamed())
+	lines, isTableComparable := []Line{}, c.isComparable && (table != foreignWalletTable || !c.areWalletsPartlyNamed())
 	for key, s := range c.tables[table] {
-		days, isComparable, sinceLaunch := c.closedDays, mayCompare, s.sinceLaunch
+		days, isComparable, sinceLaunch := c.closedDays, isTableComparable, s.sinceLaunch
 		if table >= institutionTable {
 			sinceLaunch = Total{}
 		}

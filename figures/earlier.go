@@ -26,7 +26,8 @@ func (e *EarlierTotals) CommitmentText() []byte {
 	return appendFigures(fmt.Appendf(nil, "earlier totals\n%s\n%s\n%d\n%x\n", e.Launched, e.Until, e.Version, e.Salt), e.Figures, true)
 }
 
-// Validate validates the totals. Like [Day.Validate], it replaces unknown rails and channels.
+// Validate validates the totals. Like [Day.Validate], it replaces unknown clearing networks and
+// channels with "other".
 func (e *EarlierTotals) Validate() error {
 	if err := e.ValidateDates(); err != nil {
 		return err

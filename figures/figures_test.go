@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-var domesticWords = Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
+var domesticDims = Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
 
 func noonOn(date string) time.Time {
 	t, err := time.ParseInLocation(time.DateOnly, date, time.Local)
@@ -22,7 +22,7 @@ func noonOn(date string) time.Time {
 
 // closedDay returns a day with one figure, submitted ("closed") on time.
 func closedDay(institution, date string, count, amount int64) Day {
-	return Day{Date: date, Version: 1, ClosedAt: noonOn(date).Add(18 * time.Hour).UnixMilli(), Institution: institution, Figures: []Figure{{domesticWords, count, amount}}}
+	return Day{Date: date, Version: 1, ClosedAt: noonOn(date).Add(18 * time.Hour).UnixMilli(), Institution: institution, Figures: []Figure{{domesticDims, count, amount}}}
 }
 
 func mustReport(t *testing.T, month string, days ...Day) *Month {
@@ -35,13 +35,13 @@ func mustReport(t *testing.T, month string, days ...Day) *Month {
 }
 
 func TestRepeatedPaymentCountsOnce(t *testing.T) {
-	app, card := domesticWords, domesticWords
+	app, card := domesticDims, domesticDims
 	card.Channel = "pos"
 	for _, c := range []struct {
 		name          string
 		transactionID string
 		date          string
-		words         Dimensions
+		dims          Dimensions
 		amount        int64
 		wantError     string
 	}{
@@ -58,7 +58,7 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 			if err := b.Add("T-1", noonOn("2026-12-03"), app, 100); err != nil {
 				t.Fatal(err)
 			}
-			err := b.Add(c.transactionID, noonOn(c.date), c.words, c.amount)
+			err := b.Add(c.transactionID, noonOn(c.date), c.dims, c.amount)
 			if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
 				t.Errorf("got error %v, want %q", err, c.wantError)
 			}
@@ -84,7 +84,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type payment struct {
 			day, amount int
-			words       Dimensions
+			dims        Dimensions
 		}
 		payments := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) payment {
 			w := Dimensions{Rail: rapid.SampledFrom(Rails).Draw(t, "rail"), Channel: rapid.SampledFrom(Channels()).Draw(t, "channel"), Scene: rapid.SampledFrom([]string{"domestic", "inbound", "outbound"}).Draw(t, "scene"),
@@ -97,17 +97,17 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 		book, want, wantCrossBorder := Book{}, map[string]Total{}, map[string]Total{}
 		for i, p := range payments {
 			for range rapid.IntRange(1, 3).Draw(t, "times") {
-				if err := book.Add(fmt.Sprint("T-", i), noonOn(fmt.Sprintf("2026-12-%02d", p.day)), p.words, int64(p.amount)); err != nil {
+				if err := book.Add(fmt.Sprint("T-", i), noonOn(fmt.Sprintf("2026-12-%02d", p.day)), p.dims, int64(p.amount)); err != nil {
 					t.Fatal(err)
 				}
 			}
-			sum := want[p.words.Currency]
+			sum := want[p.dims.Currency]
 			sum.Count, sum.Amount = sum.Count+1, sum.Amount+int64(p.amount)
-			want[p.words.Currency] = sum
-			if p.words.Scene != "domestic" {
-				sum = wantCrossBorder[p.words.Currency]
+			want[p.dims.Currency] = sum
+			if p.dims.Scene != "domestic" {
+				sum = wantCrossBorder[p.dims.Currency]
 				sum.Count, sum.Amount = sum.Count+1, sum.Amount+int64(p.amount)
-				wantCrossBorder[p.words.Currency] = sum
+				wantCrossBorder[p.dims.Currency] = sum
 			}
 		}
 		days := book.Days()
@@ -136,7 +136,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 	})
 }
 
-func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
+func TestReportAveragesChangesAndYearToDate(t *testing.T) {
 	for _, c := range []struct {
 		name, month             string
 		days                    []Day
@@ -145,13 +145,13 @@ func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
 	}{
 		{"two successive months", "2026-12", []Day{closedDay("a", "2026-11-01", 10, 1000), closedDay("a", "2026-12-01", 10, 1500), closedDay("a", "2026-12-02", 11, 1501)},
 			Line{Count: 21, Amount: 3001, Daily: Average{11, 1501}, Change: &Change{50, 501}, Sum: Total{31, 4001}}, 2, 31},
-		{"January begins a new sum, and is compared with December", "2027-01", []Day{closedDay("a", "2026-12-31", 4, 400), closedDay("a", "2027-01-01", 3, 100)},
+		{"January resets the year's total, and is compared with December", "2027-01", []Day{closedDay("a", "2026-12-31", 4, 400), closedDay("a", "2027-01-01", 3, 100)},
 			Line{Count: 3, Amount: 100, Daily: Average{3, 100}, Change: &Change{-250, -750}, Sum: Total{3, 100}}, 1, 31},
 		{"a January without payments has a line, because December had payments", "2027-01", []Day{closedDay("a", "2026-12-31", 4, 400), {Date: "2027-01-01", Institution: "a"}},
 			Line{Change: &Change{-1000, -1000}}, 1, 31},
 		{"the first month with payments has no change", "2026-03", []Day{closedDay("a", "2026-03-31", 1, 5)}, Line{Count: 1, Amount: 5, Daily: Average{1, 5}, Sum: Total{1, 5}}, 1, 31},
 		{"a leap year", "2028-02", []Day{closedDay("a", "2028-02-29", 1, 5), closedDay("a", "2028-03-01", 1, 7)}, Line{Count: 1, Amount: 5, Daily: Average{1, 5}, Sum: Total{1, 5}}, 1, 29},
-		{"the sum leaves out the year before", "2026-02", []Day{closedDay("a", "2025-02-01", 1, 9), closedDay("a", "2026-02-01", 1, 5)}, Line{Count: 1, Amount: 5, Daily: Average{1, 5}, Sum: Total{1, 5}}, 1, 28},
+		{"the year's total excludes the previous year", "2026-02", []Day{closedDay("a", "2025-02-01", 1, 9), closedDay("a", "2026-02-01", 1, 5)}, Line{Count: 1, Amount: 5, Daily: Average{1, 5}, Sum: Total{1, 5}}, 1, 28},
 		{"two institutions on one day", "2026-02", []Day{closedDay("a", "2026-02-01", 1, 9), closedDay("b", "2026-02-01", 1, 5)}, Line{Count: 2, Amount: 14, Daily: Average{2, 14}, Sum: Total{2, 14}}, 1, 28},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
 
 // Month-on-month changes compare daily averages. An institution's row uses only the days that it
 // reported. The total has a change only if the same institutions reported in both months.
-func TestChangeNeedsTheSameInstitutionsInBothMonths(t *testing.T) {
+func TestMonthlyChangeRequiresSameInstitutions(t *testing.T) {
 	daysOfA := []Day{closedDay("a", "2026-11-01", 10, 1000), closedDay("a", "2026-12-01", 20, 2000), closedDay("a", "2026-12-02", 20, 2000)}
 	for _, c := range []struct {
 		name   string
@@ -211,11 +211,11 @@ func TestInstitutionWithoutClosedDayIsMissing(t *testing.T) {
 	}
 }
 
-func TestSpanBeginsInJanuaryOrTheMonthBefore(t *testing.T) {
+func TestSpan(t *testing.T) {
 	for month, want := range map[string]string{"2026-12": "2026-01-01 2026-12-31", "2027-01": "2026-12-01 2027-01-31", "2028-02": "2028-01-01 2028-02-29", "2026-13": " ", "12-2026": " ", "": " "} {
 		from, to, err := Span(month)
 		if from+" "+to != want || (err == nil) != (want != " ") {
-			t.Errorf("%q: from %s to %s (%v), want %s", month, from, to, err, want)
+			t.Errorf("%q: got %s to %s (%v), want %s", month, from, to, err, want)
 		}
 	}
 }
@@ -249,13 +249,13 @@ func TestRemarksListMissingLateAndCorrectedDays(t *testing.T) {
 func TestBogusDayDoesNotAffectOtherFigures(t *testing.T) {
 	validDay := closedDay("honest", "2026-12-01", 7, 700)
 	for name, d := range map[string]Day{
-		"a negative sum":     {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, -700}}},
-		"no payments":        {Date: "2026-12-01", Figures: []Figure{{domesticWords, 0, 700}}},
-		"a huge amount":      {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, math.MaxInt64}}},
+		"a negative sum":     {Date: "2026-12-01", Figures: []Figure{{domesticDims, 1, -700}}},
+		"no payments":        {Date: "2026-12-01", Figures: []Figure{{domesticDims, 0, 700}}},
+		"a huge amount":      {Date: "2026-12-01", Figures: []Figure{{domesticDims, 1, math.MaxInt64}}},
 		"a made-up currency": {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "domestic", Currency: "<b>"}, 1, 1}}},
 		"a made-up country":  {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "inbound", Currency: "CNY", Country: "=1"}, 1, 1}}},
 		"a made-up scene":    {Date: "2026-12-01", Figures: []Figure{{Dimensions{Scene: "13800138000", Currency: "CNY"}, 1, 1}}},
-		"no date":            {Date: "", Figures: []Figure{{domesticWords, 1, 1}}},
+		"no date":            {Date: "", Figures: []Figure{{domesticDims, 1, 1}}},
 		"too many figures":   {Date: "2026-12-01", Figures: make([]Figure, maxFigures+1)},
 	} {
 		if err := d.Validate(); err == nil {
@@ -298,7 +298,7 @@ func TestBogusDayDoesNotAffectOtherFigures(t *testing.T) {
 func TestFillDerivesMissingFields(t *testing.T) {
 	for _, c := range []struct {
 		name             string
-		words            Dimensions
+		dims             Dimensions
 		wallet, merchant string
 		want             string
 	}{
@@ -311,7 +311,7 @@ func TestFillDerivesMissingFields(t *testing.T) {
 		{"a wallet and a merchant abroad, and a given scene", Dimensions{Scene: "outbound"}, "TH", "HK", "cross_border  outbound HK CNY"},
 		{"an inbound payment with a Chinese wallet", Dimensions{Scene: "inbound"}, "CN", "CN", "scene: is inbound"},
 	} {
-		w := c.words
+		w := c.dims
 		w.Currency = "CNY"
 		got := ""
 		if err := w.Fill(c.wallet, c.merchant); err != nil {
@@ -332,12 +332,12 @@ func TestFillDerivesMissingFields(t *testing.T) {
 		{ParseScene, "外包内用", "inbound"}, {ParseScene, "abroad", ""},
 	} {
 		if got, err := c.parse(c.text); got != c.want || (err == nil) != (c.want != "") {
-			t.Errorf("%q: %q (%v), want %q", c.text, got, err, c.want)
+			t.Errorf("%q: got %q (%v), want %q", c.text, got, err, c.want)
 		}
 	}
 }
 
-func TestNumbersHaveSeparatorsUnitsAndNames(t *testing.T) {
+func TestFormatNumbersAndCountries(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{Money(0, "CNY"), "0.00"}, {Money(123456789012345, "CNY"), "1,234,567,890,123.45"}, {Money(1234, "JPY"), "1,234"}, {Money(1234567, "KWD"), "1,234.567"},
 		{percent(31), "+3.1%"}, {percent(-5), "-0.5%"}, {percent(0), "+0.0%"}, {percent(12345), "+1,234.5%"},
@@ -350,7 +350,7 @@ func TestNumbersHaveSeparatorsUnitsAndNames(t *testing.T) {
 	}
 }
 
-func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
+func TestPageShowsFractionalAverageAndRiskTable(t *testing.T) {
 	m := mustReport(t, "2026-12", closedDay("a", "2026-12-01", 1, 1), Day{Date: "2026-12-02", Institution: "a"}, Day{Date: "2026-12-03", Institution: "a"})
 	m.Known = []RiskStatistic{{What: Checked, Count: 7}}
 	var page strings.Builder
@@ -360,8 +360,8 @@ func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
 	if text := page.String(); !strings.Contains(text, "<td>0.3</td>") || !strings.Contains(text, "<b>0.3</b>") {
 		t.Error("the daily average of one payment in three days is not shown as 0.3")
 	}
-	_, knownSection, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
-	head, _, _ := strings.Cut(knownSection, "</thead>")
+	_, riskSection, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
+	head, _, _ := strings.Cut(riskSection, "</thead>")
 	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two <th> cells, and <thead> matches too
 		t.Errorf("risk control table: got header %s, want two columns", head)
 	}
@@ -385,7 +385,7 @@ func BenchmarkBook(b *testing.B) {
 	b.ReportAllocs()
 	var book Book
 	for i := range b.N {
-		if err := book.Add(fmt.Sprint("2026120300000000", i), noonOn("2026-12-03"), domesticWords, 100); err != nil {
+		if err := book.Add(fmt.Sprint("2026120300000000", i), noonOn("2026-12-03"), domesticDims, 100); err != nil {
 			b.Fatal(err)
 		}
 	}

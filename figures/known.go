@@ -8,36 +8,36 @@ type RiskStatistic struct {
 	Least bool   `json:"at_least"` // counting timed out, so Count is a lower bound
 }
 
-// Values of [RiskStatistic.What]. All but the first three count blacklist entries (listings) or complaints
-// about them.
+// Values of [RiskStatistic.What]. Checked, Stopped and Frauds count payments. The others count
+// blacklist entries (listings) or complaints about them.
 const (
 	Checked     = "checked"
 	Stopped     = "stopped"
 	Frauds      = "frauds"
 	Listed      = "listed"
-	Lifted      = "lifted" // lifted or expired, but not undone
+	Lifted      = "lifted" // removed or expired, excluding Undone
 	Undone      = "undone" // retracted as mistakes
 	Complained  = "complaints"
 	AnsweredDue = "answered_in_time"
 )
 
-var knownNames = map[string]localizedName{Checked: {"Payments checked", "风险查询交易笔数"}, Stopped: {"Payments limited, held or refused", "限额、暂缓或拒绝的交易笔数"},
+var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", "风险查询交易笔数"}, Stopped: {"Payments limited, held or refused", "限额、暂缓或拒绝的交易笔数"},
 	Frauds: {"Frauds confirmed", "确认欺诈笔数"}, Listed: {"New listings (replaced ones not counted)", "新增名单记录（不含已被替换的）"}, Lifted: {"Ended listings (replaced ones not counted)", "终止名单记录（不含已被替换的）"},
 	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredDue: {"Complaints answered in time", "按期答复的申诉"}}
 
-// RiskTable returns the table of the figures in Month.Known. It returns nil if there are none.
+// RiskTable returns the table of the risk statistics in m.Known. It returns nil if there are none.
 func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil
 	}
 	table := &Table{Title: l.translate("Risk control"), Texts: 1, Head: []string{l.translate("Figure"), l.translate("Number")}}
-	for _, known := range m.Known {
-		number := withCommas(known.Count)
-		if known.Least {
+	for _, statistic := range m.Known {
+		number := withCommas(statistic.Count)
+		if statistic.Least {
 			number = "≥ " + number
 		}
-		table.Rows = append(table.Rows, []string{l.displayName(knownNames, known.What), number})
+		table.Rows = append(table.Rows, []string{l.displayName(riskStatisticNames, statistic.What), number})
 	}
 	return table
 }

@@ -22,8 +22,8 @@ const (
 // methodNote is the footnote that explains the tables.
 const methodNote = "Amounts are in the currency of their row. Daily averages count closed days only; for an institution, its own closed days. Change compares the daily average with the daily average of the month before; – means that the month before has no figures, or that other institutions closed days in that month."
 
-// translations maps the English strings of a report to Chinese. Names of rails, channels and so on
-// are in separate maps.
+// translations maps the English strings of a report to Chinese. Names of clearing networks,
+// channels and so on are in separate maps.
 var translations = map[string]string{
 	"Payments in %s": "%s支付业务月报", "Institutions": "报送机构", "Closed days": "已报送天数", "%d of %d": "%d／%d", "Made on": "制表日期",
 	"All payments": "总计", "By institution, CNY alone": "按机构（仅人民币）", "By rail": "按清算渠道", "By scene": "按支付场景", "Wallets across borders": "跨境钱包",
@@ -67,11 +67,11 @@ func (l Language) choose(n localizedName) string {
 	return n.en
 }
 
-func (l Language) displayName(names map[string]localizedName, word string) string {
-	if n, ok := names[word]; ok {
+func (l Language) displayName(names map[string]localizedName, key string) string {
+	if n, ok := names[key]; ok {
 		return l.choose(n)
 	}
-	return word
+	return key
 }
 
 // officialRegions holds the region names used in official Chinese documents. They take precedence
@@ -82,7 +82,7 @@ var officialRegions = map[string]string{"HK": "中国香港", "MO": "中国澳�
 func (l Language) countryName(code string) string {
 	region, err := language.ParseRegion(code)
 	if code == "" || err != nil {
-		return l.displayName(reportSceneNames, "")
+		return l.displayName(scenarioNames, "")
 	}
 	if l == Chinese {
 		if name := officialRegions[code]; name != "" {
@@ -136,7 +136,7 @@ var numberUnits = map[Language][]struct {
 func (l Language) shortNumber(n int64) string {
 	for _, unit := range numberUnits[l] {
 		if n >= unit.minimum {
-			hundredths := average(n, int(unit.minimum/100))
+			hundredths := average(n, int(unit.minimum/100)) // division, rounded half up
 			return withCommas(hundredths/100) + "." + fmt.Sprintf("%02d", hundredths%100) + unit.name
 		}
 	}

@@ -30,8 +30,8 @@ type Month struct {
 	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
 	Daily        []DaySum        `json:"daily"`
 
-	// The following tables form the report's first chapter. Their lines include totals since
-	// launch.
+	// The following tables open the report (its "first chapter"). Their lines include totals since
+	// the launch of the service.
 	RailChannels      []Line `json:"rail_channels"`
 	ForeignWallets    []Line `json:"foreign_wallets"`     // inbound payments, by wallet and country
 	AllForeignWallets []Line `json:"all_foreign_wallets"` // total of ForeignWallets per currency
@@ -112,24 +112,24 @@ func (t *Total) add(f *Figure) {
 }
 
 // Report builds the report for a month. days holds the latest version of each closed day up to the
-// end of the month. unread lists the closed days that cannot be read.
-func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, error) {
-	return ReportSinceLaunch(month, nil, days, unread, now)
+// end of the month. unreadable lists the closed days that cannot be read.
+func Report(month string, days []Day, unreadable []Remark, now time.Time) (*Month, error) {
+	return ReportSinceLaunch(month, nil, days, unreadable, now)
 }
 
-// ReportSinceLaunch is like [Report], but adds the earlier totals, which may be nil, to the totals
-// since launch. Days that the earlier totals cover are not counted twice. If the earlier totals end
-// after the month does, they are ignored, because they cannot be split by day.
-func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread []Remark, now time.Time) (*Month, error) {
+// ReportSinceLaunch is like [Report], but includes earlier in the totals since launch. earlier sums
+// the payments made before daily reporting began, and may be nil. Days that it covers are not
+// counted twice. It is ignored if it ends after the month does, because it cannot be split by day.
+func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreadable []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {
 		return nil, err
 	}
 	m := &Month{Name: month, Institutions: []string{}, Daily: []DaySum{}, Joined: []Remark{}, Uncommitted: []Remark{}, Known: []RiskStatistic{}, start: start, Days: start.AddDate(0, 1, -1).Day()}
 	counter := newMonthCounter(start, earlier)
-	unread = slices.Clone(unread)
-	for i := range unread {
-		unread[i].Institution = sanitizeName(unread[i].Institution)
+	unreadable = slices.Clone(unreadable)
+	for i := range unreadable {
+		unreadable[i].Institution = sanitizeName(unreadable[i].Institution)
 	}
 	daily, prevDays, closedByInstitution := map[string]*DaySum{}, map[string]bool{}, map[string]map[string]bool{}
 	for _, day := range days {
@@ -159,12 +159,12 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread 
 		counter.add(d)
 	}
 	counter.compareMonths(m, closedByInstitution)
-	for _, r := range unread { // an unreadable day was closed, so it is not missing
+	for _, r := range unreadable { // an unreadable day was closed, so it is not missing
 		if closedByInstitution[r.Institution] != nil {
 			closedByInstitution[r.Institution][r.From] = true
 		}
 	}
-	m.Unread = MergeRemarks(unread)
+	m.Unread = MergeRemarks(unreadable)
 	slices.Sort(m.Institutions)
 	m.findMissing(closedByInstitution, now.Format(time.DateOnly))
 	for _, date := range slices.Sorted(maps.Keys(daily)) {
@@ -199,7 +199,7 @@ func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]ma
 		}
 		c.isComparable = c.isComparable && days.month > 0 && days.prevMonth > 0
 	}
-	if len(joined) < len(closedByInstitution) { // in the very first month, nobody counts as new
+	if len(joined) < len(closedByInstitution) { // if all are new, this is the first month
 		m.Joined = MergeRemarks(joined)
 	}
 }

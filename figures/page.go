@@ -77,7 +77,7 @@ func (m *Month) Charts(l Language) (charts []Chart) {
 // headline is a large number at the top of the page.
 type headline struct{ Name, Value, Change string }
 
-func (m *Month) headlines(l Language) (list []headline) {
+func (m *Month) headlines(l Language) (items []headline) {
 	for i := range m.All {
 		line := &m.All[i]
 		if line.Currency != "CNY" {
@@ -87,11 +87,11 @@ func (m *Month) headlines(l Language) (list []headline) {
 		if line.Change != nil {
 			countChange, amountChange = percent(line.Change.Count), percent(line.Change.Amount)
 		}
-		yuan := func(fen int64) string { return l.shortNumber(average(fen, 100)) }
-		list = []headline{{l.translate("Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("Amount, CNY"), yuan(line.Amount), ""},
-			{l.translate("Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("Daily amount, CNY"), yuan(line.Daily.Amount), amountChange}}
+		formatYuan := func(fen int64) string { return l.shortNumber(average(fen, 100)) }
+		items = []headline{{l.translate("Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("Amount, CNY"), formatYuan(line.Amount), ""},
+			{l.translate("Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("Daily amount, CNY"), formatYuan(line.Daily.Amount), amountChange}}
 	}
-	return list
+	return items
 }
 
 // comparisonChart is a [Comparison] laid out as horizontal bars.
@@ -158,11 +158,11 @@ type pageTable struct {
 
 // WriteHTML writes the report as a self-contained, printable page dated now.
 func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
-	pageTables := func(tables ...Table) (list []pageTable) {
+	pageTables := func(tables ...Table) (result []pageTable) {
 		for _, table := range tables {
-			list = append(list, pageTable{table, l.translateAll(numberColumns[:2])})
+			result = append(result, pageTable{table, l.translateAll(numberColumns[:2])})
 		}
-		return list
+		return result
 	}
 	return pageTemplate.Execute(w, map[string]any{"Language": l.choose(localizedName{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Text": l.translate,
 		"Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),

@@ -18,8 +18,8 @@ const kindBits = 4
 
 // HashParty hashes an identifier. kind is a number from 1 to 15 for the type of identifier, such as
 // card or phone number. Only identifiers of the same kind can be compared.
-func HashParty(kind int, name string) Party {
-	hash := sha256.Sum256([]byte(name))
+func HashParty(kind int, identifier string) Party {
+	hash := sha256.Sum256([]byte(identifier))
 	return Party(binary.LittleEndian.Uint32(hash[:])<<kindBits | uint32(kind))
 }
 

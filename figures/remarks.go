@@ -20,15 +20,15 @@ func MergeRemarks(remarks []Remark) []Remark {
 	slices.SortFunc(remarks, func(a, b Remark) int {
 		return cmp.Or(cmp.Compare(a.Institution, b.Institution), cmp.Compare(a.From, b.From))
 	})
-	joined := []Remark{}
+	merged := []Remark{}
 	for _, r := range remarks {
-		if last := len(joined) - 1; last >= 0 && joined[last].Institution == r.Institution && joined[last].Version == r.Version && isNextDay(joined[last].To, r.From) {
-			joined[last].To = r.To
+		if last := len(merged) - 1; last >= 0 && merged[last].Institution == r.Institution && merged[last].Version == r.Version && isNextDay(merged[last].To, r.From) {
+			merged[last].To = r.To
 			continue
 		}
-		joined = append(joined, r)
+		merged = append(merged, r)
 	}
-	return joined
+	return merged
 }
 
 func isNextDay(day, next string) bool {
@@ -70,8 +70,8 @@ func (m *Month) AddMissingInstitutions(institutions []string, now time.Time) {
 	for _, name := range institutions {
 		closedByInstitution[sanitizeName(name)] = map[string]bool{}
 	}
-	for _, list := range [][]Remark{m.Missing, m.Unread} {
-		for _, r := range list {
+	for _, remarks := range [][]Remark{m.Missing, m.Unread} {
+		for _, r := range remarks {
 			delete(closedByInstitution, r.Institution)
 		}
 	}

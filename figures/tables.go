@@ -66,7 +66,7 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 		{"All payments", nil, m.All, func(*Line) []string { return nil }},
 		{"By institution, CNY alone", []string{"Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
 		{"By rail", []string{"Rail"}, m.Rails, func(line *Line) []string { return []string{l.displayName(railNames, line.Of)} }},
-		{"By scene", []string{"Scene"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(reportSceneNames, line.Of)} }},
+		{"By scene", []string{"Scene"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(scenarioNames, line.Of)} }},
 		{"Wallets across borders", []string{"Wallet", "Country or region"}, m.Wallets, func(line *Line) []string {
 			return []string{l.displayName(sceneNames, line.Of), l.countryName(line.Country)}
 		}},

@@ -9,7 +9,7 @@ import (
 )
 
 // OtherWallet is the name under which unrecognized wallets are counted.
-const OtherWallet = otherWord
+const OtherWallet = otherKey
 
 // wallet describes a wallet brand, such as K PLUS.
 type wallet struct {
@@ -47,7 +47,7 @@ func (l Language) walletName(id string) string {
 		return l.choose(w.localizedName)
 	}
 	if id == "" || id == OtherWallet {
-		return l.displayName(reportSceneNames, id)
+		return l.displayName(scenarioNames, id)
 	}
 	return id
 }
@@ -61,8 +61,8 @@ func IsWalletName(text string) bool {
 		!strings.ContainsFunc(text, isForbidden) && text[0] != '-' && text[0] != ' '
 }
 
-// HasWallets reports whether any of the day's figures specifies a wallet. Such a day requires
-// protocol [risk.FirstProtocolWithWalletNames]; see [Day.CommitmentText].
+// HasWallets reports whether any of the day's figures specifies a wallet. Submitting such a day
+// requires protocol version [risk.FirstProtocolWithWalletNames].
 func (d *Day) HasWallets() bool {
 	return slices.ContainsFunc(d.Figures, func(f Figure) bool { return f.Wallet != "" })
 }

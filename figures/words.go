@@ -24,26 +24,26 @@ type Dimensions struct {
 // localizedName is a display name in English and Chinese.
 type localizedName struct{ en, zh string }
 
-// otherWord is the placeholder for unknown rails and channels.
-const otherWord = "other"
+// otherKey is the placeholder for unknown rails and channels.
+const otherKey = "other"
 
 // Rails are the networks that carry payments (清算渠道).
-var Rails = []string{"unionpay", "netsunion", "cross_border", "ecny", "own", otherWord}
+var Rails = []string{"unionpay", "netsunion", "cross_border", "ecny", "own", otherKey}
 
 var railNames = map[string]localizedName{"unionpay": {"UnionPay", "银联"}, "netsunion": {"NetsUnion", "网联"}, "cross_border": {"Cross-border gateway", "跨境统一网关"},
-	"ecny": {"e-CNY", "数字人民币"}, "own": {"Within the institution", "行内"}, otherWord: {"Other", "其他"}}
+	"ecny": {"e-CNY", "数字人民币"}, "own": {"Within the institution", "行内"}, otherKey: {"Other", "其他"}}
 
 // Channels returns the valid values of an input file's channel column. These are the channels of a
 // risk check, plus "offline" for in-store payments of unknown type.
 func Channels() []string { return append(risk.Channels.Words(), "offline") }
 
-// reportScenes maps each channel to the payment scenario (支付场景) shown in the report. Despite its
-// name, this map is unrelated to Dimensions.Scene.
-var reportScenes = map[string]string{"qr_static": "offline", "qr_dynamic": "offline", "pos": "offline", "offline": "offline", "mini_program": "mini_program", "app": "app", "web": "web",
+// scenarioByChannel maps each channel to the payment scenario (支付场景) shown in the report. A
+// scenario is unrelated to Dimensions.Scene.
+var scenarioByChannel = map[string]string{"qr_static": "offline", "qr_dynamic": "offline", "pos": "offline", "offline": "offline", "mini_program": "mini_program", "app": "app", "web": "web",
 	"transfer": "transfer", "ecny": "ecny", "netsunion": "", "": ""}
 
-var reportSceneNames = map[string]localizedName{"offline": {"Offline", "线下"}, "mini_program": {"Mini program", "小程序"}, "app": {"App", "App"}, "web": {"Web page", "网页"}, "transfer": {"Transfer", "转账"},
-	"ecny": {"e-CNY wallet", "数字人民币钱包"}, otherWord: {"Other", "其他"}, "": {"Not stated", "未注明"}}
+var scenarioNames = map[string]localizedName{"offline": {"Offline", "线下"}, "mini_program": {"Mini program", "小程序"}, "app": {"App", "App"}, "web": {"Web page", "网页"}, "transfer": {"Transfer", "转账"},
+	"ecny": {"e-CNY wallet", "数字人民币钱包"}, otherKey: {"Other", "其他"}, "": {"Not stated", "未注明"}}
 
 var sceneNames = map[string]localizedName{"inbound": {"Inbound: foreign wallet, used here", "外包内用"}, "outbound": {"Outbound: wallet from here, used abroad", "内包外用"}}
 
@@ -51,7 +51,7 @@ var sceneNames = map[string]localizedName{"inbound": {"Inbound: foreign wallet, 
 var (
 	railSynonyms = map[string]string{"银联": "unionpay", "云闪付": "unionpay", "cup": "unionpay", "union_pay": "unionpay", "网联": "netsunion", "nucc": "netsunion", "epcc": "netsunion", "nets_union": "netsunion",
 		"跨境": "cross_border", "跨境网关": "cross_border", "跨境统一网关": "cross_border", "gateway": "cross_border", "数字人民币": "ecny", "e_cny": "ecny", "dcep": "ecny",
-		"行内": "own", "本行": "own", "on_us": "own", "其他": otherWord}
+		"行内": "own", "本行": "own", "on_us": "own", "其他": otherKey}
 	// A QR code of unspecified type counts as dynamic. No report distinguishes the two types.
 	channelSynonyms = map[string]string{"线下": "offline", "扫码": "qr_dynamic", "条码": "qr_dynamic", "二维码": "qr_dynamic", "主扫": "qr_dynamic", "被扫": "qr_dynamic",
 		"付款码": "qr_dynamic", "qr": "qr_dynamic", "qr_code": "qr_dynamic", "code": "qr_dynamic"}
@@ -86,7 +86,7 @@ func ParseChannel(text string) (string, error) {
 	if word, ok := risk.Channels.Canonical(strings.TrimSpace(norm.NFKC.String(text))); ok {
 		return word, nil
 	}
-	word, ok := normalizeWord(text, reportScenes, channelSynonyms)
+	word, ok := normalizeWord(text, scenarioByChannel, channelSynonyms)
 	if !ok {
 		return "", fmt.Errorf("channel: %q is not known; use %s", text, strings.Join(Channels(), ", "))
 	}
@@ -108,59 +108,59 @@ func ParseScene(text string) (string, error) {
 // The scene is derived from the two countries. If walletCountry is empty, a known foreign wallet at
 // a domestic merchant implies an inbound payment. The rail is derived from the channel and the
 // scene, and defaults to "other". The wallet name is kept only for inbound payments.
-func (w *Dimensions) Fill(walletCountry, merchantCountry string) error {
+func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 	isAbroad := func(country string) bool { return country != "" && country != "CN" }
-	if w.Scene == "" {
+	if d.Scene == "" {
 		switch {
 		case isAbroad(walletCountry) && isAbroad(merchantCountry):
 			return errors.New("scene: is missing, and both countries are abroad; write inbound or outbound")
 		case isAbroad(walletCountry):
-			w.Scene = "inbound"
+			d.Scene = "inbound"
 		case isAbroad(merchantCountry):
-			w.Scene = "outbound"
-		case walletCountry == "" && wallets[w.Wallet].isForeign:
-			w.Scene, walletCountry = "inbound", wallets[w.Wallet].homeCountry
+			d.Scene = "outbound"
+		case walletCountry == "" && wallets[d.Wallet].isForeign:
+			d.Scene, walletCountry = "inbound", wallets[d.Wallet].homeCountry
 		default:
-			w.Scene = "domestic"
+			d.Scene = "domestic"
 		}
 	}
-	switch w.Scene {
+	switch d.Scene {
 	case "inbound":
-		w.Country = walletCountry
+		d.Country = walletCountry
 	case "outbound":
-		w.Country = merchantCountry
+		d.Country = merchantCountry
 	}
-	if w.Scene != "inbound" {
-		w.Wallet = ""
+	if d.Scene != "inbound" {
+		d.Wallet = ""
 	}
-	if w.Country == "CN" {
-		return fmt.Errorf("scene: is %s, but the foreign country is CN; correct one of them", w.Scene)
+	if d.Country == "CN" {
+		return fmt.Errorf("scene: is %s, but the foreign country is CN; correct one of them", d.Scene)
 	}
-	if w.Rail == "" {
-		w.Rail = w.impliedRail()
+	if d.Rail == "" {
+		d.Rail = d.impliedRail()
 	}
-	return w.validate()
+	return d.validate()
 }
 
-func (w *Dimensions) impliedRail() string {
+func (d *Dimensions) impliedRail() string {
 	switch {
-	case w.Scene != "domestic":
+	case d.Scene != "domestic":
 		return "cross_border"
-	case w.Channel == "ecny" || w.Channel == "netsunion":
-		return w.Channel
+	case d.Channel == "ecny" || d.Channel == "netsunion":
+		return d.Channel
 	}
-	return otherWord
+	return otherKey
 }
 
 // validate checks the scene, the currency and the country.
-func (w *Dimensions) validate() error {
+func (d *Dimensions) validate() error {
 	switch {
-	case !risk.Scenes.Has(w.Scene):
-		return fmt.Errorf("scene: %q is not known; use %s", w.Scene, strings.Join(risk.Scenes.Words(), ", "))
-	case !risk.IsCurrency(w.Currency) || !risk.Currencies.Has(w.Currency):
-		return fmt.Errorf("currency: %q is not known; use a code of ISO 4217, such as CNY", w.Currency)
-	case w.Country != "" && (!risk.IsCountry(w.Country) || !risk.Countries.Has(w.Country)):
-		return fmt.Errorf("country: %q is not known; use a code of ISO 3166, such as TH", w.Country)
+	case !risk.Scenes.Has(d.Scene):
+		return fmt.Errorf("scene: %q is not known; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
+	case !risk.IsCurrency(d.Currency) || !risk.Currencies.Has(d.Currency):
+		return fmt.Errorf("currency: %q is not known; use a code of ISO 4217, such as CNY", d.Currency)
+	case d.Country != "" && (!risk.IsCountry(d.Country) || !risk.Countries.Has(d.Country)):
+		return fmt.Errorf("country: %q is not known; use a code of ISO 3166, such as TH", d.Country)
 	}
 	return nil
 }
@@ -168,28 +168,28 @@ func (w *Dimensions) validate() error {
 // replaceUnknown replaces unknown rails and channels with "other". Their payments still count, but
 // an institution cannot inject arbitrary text into a shared report. Any well-formed wallet name is
 // kept, because new wallets can be registered at run time.
-func (w *Dimensions) replaceUnknown() {
-	if _, ok := railNames[w.Rail]; !ok {
-		w.Rail = otherWord
+func (d *Dimensions) replaceUnknown() {
+	if _, ok := railNames[d.Rail]; !ok {
+		d.Rail = otherKey
 	}
-	if _, ok := reportScenes[w.Channel]; !ok {
-		w.Channel = otherWord
+	if _, ok := scenarioByChannel[d.Channel]; !ok {
+		d.Channel = otherKey
 	}
-	if w.Scene == "domestic" {
-		w.Country = ""
+	if d.Scene == "domestic" {
+		d.Country = ""
 	}
-	if w.Scene != "inbound" {
-		w.Wallet = ""
+	if d.Scene != "inbound" {
+		d.Wallet = ""
 	}
-	if w.Wallet != "" && !IsWalletName(w.Wallet) {
-		w.Wallet = OtherWallet
+	if d.Wallet != "" && !IsWalletName(d.Wallet) {
+		d.Wallet = OtherWallet
 	}
 }
 
-// reportScene returns the payment scenario shown in the report; see reportScenes.
-func (w *Dimensions) reportScene() string {
-	if scene, ok := reportScenes[w.Channel]; ok {
+// scenario returns the payment scenario shown in the report; see scenarioByChannel.
+func (d *Dimensions) scenario() string {
+	if scene, ok := scenarioByChannel[d.Channel]; ok {
 		return scene
 	}
-	return otherWord
+	return otherKey
 }

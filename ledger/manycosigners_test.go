@@ -11,32 +11,32 @@ import (
 )
 
 // noteWithCosignatures returns a checkpoint with the given number of cosignatures.
-func noteWithCosignatures(t *testing.T, cosigners int) (text string, log Verifier, keys []Verifier) {
+func noteWithCosignatures(t *testing.T, cosigners int) (text string, logVerifier Verifier, keys []Verifier) {
 	t.Helper()
-	text, log, _ = cosignedNote(t)
+	text, logVerifier, _ = cosignedNote(t)
 	for i := range cosigners {
 		name := fmt.Sprintf("%s/crowd-%d", testOrigin, i)
-		signers := must[*Cosigner](t)(NewCosigner(name, testKey(byte(i))))
-		text += must[string](t)(signers.Line(testCheckpoint(), time.Unix(1_700_000_000+int64(i), 0)))
+		cosigner := must[*Cosigner](t)(NewCosigner(name, testKey(byte(i))))
+		text += must[string](t)(cosigner.Line(testCheckpoint(), time.Unix(1_700_000_000+int64(i), 0)))
 		keys = append(keys, must[Verifier](t)(NewCosignatureVerifier(name, publicOf(testKey(byte(i))))))
 	}
-	return text, log, keys
+	return text, logVerifier, keys
 }
 
 // In a large network, nodes of older versions serve checkpoints with hundreds of cosignatures.
-func TestCheckpointWith300CosignaturesOpens(t *testing.T) {
-	text, log, keys := noteWithCosignatures(t, 300)
-	if _, err := note.Open([]byte(text), note.VerifierList(log)); err == nil {
+func TestOpenCheckpointWith300Cosignatures(t *testing.T) {
+	text, logVerifier, keys := noteWithCosignatures(t, 300)
+	if _, err := note.Open([]byte(text), note.VerifierList(logVerifier)); err == nil {
 		t.Error("note.Open now accepts this many signatures, so keepSignaturesOf can be removed")
 	}
-	c, signers, err := OpenCheckpoint([]byte(text), testOrigin, keys[299], log, keys[120])
+	c, signers, err := OpenCheckpoint([]byte(text), testOrigin, keys[299], logVerifier, keys[120])
 	if err != nil || c != testCheckpoint() || len(signers) != 3 || signers[0].Name != testOrigin || signers[1].Time.Unix() != 1_700_000_120 || signers[2].Time.Unix() != 1_700_000_299 {
-		t.Errorf("got %+v by %+v, %v", c, signers, err)
+		t.Errorf("got checkpoint %+v, signers %+v, error %v", c, signers, err)
 	}
 }
 
 func TestInvalidCheckpointsWithManyCosignaturesAreRefused(t *testing.T) {
-	text, log, keys := noteWithCosignatures(t, 300)
+	text, logVerifier, keys := noteWithCosignatures(t, 300)
 	lines := slices.Collect(strings.Lines(text))
 	replaceLine := func(i int, line string) string {
 		return strings.Join(slices.Concat(lines[:i], []string{line}, lines[i+1:]), "")
@@ -53,7 +53,7 @@ func TestInvalidCheckpointsWithManyCosignaturesAreRefused(t *testing.T) {
 		"no signature of an expected signer": strings.Join(lines[:4], "") + strings.Join(lines[5:len(lines)-1], ""),
 		"control characters between lines":   replaceLine(200, lines[200]+"\x01\n"),
 	} {
-		if _, signers, err := OpenCheckpoint([]byte(forged), testOrigin, log, keys[299]); err == nil {
+		if _, signers, err := OpenCheckpoint([]byte(forged), testOrigin, logVerifier, keys[299]); err == nil {
 			t.Errorf("%s: got signers %v, want an error", name, signers)
 		}
 	}

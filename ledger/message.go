@@ -2,9 +2,9 @@ package ledger
 
 import "fmt"
 
-// Nodes sign the messages that they exchange between institutions, and the receipts for those
-// messages. Each signature is a signed note (golang.org/x/mod/sumdb/note) whose text contains the
-// SHA-256 of the message. In this file, origin is the name of the network.
+// When one institution sends a message to another, the sending node signs the message and the
+// receiving node signs a receipt. Each signature is a signed note (golang.org/x/mod/sumdb/note)
+// whose text contains the SHA-256 of the message. In this file, origin is the name of the network.
 
 // MessageText returns the text that the sender of a message signs: <origin>/message, and the hash
 // in hex.

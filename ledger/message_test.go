@@ -27,7 +27,7 @@ func TestSignaturesAreValidForOneMessageOnly(t *testing.T) {
 		"a message of another network":     VerifyMessage(message, hash, otherNetwork),
 		"a receipt as a message":           VerifyMessage(receipt, hash, verifier),
 		"a promise as a message":           VerifyMessage(promise, hash, verifier),
-		"nothing as a message":             VerifyMessage(nil, hash, verifier),
+		"an empty signature":               VerifyMessage(nil, hash, verifier),
 		"the receipt for another message":  VerifyReceipt(receipt, Hash{1, 3}, storedAt, verifier),
 		"the receipt at another time":      VerifyReceipt(receipt, hash, storedAt+1, verifier),
 		"the receipt of another node":      VerifyReceipt(receipt, hash, storedAt, otherKey),
@@ -35,7 +35,7 @@ func TestSignaturesAreValidForOneMessageOnly(t *testing.T) {
 		"the receipt with a changed digit": VerifyReceipt([]byte(string(receipt[:80])+"f"+string(receipt[81:])), hash, storedAt, verifier),
 	} {
 		if err == nil {
-			t.Errorf("%s is accepted", name)
+			t.Errorf("%s: got no error", name)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package partner defines the messages that two institutions exchange about individual orders.
-// There are two kinds of exchange. In a hold, the payer's institution (the asker) asks the
+// Package partner defines the messages that two institutions exchange about individual purchase
+// orders. There are two kinds of exchange. In a hold, the payer's institution (the asker) asks the
 // merchant's institution (the holder) not to pay out the money for an order. In a warning, one
 // institution tells another about suspicious orders.
 //
@@ -22,8 +22,8 @@ const (
 	AnswerWithin = 2 * time.Hour
 	// MaxHours is the longest hold, in hours, without a police or court order.
 	MaxHours = 72
-	// MaxReference is the longest hold that cites a police or court order (its reference). The
-	// order can be extended later. For comparison, bank deposits are frozen for a year at a time.
+	// MaxReference is the maximum duration of a hold that cites a police or court order. It matches
+	// the period for which bank deposits can be frozen. The hold can be extended later.
 	MaxReference = 366 * 24 * time.Hour
 	// WarningAnswerPeriod is how long a warning can be answered.
 	WarningAnswerPeriod = 30 * 24 * time.Hour
@@ -44,7 +44,7 @@ const (
 	Ask      = "ask"      // asker: please hold this money
 	Withdraw = "withdraw" // asker: the hold is no longer needed
 	Extend   = "extend"   // asker: a police or court order extends the hold
-	Allow    = "allow"    // holder, to itself: the money may be held
+	Allow    = "allow"    // holder (internal): the request is approved
 	Held     = "held"     // holder: the money is held
 	Refused  = "refused"  // holder: the hold, or its extension, is refused
 	Released = "released" // holder: the merchant gets the money
@@ -59,8 +59,8 @@ const (
 	NotConfirmed = "not_confirmed" // receiver: nothing suspicious was found
 )
 
-// Accept is a message that an institution sends to itself. It approves a partner's hold requests in
-// advance, up to a given amount and duration.
+// Accept is an internal message: its sender is also its recipient. It approves a partner's hold
+// requests in advance, up to a given amount and duration.
 const Accept = "accept"
 
 // States of holds and warnings. Some of the message names above serve as states too.
@@ -94,15 +94,15 @@ var (
 	WarningStates = []string{Sent, Delivered, Seen, Done, NotConfirmed}
 )
 
-// Message is a message with its encoded bytes. The bytes break ties when messages are sorted by
-// time.
+// Message is a decoded message together with its encoding. The bytes break ties when messages are
+// sorted by time.
 type Message struct {
 	*apiv1.PartnerMessage
 	Encoded []byte
 }
 
 // Sort puts messages in the order in which they are applied.
-func Sort(list []Message) { slices.SortStableFunc(list, Compare) }
+func Sort(messages []Message) { slices.SortStableFunc(messages, Compare) }
 
 // Compare compares messages by the order in which they are applied. The request or warning comes
 // first, even if the clock of its sender was ahead. The others follow in the order of their times.

@@ -11,18 +11,19 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A group is a set of holds that an institution requested together, on orders of one merchant. Each hold keeps its
-// own messages and state, so a node that does not support groups handles the holds one by one.
+// A group is a set of holds that an institution requested together, each to withhold the payment
+// for one purchase order of the same merchant. Each hold keeps its own messages and state, so a
+// node that does not support groups handles the holds one by one.
 
 // MaxGroup is the largest number of holds that an institution can ask for in one request.
 const MaxGroup = 2_000
 
 // GroupOf returns the group id of a request, or "" if it has no group. A request that cites a
-// police or court order is never in a group, because a person must read each such document.
+// police or court order is never in a group, because a person must review it individually.
 //
-// The id is a hash of the two institutions and of all terms that a person sees when answering the
-// group. So a sender can neither slip a hold with different terms into a group, nor add a hold to
-// another institution's group.
+// The id is a hash of both institutions' names and the terms that the holds share. A sender
+// therefore cannot add a hold with different terms to a group, or add a hold to another
+// institution's group.
 func GroupOf(request *apiv1.PartnerMessage) string {
 	if request.What != Ask || request.Group == "" || request.Reference != "" {
 		return ""

@@ -12,7 +12,7 @@ func testToken(epoch uint32, merchant byte) *apiv1.AskedToken {
 	return &apiv1.AskedToken{Epoch: epoch, Token: bytes.Repeat([]byte{byte(epoch), merchant}, 8)}
 }
 
-func TestGroupHasOnlyRequestsWithTheSameTerms(t *testing.T) {
+func TestGroupOfRequiresSameTerms(t *testing.T) {
 	groupOf := func(change func(*message)) string {
 		m := askMessage()
 		m.Group = "g"
@@ -21,7 +21,7 @@ func TestGroupHasOnlyRequestsWithTheSameTerms(t *testing.T) {
 	}
 	group := groupOf(func(*message) {})
 	if other := groupOf(func(m *message) { m.Orders, m.Amount = []string{"A-2"}, 7 }); group == "" || other != group {
-		t.Errorf("two orders have the groups %q and %q", group, other)
+		t.Errorf("got groups %q and %q for two orders, want the same group", group, other)
 	}
 	for name, change := range map[string]func(*message){
 		"another sender": func(m *message) { m.From = stranger }, "another currency": func(m *message) { m.Currency = "USD" },
@@ -33,34 +33,34 @@ func TestGroupHasOnlyRequestsWithTheSameTerms(t *testing.T) {
 	}
 }
 
-func TestSumOfHugeAmountsIsNotSmall(t *testing.T) {
+func TestSumDoesNotOverflow(t *testing.T) {
 	huge := &apiv1.Hold{Amount: math.MaxInt64, Currency: "CNY"}
 	if sum, _ := Sum([]*apiv1.Hold{huge, huge, {Amount: 5, Currency: "CNY"}}); sum != math.MaxInt64 {
 		t.Errorf("got sum %d, want math.MaxInt64", sum)
 	}
 }
 
-func TestMerchantOfOrderIsNeverGuessed(t *testing.T) {
-	answer := func(role string, tokens ...*apiv1.AskedToken) *apiv1.Decision {
+func TestMerchantOfOrderRejectsAmbiguity(t *testing.T) {
+	decision := func(role string, tokens ...*apiv1.AskedToken) *apiv1.Decision {
 		return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payer", Tokens: []*apiv1.AskedToken{testToken(1, 9)}}, {Kind: "merchant", Role: role, Tokens: tokens}}}
 	}
 	for name, c := range map[string]struct {
-		answers []*apiv1.Decision
-		tokens  int
+		decisions []*apiv1.Decision
+		tokens    int
 	}{
-		"two phases of one payment":     {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("other", testToken(1, 1))}, 1},
-		"a new key between the phases":  {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(2, 1), testToken(1, 1))}, 2},
-		"two payments with one number":  {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(1, 2))}, 0},
-		"two keys without a link":       {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(2, 2))}, 0},
-		"a refund that a merchant pays": {[]*apiv1.Decision{answer("payer", testToken(1, 1))}, 0},
+		"two phases of one payment":    {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("other", testToken(1, 1))}, 1},
+		"a new key between the phases": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 1), testToken(1, 1))}, 2},
+		"two payments with one number": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(1, 2))}, 0},
+		"two keys and no common token": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 2))}, 0},
+		"the merchant is the payer":    {[]*apiv1.Decision{decision("payer", testToken(1, 1))}, 0},
 	} {
-		if got := MerchantOfOrder(c.answers); len(got) != c.tokens {
+		if got := MerchantOfOrder(c.decisions); len(got) != c.tokens {
 			t.Errorf("%s: got tokens %v, want %d tokens", name, got, c.tokens)
 		}
 	}
 }
 
-func TestMoneyCanGoBackAfterTheEnd(t *testing.T) {
+func TestReturnAfterHoldEnded(t *testing.T) {
 	late := acquirerMessage(100, Returned, "")
 	late.Late = true
 	for name, c := range map[string]struct {
@@ -73,10 +73,10 @@ func TestMoneyCanGoBackAfterTheEnd(t *testing.T) {
 		"never held":                 {[]*message{acquirerMessage(1, Refused, "no_balance"), late}, Refused, ""},
 		"stored by an older release": {[]*message{heldMessage(1, 500, 73), acquirerMessage(100, Returned, "")}, Expired, ""},
 	} {
-		list := encodeSorted(t, append(c.messages, askMessage())...)
-		h, before := HoldOf(list, late.AtMs), HoldOf(list[:len(list)-1], late.AtMs)
+		sorted := encodeSorted(t, append(c.messages, askMessage())...)
+		h, before := HoldOf(sorted, late.AtMs), HoldOf(sorted[:len(sorted)-1], late.AtMs)
 		if h.State != c.state || h.EndedAs != c.endedAs || h.EndedAtMs != before.EndedAtMs {
-			t.Errorf("%s: %v", name, &h.Hold)
+			t.Errorf("%s: got hold %v", name, &h.Hold)
 		}
 		record := &apiv1.PartnerRecord{}
 		if CountHold(record, &h.Hold); c.state == Returned && (record.Right != 1 || record.Wrong+record.Expired != 0) {

@@ -10,7 +10,7 @@ import (
 )
 
 // HoldState is the state of a hold, under which the merchant's institution withholds the money for
-// an order. It is computed from the hold's messages and the current time.
+// a purchase order. It is computed from the hold's messages and the current time.
 //
 // A police or court order can extend a hold. The embedded field Longer is the state of that
 // extension: [Asked], [Granted], [Refused] or empty.
@@ -20,34 +20,34 @@ type HoldState struct {
 	// money.
 	Asker, Holder string
 
-	grantedTerms       terms  // the terms before the extension was requested
-	refusedTerms       terms  // the terms of the last refused extension
-	latestEnd          int64  // latest end that the holder may still choose
-	hoursWithoutPerson uint32 // hours allowed automatically, without a person; 0 means none
-	orderAmount        int64  // whole amount of the order; 0 until money is held
-	isAllowedAgain     bool   // a person has allowed the hold or extension after a refusal
+	grantedTerms          terms  // the terms before the extension was requested
+	refusedTerms          terms  // the terms of the last refused extension
+	latestEnd             int64  // latest end that the holder may still choose
+	autoApprovedHours     uint32 // hours approved without a person's review; 0 means none
+	orderAmount           int64  // whole amount of the order; 0 until money is held
+	isAllowedAfterRefusal bool   // a person has allowed the hold or extension after a refusal
 }
 
-// terms describes a hold's end: its time, the reference of the police or court order that demands
-// it, and the person who allowed it.
+// terms holds the end time of a hold, the police or court order that demands it, and who approved
+// it.
 type terms struct {
 	reference, allowedBy string
 	until                int64
 }
 
-// HoldOf returns the state of a hold at the time now. list holds the hold's messages and must be
-// sorted. It returns nil if the first message is not a request for a hold.
-func HoldOf(list []Message, now int64) *HoldState {
-	if len(list) == 0 || list[0].What != Ask {
+// HoldOf returns the state of a hold at the time now. messages must be sorted. It returns nil if
+// the first message is not a request for a hold.
+func HoldOf(messages []Message, now int64) *HoldState {
+	if len(messages) == 0 || messages[0].What != Ask {
 		return nil
 	}
-	request := list[0]
+	request := messages[0]
 	h := &HoldState{Asker: request.From, Holder: request.To}
 	h.Id, h.State, h.Order, h.Amount, h.Currency = request.About, Asked, request.Orders[0], request.Amount, request.Currency
 	h.Code, h.Words, h.Hours, h.Reference, h.WantedUntilMs = request.Code, request.Words, request.Hours, request.Reference, request.UntilMs
 	h.AskedAtMs, h.AnswerByMs = request.AtMs, request.AtMs+AnswerWithin.Milliseconds()
 	h.MerchantTokens, h.Group = request.MerchantTokens, GroupOf(request.PartnerMessage)
-	for _, m := range list[1:] {
+	for _, m := range messages[1:] {
 		_ = h.Apply(m.PartnerMessage) // ignores messages that break the rules
 	}
 	h.advance(now)
@@ -58,12 +58,12 @@ func HoldOf(list []Message, now int64) *HoldState {
 }
 
 // ValidateEffect returns an error if the encoded message has no effect on the hold because it
-// breaks a rule. list must contain all messages about the hold, including this one, and must be
+// breaks a rule. messages must contain all messages about the hold, including this one, and must be
 // sorted.
-func ValidateEffect(list []Message, encoded []byte) error {
-	for i, m := range list {
+func ValidateEffect(messages []Message, encoded []byte) error {
+	for i, m := range messages {
 		if i > 0 && bytes.Equal(m.Encoded, encoded) {
-			return HoldOf(list[:i], m.AtMs).Apply(m.PartnerMessage)
+			return HoldOf(messages[:i], m.AtMs).Apply(m.PartnerMessage)
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (h *HoldState) OpenUntil() int64 {
 	switch {
 	case h.isHeld():
 		return h.HeldUntilMs
-	case h.State == Asked, h.State == Refused && h.isAllowedAgain:
+	case h.State == Asked, h.State == Refused && h.isAllowedAfterRefusal:
 		return h.AnswerByMs
 	}
 	return 0
@@ -88,58 +88,58 @@ func (h *HoldState) isHeld() bool { return h.State == Held || h.State == PartlyH
 
 // ViewFor returns the hold from the point of view of institution, which must be the asker or the holder.
 func (h *HoldState) ViewFor(institution string) *apiv1.Hold {
-	out := &h.Hold
-	out.Received, out.Partner, out.ToDo = h.Holder == institution, h.Holder, ""
-	if out.Received {
-		out.Partner, out.ToDo = h.Asker, h.nextTask()
-		if h.State == Asked && h.hoursWithoutPerson != 0 {
-			out.Hours = min(h.Hours, h.hoursWithoutPerson)
+	view := &h.Hold
+	view.Received, view.Partner, view.ToDo = h.Holder == institution, h.Holder, ""
+	if view.Received {
+		view.Partner, view.ToDo = h.Asker, h.nextTask()
+		if h.State == Asked && h.autoApprovedHours != 0 {
+			view.Hours = min(h.Hours, h.autoApprovedHours)
 		}
-		if out.ToDo == ToExtend && h.Longer == Refused {
-			out.Reference, out.WantedUntilMs = h.refusedTerms.reference, h.refusedTerms.until
+		if view.ToDo == ToExtend && h.Longer == Refused {
+			view.Reference, view.WantedUntilMs = h.refusedTerms.reference, h.refusedTerms.until
 		}
 	} else {
-		out.AllowedBy = ""
+		view.AllowedBy = ""
 	}
-	return out
+	return view
 }
 
-// nextTask returns what the holder's settlement system has to do; see [ToLookUp]. It is empty if
-// there is nothing to do.
+// nextTask returns what the holder's settlement system has to do: one of [ToLookUp], [ToHold],
+// [ToExtend] and [ToRelease]. It is empty if there is nothing to do.
 func (h *HoldState) nextTask() string {
 	switch {
 	case h.State == Asked && h.AllowedBy != "":
 		return ToHold
-	case h.State == Refused && h.isAllowedAgain:
+	case h.State == Refused && h.isAllowedAfterRefusal:
 		return ToHold
 	case h.State == Asked:
 		return ToLookUp
 	case h.isHeld() && h.Withdrawn:
 		return ToRelease
-	case h.WantsLonger() && h.AllowedBy != "", h.isHeld() && h.isAllowedAgain:
+	case h.WantsLonger() && h.AllowedBy != "", h.isHeld() && h.isAllowedAfterRefusal:
 		return ToExtend
 	}
 	return ""
 }
 
 // ValidateHoldAllowed returns an error unless the holder has permission to hold the money from now
-// until the given time. The result is meaningful only at the holder, because the permission is a
-// message that the holder sends to itself and the asker never sees.
+// until the given time. The result is meaningful only at the holder, because the asker never sees
+// the holder's approvals.
 func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 	if h.Withdrawn && !h.isHeld() {
-		return h.wrongState(h.Holder)
+		return h.wrongStateError(h.Holder)
 	}
-	if h.AllowedBy == "" && (!h.isHeld() || until > h.latestEnd) || h.isHeld() && h.Longer == Refused && until > h.latestEnd && !h.isAllowedAgain {
+	if h.AllowedBy == "" && (!h.isHeld() || until > h.latestEnd) || h.isHeld() && h.Longer == Refused && until > h.latestEnd && !h.isAllowedAfterRefusal {
 		return bilingual.Errorf("该止付请求尚未批准，或已被拒绝：批准之前请勿止付",
 			"id: nobody has allowed this hold, or it was refused afterwards; hold no money until a person allows it (risknet hold allow). risknet partner accept sets which holds need no person")
 	}
-	if h.isHeld() && h.hoursWithoutPerson != 0 && h.hoursWithoutPerson < h.Hours && until > h.HeldUntilMs {
+	if h.isHeld() && h.autoApprovedHours != 0 && h.autoApprovedHours < h.Hours && until > h.HeldUntilMs {
 		return bilingual.Errorf("未经人工批准，%s 的请求最多止付 %d 小时；如需更长，请由人工批准",
-			"until: a hold for %s lasts at most %d hours without a person's permission; have a person allow a longer one", h.Asker, h.hoursWithoutPerson)
+			"until: a hold for %s lasts at most %d hours without a person's permission; have a person allow a longer one", h.Asker, h.autoApprovedHours)
 	}
-	if limit := now + int64(h.hoursWithoutPerson)*time.Hour.Milliseconds(); h.State == Asked && h.hoursWithoutPerson != 0 && until > limit {
+	if limit := now + int64(h.autoApprovedHours)*time.Hour.Milliseconds(); h.State == Asked && h.autoApprovedHours != 0 && until > limit {
 		return bilingual.Errorf("未经人工批准，%s 的请求最多止付 %d 小时（至 %s）；如需更长，请由人工批准",
-			"until: a hold for %s lasts at most %d hours without a person's permission; hold the money until %s, or have a person allow a longer hold", h.Asker, h.hoursWithoutPerson, formatTime(limit))
+			"until: a hold for %s lasts at most %d hours without a person's permission; hold the money until %s, or have a person allow a longer hold", h.Asker, h.autoApprovedHours, formatTime(limit))
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (h *HoldState) RequestedEnd() int64 {
 
 // IsFullyAllowed reports whether the holder's institution has allowed everything that the asker wants.
 func (h *HoldState) IsFullyAllowed() bool {
-	return h.IsOpen() && h.AllowedBy != "" && (h.hoursWithoutPerson == 0 || h.hoursWithoutPerson >= h.Hours) && (!h.isHeld() || h.Longer != Refused || h.isAllowedAgain)
+	return h.IsOpen() && h.AllowedBy != "" && (h.autoApprovedHours == 0 || h.autoApprovedHours >= h.Hours) && (!h.isHeld() || h.Longer != Refused || h.isAllowedAfterRefusal)
 }
 
 // WaitsForPerson reports whether the hold is waiting for a decision by the holder's staff.
@@ -169,21 +169,21 @@ func (h *HoldState) WantsLonger() bool { return h.isHeld() && h.Longer == Asked 
 
 // DefaultEnd returns the end time of a hold placed at the given time, for a holder that does not
 // choose one.
-func (h *HoldState) DefaultEnd(at int64) int64 {
+func (h *HoldState) DefaultEnd(placedAt int64) int64 {
 	switch {
 	case h.isHeld() && h.nextTask() != ToExtend: // the money is already held; a correction keeps the end
 		return h.HeldUntilMs
 	case h.isHeld() && h.Longer == Refused:
 		return h.refusedTerms.until
-	case h.hoursWithoutPerson != 0 && h.State == Asked:
-		return min(h.latestPermittedEnd(at), at+int64(h.hoursWithoutPerson)*time.Hour.Milliseconds())
+	case h.autoApprovedHours != 0 && h.State == Asked:
+		return min(h.latestPermittedEnd(placedAt), placedAt+int64(h.autoApprovedHours)*time.Hour.Milliseconds())
 	}
-	return h.latestPermittedEnd(at)
+	return h.latestPermittedEnd(placedAt)
 }
 
 // latestPermittedEnd returns the latest end that a hold can have if it is placed at the given time.
 // It uses only facts that both institutions know, so that both compute the same end.
-func (h *HoldState) latestPermittedEnd(at int64) int64 {
+func (h *HoldState) latestPermittedEnd(placedAt int64) int64 {
 	switch {
 	case h.isHeld() && h.Longer == Refused && !h.Withdrawn: // the holder can still accept the extension
 		return max(h.latestEnd, h.refusedTerms.until)
@@ -192,7 +192,7 @@ func (h *HoldState) latestPermittedEnd(at int64) int64 {
 	case h.WantedUntilMs != 0:
 		return h.WantedUntilMs
 	}
-	return at + int64(h.Hours)*time.Hour.Milliseconds()
+	return placedAt + int64(h.Hours)*time.Hour.Milliseconds()
 }
 
 // advance changes the state if a deadline has passed.
@@ -206,7 +206,7 @@ func (h *HoldState) advance(now int64) {
 	case h.isHeld() && now >= h.HeldUntilMs:
 		h.State, h.EndedAtMs = Expired, h.HeldUntilMs
 	case h.State == Refused && now >= h.AnswerByMs:
-		h.isAllowedAgain = false
+		h.isAllowedAfterRefusal = false
 	}
 }
 
@@ -231,7 +231,7 @@ func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 		return bilingual.Errorf("止付请求没有 %q 这种答复", "answer: %q is not an answer to a hold", m.What)
 	}
 	if h.State == Lapsed {
-		return h.wrongState(m.From)
+		return h.wrongStateError(m.From)
 	}
 	switch m.What {
 	case Withdraw:
@@ -249,10 +249,10 @@ func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 }
 
 func (h *HoldState) recordWithdrawn(m *apiv1.PartnerMessage) error {
-	if !h.IsOpen() && !h.isReversible(m.AtMs) || h.Withdrawn {
-		return h.wrongState(m.From)
+	if !h.IsOpen() && !h.canReverseRefusal(m.AtMs) || h.Withdrawn {
+		return h.wrongStateError(m.From)
 	}
-	h.isAllowedAgain = false
+	h.isAllowedAfterRefusal = false
 	h.Withdrawn, h.EndedAtMs = true, m.AtMs
 	if h.isHeld() {
 		h.EndedAtMs = 0 // the hold ends when the money is released
@@ -263,7 +263,7 @@ func (h *HoldState) recordWithdrawn(m *apiv1.PartnerMessage) error {
 func (h *HoldState) recordExtension(m *apiv1.PartnerMessage) error {
 	switch {
 	case !h.isHeld():
-		return h.wrongState(m.From)
+		return h.wrongStateError(m.From)
 	case h.Withdrawn:
 		return bilingual.Errorf("该请求已撤回，请重新提出", "id: the hold was withdrawn; ask for a new one")
 	case m.UntilMs <= h.HeldUntilMs:
@@ -275,25 +275,25 @@ func (h *HoldState) recordExtension(m *apiv1.PartnerMessage) error {
 	if h.Longer != Asked {
 		h.grantedTerms = terms{h.Reference, h.AllowedBy, h.WantedUntilMs}
 	}
-	h.Reference, h.WantedUntilMs, h.AllowedBy, h.Longer, h.AnswerWords, h.isAllowedAgain = m.Reference, m.UntilMs, "", Asked, "", false
+	h.Reference, h.WantedUntilMs, h.AllowedBy, h.Longer, h.AnswerWords, h.isAllowedAfterRefusal = m.Reference, m.UntilMs, "", Asked, "", false
 	return nil
 }
 
 func (h *HoldState) recordAllowed(m *apiv1.PartnerMessage) error {
-	if !h.IsOpen() && !h.isReversible(m.AtMs) || h.isHeld() && h.Withdrawn {
-		return h.wrongState(m.From)
+	if !h.IsOpen() && !h.canReverseRefusal(m.AtMs) || h.isHeld() && h.Withdrawn {
+		return h.wrongStateError(m.From)
 	}
 	if h.State == Refused && m.Hours != 0 {
 		return bilingual.Errorf("该请求已被拒绝，只能由人工重新批准", "id: the hold was refused, so only a person can allow it now")
 	}
-	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // this allows an older request, for an earlier end
+	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // the approval is for a superseded request
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was allowed; look at the hold again")
 	}
 	if h.State == Refused || h.isHeld() && h.Longer == Refused {
-		h.AllowedBy, h.isAllowedAgain = "", true
+		h.AllowedBy, h.isAllowedAfterRefusal = "", true
 	}
-	if h.AllowedBy == "" || h.hoursWithoutPerson != 0 && m.Hours == 0 { // a person's permission replaces an automatic one
-		h.AllowedBy, h.hoursWithoutPerson = m.By, m.Hours
+	if h.AllowedBy == "" || h.autoApprovedHours != 0 && m.Hours == 0 { // a person's permission replaces an automatic one
+		h.AllowedBy, h.autoApprovedHours = m.By, m.Hours
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	latest := h.latestPermittedEnd(m.AtMs)
 	switch {
 	case !h.IsOpen() && (h.State != Refused || m.AtMs >= h.AnswerByMs):
-		return h.wrongState(m.From)
+		return h.wrongStateError(m.From)
 	case m.PaidBy == "":
 		return bilingual.Errorf("请填写订单由哪家机构的客户付款", "paid_by: is missing; name the institution whose customer paid the order")
 	case m.OrderAmount <= 0:
@@ -320,7 +320,7 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	switch {
 	case !h.isHeld():
 		h.latestEnd = latest
-	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // this grants an older request, for an earlier end
+	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // a superseded request is granted
 		h.latestEnd, h.grantedTerms.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // the newer request is still unanswered
 	case (h.Longer == Asked || h.Longer == Refused) && m.UntilMs > h.HeldUntilMs:
 		if h.Longer == Refused {
@@ -328,21 +328,21 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 		}
 		h.Longer, h.latestEnd = Granted, latest
 	}
-	h.State, h.Held, h.HeldUntilMs, h.AnswerWords, h.Reason, h.isAllowedAgain, h.EndedAtMs = Held, m.Amount, m.UntilMs, m.Words, "", false, 0
+	h.State, h.Held, h.HeldUntilMs, h.AnswerWords, h.Reason, h.isAllowedAfterRefusal, h.EndedAtMs = Held, m.Amount, m.UntilMs, m.Words, "", false, 0
 	if h.orderAmount = m.OrderAmount; m.Amount < h.Amount {
 		h.State = PartlyHeld
 	}
 	return nil
 }
 
-// isReversible reports whether the holder has refused the hold, but can still change its mind and
+// canReverseRefusal reports whether the holder has refused the hold, but can still change its mind and
 // hold the money.
-func (h *HoldState) isReversible(now int64) bool {
+func (h *HoldState) canReverseRefusal(now int64) bool {
 	return h.State == Refused && !h.Withdrawn && now < h.AnswerByMs
 }
 
 func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
-	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // this refuses an older request, for an earlier end
+	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // the refusal is for a superseded request
 		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the asker now wants a later end than was refused; look at the hold again")
 	}
 	if h.WantsLonger() { // the hold continues with its old end
@@ -350,17 +350,17 @@ func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 		h.Reference, h.AllowedBy, h.WantedUntilMs = h.grantedTerms.reference, h.grantedTerms.allowedBy, h.grantedTerms.until
 		return nil
 	}
-	if h.isHeld() && h.isAllowedAgain { // the extension stays refused
-		h.isAllowedAgain = false
+	if h.isHeld() && h.isAllowedAfterRefusal { // the extension stays refused
+		h.isAllowedAfterRefusal = false
 		return nil
 	}
-	if h.State != Asked && !h.isReversible(m.AtMs) {
-		return h.wrongState(m.From)
+	if h.State != Asked && !h.canReverseRefusal(m.AtMs) {
+		return h.wrongStateError(m.From)
 	}
 	if !slices.Contains(Refusals, m.Reason) {
 		return bilingual.Errorf("请选择原因", "reason: %q must be one of %v", m.Reason, Refusals)
 	}
-	h.State, h.Reason, h.AnswerWords, h.EndedAtMs, h.isAllowedAgain, h.AllowedBy = Refused, m.Reason, m.Words, m.AtMs, false, ""
+	h.State, h.Reason, h.AnswerWords, h.EndedAtMs, h.isAllowedAfterRefusal, h.AllowedBy = Refused, m.Reason, m.Words, m.AtMs, false, ""
 	return nil
 }
 
@@ -372,7 +372,7 @@ func (h *HoldState) recordEnd(m *apiv1.PartnerMessage) error {
 	case m.What == Returned && h.State == Released && IsPaidBack(&h.Hold):
 		return errRefunded
 	case !h.isHeld():
-		return h.wrongState(m.From)
+		return h.wrongStateError(m.From)
 	}
 	if m.What == Released && !slices.Contains(Releases, m.Reason) {
 		return bilingual.Errorf("请选择原因", "reason: %q must be one of %v", m.Reason, Releases)
@@ -381,9 +381,9 @@ func (h *HoldState) recordEnd(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-// wrongState returns the error for a message that is too late or too early for the state of the hold. The text is
+// wrongStateError returns the error for a message that is too late or too early for the state of the hold. The text is
 // written for the sender of the message.
-func (h *HoldState) wrongState(sender string) error {
+func (h *HoldState) wrongStateError(sender string) error {
 	isAsker := sender == h.Asker
 	switch {
 	case h.State == Asked && !h.Withdrawn && isAsker:

@@ -26,20 +26,19 @@ func WentToMerchant(h *apiv1.Hold) bool {
 	return h.State == Expired || h.State == Released && !IsPaidBack(h)
 }
 
-// IsPaidBack reports whether the payer got the held money back, either from the holder or as a refund from the
-// merchant.
+// IsPaidBack reports whether the payer got the held money back, either from the institution that
+// held it or as a refund from the merchant.
 func IsPaidBack(h *apiv1.Hold) bool {
 	return h.State == Returned || h.State == Released && h.Reason == "refunded"
 }
 
-// OrderAmount returns the whole amount of the order in minor units, as confirmed by the holder. It returns 0 if no
-// money was held.
+// OrderAmount returns the whole amount of the order in minor units, as confirmed by the institution
+// that has the money. It returns 0 if no money was held.
 func (h *HoldState) OrderAmount() int64 { return h.orderAmount }
 
 // recordLateReturn records that the money was returned to the payer after the hold ended. It leaves
-// the end time unchanged. That time determines when the hold's messages are deleted, and both
-// institutions must delete them on the same day, even if one runs an older release that ignores
-// this message.
+// the end time unchanged. The end time determines when the hold's messages are deleted, so both
+// institutions must agree on it, even if one runs an older release that ignores late returns.
 func (h *HoldState) recordLateReturn(m *apiv1.PartnerMessage) {
 	h.State, h.EndedAs, h.Reason, h.AnswerWords, h.ReturnedAtMs = Returned, h.State, "", m.Words, m.AtMs
 }

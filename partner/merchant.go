@@ -16,14 +16,14 @@ const MaxMerchantTokens = 16
 
 // MerchantTokens normalizes tokens for a hold request. It removes duplicates, sorts the newest epoch first, and keeps
 // at most MaxMerchantTokens.
-func MerchantTokens(tokens []*apiv1.AskedToken) (list []*apiv1.AskedToken) {
+func MerchantTokens(tokens []*apiv1.AskedToken) (unique []*apiv1.AskedToken) {
 	for _, t := range tokens {
-		if single := []*apiv1.AskedToken{{Epoch: t.GetEpoch(), Token: t.GetToken()}}; !SameMerchant(list, single) {
-			list = append(list, single...)
+		if single := []*apiv1.AskedToken{{Epoch: t.GetEpoch(), Token: t.GetToken()}}; !SameMerchant(unique, single) {
+			unique = append(unique, single...)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b *apiv1.AskedToken) int { return cmp.Compare(b.Epoch, a.Epoch) })
-	return list[:min(len(list), MaxMerchantTokens)]
+	slices.SortStableFunc(unique, func(a, b *apiv1.AskedToken) int { return cmp.Compare(b.Epoch, a.Epoch) })
+	return unique[:min(len(unique), MaxMerchantTokens)]
 }
 
 // SameMerchant reports whether two token lists identify the same merchant, that is, have a token in
@@ -42,12 +42,12 @@ func ShareEpoch(a, b []*apiv1.AskedToken) bool {
 	})
 }
 
-// PaidMerchant returns the tokens of the merchant that was paid, according to a stored answer. It returns nil unless
-// the answer names exactly one such merchant.
-func PaidMerchant(answer *apiv1.Decision) (tokens []*apiv1.AskedToken) {
+// PaidMerchant returns the tokens of the merchant that was paid, according to the stored result of
+// a payment check. It returns nil unless there is exactly one such merchant.
+func PaidMerchant(decision *apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	isMerchant := func(s *apiv1.Subject) bool { return s.Kind == risk.KindMerchant.String() && len(s.Tokens) > 0 }
-	hasPayee := slices.ContainsFunc(answer.Subjects, func(s *apiv1.Subject) bool { return isMerchant(s) && s.Role == risk.RolePayee.String() })
-	for _, s := range answer.Subjects {
+	hasPayee := slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return isMerchant(s) && s.Role == risk.RolePayee.String() })
+	for _, s := range decision.Subjects {
 		if !isMerchant(s) || s.Role == risk.RolePayer.String() || hasPayee && s.Role != risk.RolePayee.String() {
 			continue
 		}
@@ -59,12 +59,12 @@ func PaidMerchant(answer *apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	return tokens
 }
 
-// MerchantOfOrder returns the tokens of the merchant in the stored answers about one order.
-// Unrelated payments can share an order number, so the answers may name different merchants. In
-// that case it returns nil.
-func MerchantOfOrder(answers []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
-	for _, answer := range answers {
-		paid := PaidMerchant(answer)
+// MerchantOfOrder returns the tokens of the merchant in the stored checks of one purchase order. It
+// returns nil if the checks identify different merchants, which can happen because unrelated
+// payments may share an order number.
+func MerchantOfOrder(decisions []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
+	for _, decision := range decisions {
+		paid := PaidMerchant(decision)
 		if tokens != nil && paid != nil && !SameMerchant(tokens, paid) {
 			return nil
 		}

@@ -18,14 +18,14 @@ func Amount(minor int64, currency string) string {
 // beijing is the time zone used throughout China.
 var beijing = time.FixedZone("北京时间", 8*60*60)
 
-// Notice returns the text with which the holder (the institution that has the money) informs the
-// merchant: how much money is held, until when, why, and how to object. It does not name the
-// institution that requested the hold. The English text gives times in now.Location(), and the
+// Notice returns the letter that tells a merchant about a hold: how much money is held, until when,
+// why, and how to object. The sender is holder, the institution that has the money. The letter does
+// not reveal who requested the hold. The English text gives times in now.Location(), and the
 // Chinese text in Beijing time.
-func Notice(holding *HoldState, holder, contact string, now time.Time, chinese bool) (string, error) {
-	h, reference := holding.ViewFor(holder), holding.Reference
-	if holding.Longer == Asked { // the extension is not accepted yet, so cite the earlier order
-		reference = holding.grantedTerms.reference
+func Notice(state *HoldState, holder, contact string, now time.Time, chinese bool) (string, error) {
+	h, reference := state.ViewFor(holder), state.Reference
+	if state.Longer == Asked { // the extension is not accepted yet, so cite the previous police or court order
+		reference = state.grantedTerms.reference
 	}
 	switch {
 	case !h.Received:
@@ -35,15 +35,15 @@ func Notice(holding *HoldState, holder, contact string, now time.Time, chinese b
 	}
 	kind, isKnown := risk.RiskTypeOf(uint16(h.Code))
 	texts, end := englishNotice, time.UnixMilli(h.HeldUntilMs).In(now.Location()).Format("2 January 2006, 15:04 MST")
-	name, date := kind.English, now.Format("2 January 2006")
+	riskName, date := kind.English, now.Format("2 January 2006")
 	if chinese {
 		texts, end = chineseNotice, time.UnixMilli(h.HeldUntilMs).In(beijing).Format("2006年1月2日 15:04（北京时间）")
-		name, date = kind.Chinese, now.In(beijing).Format("2006年1月2日")
+		riskName, date = kind.Chinese, now.In(beijing).Format("2006年1月2日")
 	}
 	var out strings.Builder
 	fmt.Fprintf(&out, texts.held, h.Order, Amount(h.Held, h.Currency), end)
 	if out.WriteString(texts.why); isKnown && !risk.IsSecretRisk(h.Code) {
-		fmt.Fprintf(&out, texts.kind, name)
+		fmt.Fprintf(&out, texts.kind, riskName)
 	}
 	if reference != "" {
 		fmt.Fprintf(&out, texts.reference, reference)
@@ -56,10 +56,10 @@ func Notice(holding *HoldState, holder, contact string, now time.Time, chinese b
 	return out.String(), nil
 }
 
-// noticeLines holds the format strings of a notice in one language.
-type noticeLines struct{ held, why, kind, reference, objection, contact string }
+// noticeTemplates holds the format strings of a notice in one language.
+type noticeTemplates struct{ held, why, kind, reference, objection, contact string }
 
-var englishNotice = noticeLines{
+var englishNotice = noticeTemplates{
 	held: "Money of one order is held\n\nTo the merchant of order %[1]s:\n\n%[2]s of this order are held until %[3]s.\n",
 	why:  "Why: the payer's institution considers the order a risk.\n", kind: "Reported as: %s. This has not been proven.\n",
 	reference: "The hold is based on a document of the police or a court: %s.\n",
@@ -68,7 +68,7 @@ var englishNotice = noticeLines{
 	contact: "Where: %s\n",
 }
 
-var chineseNotice = noticeLines{
+var chineseNotice = noticeTemplates{
 	held: "资金止付通知\n\n订单 %[1]s 的商户：\n\n订单 %[1]s 的资金 %[2]s 已止付，暂缓结算至 %[3]s。\n",
 	why:  "原因：付款人的支付机构认为该订单存在风险。\n", kind: "对方申报的风险类型：%s（尚待核实）。\n",
 	reference: "依据公安机关或法院文书：%s。\n",

@@ -29,20 +29,20 @@ func askMessage() *message {
 	return hoursAfter(0, &message{From: wallet, To: acquirer, What: Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72})
 }
 
-func walletMessage(hours float64, what string) *message {
-	return hoursAfter(hours, &message{From: wallet, To: acquirer, What: what})
+func walletMessage(hours float64, kind string) *message {
+	return hoursAfter(hours, &message{From: wallet, To: acquirer, What: kind})
 }
 
-func acquirerMessage(hours float64, what, reason string) *message {
-	return hoursAfter(hours, &message{From: acquirer, To: wallet, What: what, Reason: reason})
+func acquirerMessage(hours float64, kind, reason string) *message {
+	return hoursAfter(hours, &message{From: acquirer, To: wallet, What: kind, Reason: reason})
 }
 
 func allowMessage(hours float64, by string) *message {
 	return hoursAfter(hours, &message{From: acquirer, To: acquirer, What: Allow, By: by, UntilMs: extendMessage(0, 5_000).UntilMs})
 }
 
-// heldMessage returns the answer that the money is held. Both hours (the time of the answer) and until
-// (the end of the hold) are in hours after the request.
+// heldMessage returns a Held message. Its time (hours) and the end of the hold (until) are in hours
+// after the request.
 func heldMessage(hours float64, amount int64, until float64) *message {
 	m := acquirerMessage(hours, Held, "")
 	m.Amount, m.PaidBy, m.OrderAmount, m.UntilMs = amount, wallet, 600, hoursAfter(until, &message{}).AtMs
@@ -56,10 +56,10 @@ func extendMessage(hours, until float64) *message {
 }
 
 // encodeSorted encodes and sorts messages. The test fails if a message is not valid.
-func encodeSorted(t testing.TB, list ...*message) []Message {
+func encodeSorted(t testing.TB, messages ...*message) []Message {
 	t.Helper()
-	out := make([]Message, len(list))
-	for i, m := range list {
+	out := make([]Message, len(messages))
+	for i, m := range messages {
 		data, err := m.MarshalVT()
 		if err == nil {
 			_, err = Read(data)
@@ -103,24 +103,24 @@ func TestHoldStateFollowsMessages(t *testing.T) {
 		"a person has allowed it":                {[]*message{allowMessage(1, "Li")}, 1, "asked, to do: hold"},
 		"it is held":                             {[]*message{heldMessage(1, 500, 73)}, 2, "held, 500 held until 73h"},
 		"a part is held":                         {[]*message{heldMessage(1, 80, 73)}, 2, "partly_held, 80 held until 73h"},
-		"the time is over":                       {[]*message{heldMessage(1, 500, 73)}, 73, "expired, 500 held until 73h, ended 73h"},
+		"the hold expires":                       {[]*message{heldMessage(1, 500, 73)}, 73, "expired, 500 held until 73h, ended 73h"},
 		"it is refused":                          {[]*message{acquirerMessage(1, Refused, "no_balance")}, 2, "refused no_balance, ended 1h"},
 		"it is refused, withdrawn and then held": {[]*message{acquirerMessage(1, Refused, "no_balance"), walletMessage(1.2, Withdraw), heldMessage(1.5, 500, 73)}, 2, "held, 500 held until 73h, to do: release"},
 		"it was refused by mistake":              {[]*message{acquirerMessage(1, Refused, "unknown_order"), heldMessage(1.9, 500, 73)}, 2, "held, 500 held until 73h"},
 		"it is refused, and allowed after that":  {[]*message{allowMessage(0.5, "Li"), acquirerMessage(1, Refused, "no_balance"), allowMessage(1.5, "Wang")}, 1.6, "refused no_balance, ended 1h, to do: hold"},
 		"the amount is corrected":                {[]*message{heldMessage(1, 50, 73), heldMessage(2, 500, 73)}, 3, "held, 500 held until 73h"},
-		"the mistake is seen too late":           {[]*message{acquirerMessage(1, Refused, "unknown_order"), heldMessage(2, 500, 73)}, 2, "refused unknown_order, ended 1h"},
+		"a refusal is reversed too late":         {[]*message{acquirerMessage(1, Refused, "unknown_order"), heldMessage(2, 500, 73)}, 2, "refused unknown_order, ended 1h"},
 		"it is released":                         {[]*message{heldMessage(1, 500, 73), acquirerMessage(5, Released, "delivered")}, 99, "released delivered, 500 held until 73h, ended 5h"},
 		"it is returned":                         {[]*message{heldMessage(1, 500, 73), acquirerMessage(5, Returned, "")}, 99, "returned, 500 held until 73h, ended 5h"},
 		"it is withdrawn":                        {[]*message{walletMessage(1, Withdraw)}, 99, "lapsed, ended 1h"},
 		"it is withdrawn while it is held":       {[]*message{heldMessage(1, 500, 73), walletMessage(3, Withdraw)}, 3, "held, 500 held until 73h, to do: release"},
 		"it is withdrawn and then held":          {[]*message{walletMessage(1, Withdraw), heldMessage(1.5, 500, 73)}, 3, "held, 500 held until 73h, to do: release"},
-		"a court wants it for longer":            {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200)}, 9, "held, 500 held until 73h"},
-		"a person has allowed the later end":     {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), allowMessage(10, "Li")}, 10, "held, 500 held until 73h, to do: extend"},
-		"it is held for longer":                  {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), heldMessage(10, 500, 200)}, 99, "held, 500 held until 200h"},
-		"the acquirer does not hold it longer":   {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), acquirerMessage(10, Refused, "")}, 20, "held, 500 held until 73h"},
-		"nobody answers about the later end":     {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200)}, 73, "expired, 500 held until 73h, ended 73h"},
-		"an answer is dated before the question": {[]*message{acquirerMessage(-1, Refused, "no_balance")}, 1, "refused no_balance, ended -1h"},
+		"a court requests an extension":          {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200)}, 9, "held, 500 held until 73h"},
+		"the extension is approved":              {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), allowMessage(10, "Li")}, 10, "held, 500 held until 73h, to do: extend"},
+		"the extension is granted":               {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), heldMessage(10, 500, 200)}, 99, "held, 500 held until 200h"},
+		"the extension is refused":               {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200), acquirerMessage(10, Refused, "")}, 20, "held, 500 held until 73h"},
+		"the extension is not answered":          {[]*message{heldMessage(1, 500, 73), extendMessage(9, 200)}, 73, "expired, 500 held until 73h, ended 73h"},
+		"an answer is dated before the request":  {[]*message{acquirerMessage(-1, Refused, "no_balance")}, 1, "refused no_balance, ended -1h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := describe(HoldOf(encodeSorted(t, append(c.messages, askMessage())...), hoursAfter(c.now, &message{}).AtMs)); got != c.want {
@@ -149,12 +149,12 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 		"a later end than requested":                  {nil, heldMessage(1, 500, 73.1), "until: "},
 		"an end at the time of the answer":            {nil, heldMessage(1, 500, 1), "until: "},
 		"an answer after two hours":                   {nil, heldMessage(2, 500, 73), "id: the request lapsed "},
-		"an answer of the asker":                      {nil, editMessage(heldMessage(1, 500, 73), func(m *message) { m.From, m.To = wallet, acquirer }), "answer: only Acquirer "},
+		"an answer from the asker":                    {nil, editMessage(heldMessage(1, 500, 73), func(m *message) { m.From, m.To = wallet, acquirer }), "answer: only Acquirer "},
 		"an answer from a third institution":          {nil, editMessage(heldMessage(1, 500, 73), func(m *message) { m.From = stranger }), "answer: only Acquirer "},
 		"an answer to a third institution":            {nil, editMessage(heldMessage(1, 500, 73), func(m *message) { m.To = stranger }), "answer: only Acquirer "},
 		"an unknown reason":                           {nil, acquirerMessage(1, Refused, "tired"), "reason: "},
 		"a release before anything is held":           {nil, acquirerMessage(1, Released, "cleared"), "id: no money is held yet"},
-		"a later end before anything is held":         {nil, extendMessage(1, 200), "id: Acquirer has not answered yet"},
+		"an extension before anything is held":        {nil, extendMessage(1, 200), "id: Acquirer has not answered yet"},
 		"the answer to a warning":                     {nil, acquirerMessage(1, Seen, ""), "answer: \"seen\""},
 		"a withdrawal by the holder":                  {nil, acquirerMessage(1, Withdraw, ""), "change: only Wallet "},
 		"a later end that nobody asked for":           {held, heldMessage(2, 400, 74), "until: "},
@@ -163,7 +163,7 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 		"a court order with an earlier end":           {held, extendMessage(2, 72), "until: the money is already held "},
 		"a release after the end":                     {append(held, acquirerMessage(2, Returned, "")), acquirerMessage(3, Released, "cleared"), "id: the hold is returned since "},
 		"a release after the last day":                {held, acquirerMessage(73, Released, "cleared"), "id: the hold is expired since "},
-		"a later end after a withdrawal":              {append(held, walletMessage(2, Withdraw)), extendMessage(3, 200), "id: the hold was withdrawn"},
+		"an extension after a withdrawal":             {append(held, walletMessage(2, Withdraw)), extendMessage(3, 200), "id: the hold was withdrawn"},
 		"an answer after a withdrawal":                {[]*message{walletMessage(1, Withdraw)}, heldMessage(1.5, 500, 73), "id: Wallet has withdrawn the request "},
 		"a larger amount after a court order":         {append(held, extendMessage(2, 200)), heldMessage(3, 501, 200), "amount: 5.01 CNY "},
 		"a later end than the court has ordered":      {append(held, extendMessage(2, 200)), heldMessage(3, 500, 201), "until: "},
@@ -173,7 +173,7 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), c.next.AtMs)
 			before := describe(h)
 			if err := h.Apply(c.next); err == nil || !strings.HasPrefix(err.Error(), c.want) {
-				t.Errorf("the error is %v; want %q", err, c.want)
+				t.Errorf("got error %v, want %q", err, c.want)
 			}
 			if describe(h) != before {
 				t.Errorf("the hold changed from %s to %s", before, describe(h))
@@ -197,29 +197,29 @@ func TestHoldNeedsPermission(t *testing.T) {
 		allowedBy string
 	}{
 		"without permission":                      {nil, false, ""},
-		"two persons have allowed it":             {[]*message{allowMessage(1, "Li"), allowMessage(1.5, "Wang")}, true, "Li"},
+		"two people have allowed it":              {[]*message{allowMessage(1, "Li"), allowMessage(1.5, "Wang")}, true, "Li"},
 		"refused, without permission":             {[]*message{refused}, false, ""},
 		"refused, then allowed":                   {[]*message{refused, allowMessage(1.5, "Li")}, true, "Li"},
 		"allowed automatically for fewer hours":   {[]*message{withHours(allowMessage(1, "acceptance"), 24)}, false, "acceptance"},
 		"allowed automatically, then by a person": {[]*message{withHours(allowMessage(1, "acceptance"), 24), allowMessage(1.2, "Li")}, true, "Li"},
-		"a later end without permission":          {extension, false, ""},
-		"a later end that a person has allowed":   {append(extension, allowMessage(3, "Wang")), true, "Wang"},
-		"a later end that was refused":            {append(extension, acquirerMessage(3, Refused, "")), true, "Li"},
+		"an extension without permission":         {extension, false, ""},
+		"an approved extension":                   {append(extension, allowMessage(3, "Wang")), true, "Wang"},
+		"a refused extension":                     {append(extension, acquirerMessage(3, Refused, "")), true, "Li"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(1.5, &message{}).AtMs)
 			until := cmp.Or(h.WantedUntilMs, askedAt+72*3_600_000)
 			if err := h.ValidateHoldAllowed(askedAt, until); (err == nil) != c.canHold || h.AllowedBy != c.allowedBy {
-				t.Errorf("allowed by %q, %v", h.AllowedBy, err)
+				t.Errorf("got AllowedBy %q and error %v", h.AllowedBy, err)
 			}
-			if seen := h.ViewFor(wallet); seen.AllowedBy != "" || seen.ToDo != "" {
-				t.Errorf("the wallet sees the acquirer's internal fields: %v", seen)
+			if view := h.ViewFor(wallet); view.AllowedBy != "" || view.ToDo != "" {
+				t.Errorf("the wallet sees the acquirer's internal fields: %v", view)
 			}
 		})
 	}
 }
 
-func TestAcceptedHoldsNeedNoPerson(t *testing.T) {
+func TestAcceptsApprovesAutomatically(t *testing.T) {
 	accepted := &message{What: Accept, Currency: "CNY", Amount: 500, Hours: 72}
 	for name, c := range map[string]struct {
 		ask  *message
@@ -236,7 +236,7 @@ func TestAcceptedHoldsNeedNoPerson(t *testing.T) {
 		}
 	}
 	if Accepts(nil, HoldOf(encodeSorted(t, askMessage()), askedAt)) {
-		t.Error("a hold needs no person, although nothing was accepted")
+		t.Error("Accepts(nil, hold) = true, want false")
 	}
 }
 
@@ -279,27 +279,27 @@ func TestWarningStateFollowsMessages(t *testing.T) {
 
 // The holder must answer a request for an extension separately: correcting the held amount does not
 // accept the extension. After refusing the extension, the holder can still accept it.
-func TestLaterEndNeedsSeparateAnswer(t *testing.T) {
+func TestExtensionNeedsSeparateAnswer(t *testing.T) {
 	held := []*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 73), extendMessage(2, 200)}
 	refused := append(slices.Clone(held), acquirerMessage(3, Refused, ""))
 	for name, c := range map[string]struct {
 		messages []*message
 		want     string
 	}{
-		"no answer yet":                          {held, "asked, until 73h, to do: "},
-		"only the amount is corrected":           {append(slices.Clone(held), heldMessage(3, 90, 73)), "asked, until 73h, to do: "},
-		"granted":                                {append(slices.Clone(held), allowMessage(3, "Wang"), heldMessage(4, 500, 200)), "granted, until 200h, to do: "},
-		"it is refused":                          {refused, "refused, until 73h, to do: "},
-		"refused, then allowed":                  {append(slices.Clone(refused), allowMessage(4, "Wang")), "refused, until 73h, to do: extend"},
-		"refused, then granted":                  {append(slices.Clone(refused), allowMessage(4, "Wang"), heldMessage(5, 500, 200)), "granted, until 200h, to do: "},
-		"withdrawn by the wallet":                {append(slices.Clone(held), walletMessage(3, Withdraw), allowMessage(4, "Wang"), heldMessage(5, 500, 200)), "asked, until 73h, to do: release"},
-		"a later end within the requested hours": {[]*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 20), extendMessage(2, 60), allowMessage(3, "Wang"), heldMessage(4, 500, 60)}, "granted, until 60h, to do: "},
-		"a corrected end without a request":      {[]*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 20), heldMessage(2, 500, 73)}, ", until 73h, to do: "},
+		"no answer yet":                           {held, "asked, until 73h, to do: "},
+		"only the amount is corrected":            {append(slices.Clone(held), heldMessage(3, 90, 73)), "asked, until 73h, to do: "},
+		"granted":                                 {append(slices.Clone(held), allowMessage(3, "Wang"), heldMessage(4, 500, 200)), "granted, until 200h, to do: "},
+		"it is refused":                           {refused, "refused, until 73h, to do: "},
+		"refused, then allowed":                   {append(slices.Clone(refused), allowMessage(4, "Wang")), "refused, until 73h, to do: extend"},
+		"refused, then granted":                   {append(slices.Clone(refused), allowMessage(4, "Wang"), heldMessage(5, 500, 200)), "granted, until 200h, to do: "},
+		"withdrawn by the wallet":                 {append(slices.Clone(held), walletMessage(3, Withdraw), allowMessage(4, "Wang"), heldMessage(5, 500, 200)), "asked, until 73h, to do: release"},
+		"an extension within the requested hours": {[]*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 20), extendMessage(2, 60), allowMessage(3, "Wang"), heldMessage(4, 500, 60)}, "granted, until 60h, to do: "},
+		"a corrected end without a request":       {[]*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 20), heldMessage(2, 500, 73)}, ", until 73h, to do: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(6, &message{}).AtMs)
 			if got := fmt.Sprintf("%s, until %vh, to do: %s", h.Longer, hoursOf(h.HeldUntilMs), h.ViewFor(acquirer).ToDo); got != c.want {
-				t.Errorf("%s; want %s", got, c.want)
+				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
 	}

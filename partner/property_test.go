@@ -28,27 +28,27 @@ func drawMessage(t *rapid.T) *message {
 	}
 	m.Reason = pick("reason", append(append([]string{""}, Refusals...), Releases...)...)
 	m.Reference = "court 7"
-	m.UntilMs = m.AtMs + rapid.SampledFrom([]int64{1, 10, 72, 73, 100, 8_000}).Draw(t, "for")*3_600_000
-	m.Amount, m.OrderAmount = rapid.Int64Range(0, 600).Draw(t, "amount"), rapid.SampledFrom([]int64{0, 400, 600}).Draw(t, "of")
+	m.UntilMs = m.AtMs + rapid.SampledFrom([]int64{1, 10, 72, 73, 100, 8_000}).Draw(t, "duration")*3_600_000
+	m.Amount, m.OrderAmount = rapid.Int64Range(0, 600).Draw(t, "amount"), rapid.SampledFrom([]int64{0, 400, 600}).Draw(t, "order amount")
 	m.PaidBy = pick("paid by", wallet, wallet, wallet, stranger)
 	return m
 }
 
 // messagesSeenBy returns the messages that one institution sent or received. It duplicates some,
 // shuffles them, and sorts them again.
-func messagesSeenBy(t *rapid.T, own string, list []Message) []Message {
-	var got []Message
-	for _, m := range list {
-		if m.From == own || m.To == own {
-			got = append(got, m)
+func messagesSeenBy(t *rapid.T, institution string, sorted []Message) []Message {
+	var received []Message
+	for _, m := range sorted {
+		if m.From == institution || m.To == institution {
+			received = append(received, m)
 		}
 	}
-	if len(got) > 0 {
-		got = append(got, rapid.SliceOfN(rapid.SampledFrom(got), 0, 3).Draw(t, own+" gets again")...)
+	if len(received) > 0 {
+		received = append(received, rapid.SliceOfN(rapid.SampledFrom(received), 0, 3).Draw(t, institution+" duplicates")...)
 	}
-	got = rapid.Permutation(got).Draw(t, own+" gets")
-	Sort(got)
-	return got
+	received = rapid.Permutation(received).Draw(t, institution+" arrival order")
+	Sort(received)
+	return received
 }
 
 // sharedState describes the part of a hold that both institutions see.
@@ -73,25 +73,25 @@ func TestBothInstitutionsComputeSameHold(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		messages := rapid.SliceOfN(rapid.Custom(drawMessage), 0, 12).Draw(r, "messages")
 		messages = slices.DeleteFunc(messages, func(m *message) bool { return Validate(m) != nil })
-		list := encodeSorted(t, append(messages, askMessage())...)
-		now := list[len(list)-1].AtMs + rapid.SampledFrom([]int64{0, 1, 2, 74, 500}).Draw(r, "hours later")*3_600_000
-		walletHold, acquirerHold := HoldOf(messagesSeenBy(r, wallet, list), now), HoldOf(messagesSeenBy(r, acquirer, list), now)
+		sorted := encodeSorted(t, append(messages, askMessage())...)
+		now := sorted[len(sorted)-1].AtMs + rapid.SampledFrom([]int64{0, 1, 2, 74, 500}).Draw(r, "hours later")*3_600_000
+		walletHold, acquirerHold := HoldOf(messagesSeenBy(r, wallet, sorted), now), HoldOf(messagesSeenBy(r, acquirer, sorted), now)
 		if sharedState(walletHold) != sharedState(acquirerHold) {
 			r.Fatalf("the wallet sees %s, the acquirer %s", sharedState(walletHold), sharedState(acquirerHold))
 		}
 
 		latestEnd := askedAt + (AnswerWithin.Milliseconds() + MaxHours*3_600_000)
 		endState := ""
-		for i, m := range list {
+		for i, m := range sorted {
 			if m.What == Extend {
 				latestEnd = max(latestEnd, m.UntilMs)
 			}
-			h := HoldOf(list[:i+1], m.AtMs)
+			h := HoldOf(sorted[:i+1], m.AtMs)
 			if h.Held > h.Amount || h.HeldUntilMs > latestEnd {
-				r.Fatalf("%d are held until %vh", h.Held, hoursOf(h.HeldUntilMs))
+				r.Fatalf("got %d held until %vh, which exceeds the request", h.Held, hoursOf(h.HeldUntilMs))
 			}
 			if endState != "" && sharedState(h) != endState {
-				r.Fatalf("it had ended as %s, and is %s", endState, sharedState(h))
+				r.Fatalf("an ended hold changed from %s to %s", endState, sharedState(h))
 			}
 			if hasEnded(h, m.AtMs) {
 				endState = sharedState(h)
@@ -116,16 +116,16 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		fuzzed := Message{m, data}
-		for _, list := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
-			Sort(list)
-			if h := HoldOf(list, askedAt); h != nil {
+		for _, sorted := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
+			Sort(sorted)
+			if h := HoldOf(sorted, askedAt); h != nil {
 				if h.Held > h.Amount {
-					t.Errorf("%d are held of %d", h.Held, h.Amount)
+					t.Errorf("got %d held, want at most %d", h.Held, h.Amount)
 				}
 				_, _ = Notice(h, h.Holder, "", time.UnixMilli(askedAt), true)
 				CountHold(&apiv1.PartnerRecord{}, &h.Hold)
 			}
-			if w := WarningOf(list, askedAt); w != nil {
+			if w := WarningOf(sorted, askedAt); w != nil {
 				CountWarning(&apiv1.PartnerRecord{}, w.ViewFor(wallet))
 			}
 		}

@@ -7,9 +7,9 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
-// Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. The
-// message covers only holds that were requested after it was written. Such a hold lasts at most the
-// number of hours that the message specifies.
+// Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. It
+// covers only holds requested at or after its own time. The caller must limit the hold to
+// accepted.Hours.
 func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }
@@ -20,7 +20,8 @@ func IsAskerError(reason string) bool {
 	return reason == "unknown_order" || reason == "not_your_customer"
 }
 
-// CountHold adds a hold to the statistics about a partner.
+// CountHold adds a hold to the statistics about a partner. A hold counts as Right if the payer got
+// the money back, and as Wrong if it was released to the merchant.
 func CountHold(r *apiv1.PartnerRecord, h *apiv1.Hold) {
 	r.Holds++
 	if h.Withdrawn && h.State != Refused {

@@ -39,7 +39,7 @@ func Validate(m *apiv1.PartnerMessage) error {
 	if m.AtMs <= 0 || m.AtMs > maxTimeMs {
 		return bilingual.Errorf("时间无效", "at_ms: %d is not a time in milliseconds since 1970", m.AtMs)
 	}
-	if toItself := m.What == Allow || m.What == Accept; toItself != (m.From == m.To) {
+	if isInternal := m.What == Allow || m.What == Accept; isInternal != (m.From == m.To) {
 		return bilingual.Errorf("%s 不能向 %[3]s 发送这种消息", "to: %s cannot send the message %q to %s", m.From, m.What, m.To)
 	}
 	for _, field := range []struct {

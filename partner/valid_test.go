@@ -18,7 +18,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 	warnMessage := func() *message {
 		return hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})
 	}
-	for want, list := range map[string][]*message{
+	for want, messages := range map[string][]*message{
 		"id: ": {
 			editMessage(askMessage(), func(m *message) { m.About = "" }),
 			editMessage(askMessage(), func(m *message) { m.About = strings.ToUpper(holdID) }),
@@ -48,9 +48,9 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		"until: ":     {extendMessage(1, 1), extendMessage(1, 367*24+1.5)},
 		"partner: ":   {editMessage(acceptMessage(), func(m *message) { m.Partner = "" })},
 	} {
-		for _, m := range list {
+		for _, m := range messages {
 			if err := Validate(m); err == nil || !strings.HasPrefix(err.Error(), want) {
-				t.Errorf("%.200v\nthe error is %v; want %q", m, err, want)
+				t.Errorf("%.200v\ngot error %v, want %q", m, err, want)
 			}
 		}
 	}
@@ -61,15 +61,15 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 	}
 }
 
-func TestNoticeDoesNotNameAsker(t *testing.T) {
+func TestNoticeContent(t *testing.T) {
 	noticeOf := func(chinese, received bool, change func(h *apiv1.Hold)) (string, error) {
 		h := HoldOf(encodeSorted(t, askMessage(), heldMessage(1, 80, 73)), askedAt+1)
 		change(&h.Hold)
-		own := wallet
+		institution := wallet
 		if received {
-			own = acquirer
+			institution = acquirer
 		}
-		return Notice(h, own, "400-1", time.UnixMilli(askedAt).UTC(), chinese)
+		return Notice(h, institution, "400-1", time.UnixMilli(askedAt).UTC(), chinese)
 	}
 	withCode := func(code uint32, reference string) func(*apiv1.Hold) {
 		return func(h *apiv1.Hold) { h.Code, h.Reference = code, reference }
@@ -85,8 +85,8 @@ func TestNoticeDoesNotNameAsker(t *testing.T) {
 		{"the reference of a court", false, withCode(12, "court 7"), "police or a court: court 7", wallet},
 		{"the reference of a court", true, withCode(12, "court 7"), "法院文书：court 7", wallet},
 		{"a court order that was not accepted yet", true, func(h *apiv1.Hold) { h.Reference, h.Longer = "court 7", Asked }, "止付", "court 7"},
-		{"a secret suspicion is left out", false, withCode(29, ""), "a risk.\n", "Reported"},
-		{"a secret suspicion is left out", true, withCode(41, ""), "存在风险。\n", "风险类型"},
+		{"a confidential risk type is omitted", false, withCode(29, ""), "a risk.\n", "Reported"},
+		{"a confidential risk type is omitted", true, withCode(41, ""), "存在风险。\n", "风险类型"},
 	} {
 		text, err := noticeOf(c.chinese, true, c.change)
 		if err != nil {
@@ -94,18 +94,18 @@ func TestNoticeDoesNotNameAsker(t *testing.T) {
 		}
 		for present := range strings.SplitSeq(c.wantedParts, "|") {
 			if !strings.Contains(text, present) {
-				t.Errorf("%s: %q is missing in\n%s", c.name, present, text)
+				t.Errorf("%s: want %q in\n%s", c.name, present, text)
 			}
 		}
 		for absent := range strings.SplitSeq(c.absentParts, "|") {
 			if strings.Contains(text, absent) {
-				t.Errorf("%s: %q is in\n%s", c.name, absent, text)
+				t.Errorf("%s: want no %q in\n%s", c.name, absent, text)
 			}
 		}
 	}
 	h := HoldOf(encodeSorted(t, askMessage(), extendMessage(0.5, 200), heldMessage(1, 80, 73), extendMessage(2, 200), allowMessage(2.1, "Li"), heldMessage(2.2, 80, 200), hoursAfter(3, &message{From: wallet, To: acquirer, What: Extend, Reference: "court 8", UntilMs: extendMessage(0, 300).UntilMs})), extendMessage(4, 0).AtMs)
 	if text, err := Notice(h, acquirer, "", time.UnixMilli(askedAt).UTC(), false); err != nil || !strings.Contains(text, "court 7") || strings.Contains(text, "court 8") {
-		t.Errorf("a second court wants it for longer, and the notice says (%v)\n%s", err, text)
+		t.Errorf("pending second extension: want only the first court order; got error %v and notice\n%s", err, text)
 	}
 	if _, err := noticeOf(false, false, withCode(12, "")); err == nil {
 		t.Error("got a notice at the requesting institution, want an error")
@@ -128,6 +128,6 @@ func TestStatisticsCountHoldsAndWarnings(t *testing.T) {
 	}
 	want := &apiv1.PartnerRecord{Holds: 12, Open: 3, Right: 2, Wrong: 1, NotTheirs: 2, TooLate: 1, Expired: 1, Warnings: 5, Confirmed: 1, NotConfirmed: 1, Unanswered: 1, Withdrawn: 1}
 	if !proto.Equal(got, want) {
-		t.Errorf("counted %v, want %v", got, want)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -8,23 +8,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// WarningState is the state of a warning (a message about suspicious orders). It is computed from
-// the warning's messages and the current time.
+// WarningState is the state of a warning (a message about suspicious purchase orders). It is
+// computed from the warning's messages and the current time.
 type WarningState struct {
 	apiv1.OrderWarning
 	Sender, Receiver string
 }
 
-// WarningOf returns the state of a warning at the time now. list holds the warning's messages and
-// must be sorted. It returns nil if the first message is not a warning.
-func WarningOf(list []Message, now int64) *WarningState {
-	if len(list) == 0 || list[0].What != Warn {
+// WarningOf returns the state of a warning at the time now. messages must be sorted. It returns nil
+// if the first message is not a warning.
+func WarningOf(messages []Message, now int64) *WarningState {
+	if len(messages) == 0 || messages[0].What != Warn {
 		return nil
 	}
-	first := list[0]
+	first := messages[0]
 	w := &WarningState{Sender: first.From, Receiver: first.To}
 	w.Id, w.State, w.Orders, w.Code, w.Words, w.SentAtMs = first.About, Delivered, first.Orders, first.Code, first.Words, first.AtMs
-	for _, m := range list[1:] {
+	for _, m := range messages[1:] {
 		_ = w.Apply(m.PartnerMessage) // ignores messages that break the rules
 	}
 	if until := w.OpenUntil(); w.EndedAtMs == 0 && now >= until {
@@ -38,12 +38,12 @@ func (w *WarningState) OpenUntil() int64 { return w.SentAtMs + WarningAnswerPeri
 
 // ViewFor returns the warning from the point of view of institution, which must be the sender or the receiver.
 func (w *WarningState) ViewFor(institution string) *apiv1.OrderWarning {
-	out := &w.OrderWarning
-	out.Received, out.Partner = w.Receiver == institution, w.Receiver
-	if out.Received {
-		out.Partner = w.Sender
+	view := &w.OrderWarning
+	view.Received, view.Partner = w.Receiver == institution, w.Receiver
+	if view.Received {
+		view.Partner = w.Sender
 	}
-	return out
+	return view
 }
 
 // Apply applies a message. If the message breaks the rules, Apply returns an error addressed to its

@@ -1,6 +1,7 @@
 package partner
 
-// Word is the name of a state or an answer. In a Chinese error message, it is translated.
+// Word is the name of a state or an answer. It is translated when it appears in a Chinese error
+// message.
 type Word string
 
 var chineseWords = map[Word]string{

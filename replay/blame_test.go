@@ -13,20 +13,20 @@ import (
 // `risknet decision report` chooses the risk code and the evidence tier of a report automatically,
 // unless --code or --tier override them. The automatic choice should be the best: any override that
 // catches more frauds must also stop more good payments.
-func TestReportsWithoutFlagsAreBest(t *testing.T) {
+func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
 	payments := world.Generate()
 	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
 		o := options()
 		o.customers = 4 * customersOf(payments) / int(o.Institutions)
-		simulation, err := newPlay(&o, Default)
+		sim, err := newPlay(&o, Default)
 		if err != nil {
 			return nil, err
 		}
-		simulation.desk.applyFlags = applyFlags
-		err = simulation.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
-		return simulation.tallies[Default], err
+		sim.desk.applyFlags = applyFlags
+		err = sim.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
+		return sim.tallies[Default], err
 	}
 	withoutFlags, err := replayReports(nil)
 	if err != nil {

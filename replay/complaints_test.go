@@ -16,11 +16,11 @@ import (
 )
 
 // mistakeScenario extends a simulation with reports that blame the wrong terminal, and with
-// complaints from the wrongly listed merchants. The simulation calls the scenario's report and
-// handlePayment methods.
+// complaints from the merchants who are blacklisted as a result. The simulation calls the
+// scenario's report and handlePayment methods.
 type mistakeScenario struct {
 	wrongReportsPerMille uint64
-	doMerchantsComplain  bool   // wrongly listed merchants complain when a customer is stopped
+	merchantsComplain    bool   // wrongly listed merchants complain when a customer is stopped
 	hasDishonestAcquirer bool   // one acquirer complains about each listing of its terminals
 	unansweredPerMille   uint64 // share of complaints that the reporter ignores
 	confirmedPerMille    uint64 // share of listings that other reporters confirm
@@ -61,7 +61,7 @@ func (s *mistakeScenario) isChosen(perMille, value uint64) bool {
 // report reports a fraud. Occasionally it blames the wrong terminal, namely the one that the
 // customer used before.
 func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
-	reported, leaf := reportedTerminal{m.reporter, fraud.Terminal}, n.store.Head().Size
+	reported, sizeBefore := reportedTerminal{m.reporter, fraud.Terminal}, n.store.Head().Size
 	previous, isKnown := s.previousTerminal[fraud.Customer]
 	var err error
 	if s.isChosen(s.wrongReportsPerMille, uint64(fraud.At)+uint64(fraud.Customer)) && isKnown && previous != fraud.Terminal {
@@ -74,11 +74,11 @@ func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
 		delete(s.wrongListings, reported)
 		err = s.reportHonestly(n, m, fraud)
 	}
-	if err = s.countRefusal(err); err != nil || n.store.Head().Size == leaf {
+	if err = s.countRefusal(err); err != nil || n.store.Head().Size == sizeBefore {
 		return err
 	}
 	if _, isListed := s.listings[reported]; !isListed {
-		s.listings[reported] = risk.ListingID{Leaf: leaf}
+		s.listings[reported] = risk.ListingID{Leaf: sizeBefore}
 	}
 	if err := s.confirm(n, m, reported.terminal); err != nil {
 		return err
@@ -91,20 +91,21 @@ func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
 
 // confirm makes member m confirm some of the other members' listings of a terminal.
 func (s *mistakeScenario) confirm(n *network, m *member, terminal uint32) error {
-	p := &risk.Findings{}
+	findings := &risk.Findings{}
 	for i := range uint32(len(n.members)) {
 		id, isListed := s.listings[reportedTerminal{n.members[i].reporter, terminal}]
 		if isListed && n.members[i] != m && s.isChosen(s.confirmedPerMille, id.Leaf) {
-			p.List = append(p.List, risk.Finding{Target: id, Result: risk.FoundRight})
+			findings.List = append(findings.List, risk.Finding{Target: id, Result: risk.FoundRight})
 		}
 	}
-	if len(p.List) == 0 {
+	if len(findings.List) == 0 {
 		return nil
 	}
-	return s.countRefusal(n.send(m, p, nil, nil))
+	return s.countRefusal(n.send(m, findings, nil, nil))
 }
 
-// countRefusal counts and swallows refusals, which are expected here.
+// countRefusal returns err, unless it means that the network refused a command. Refusals are
+// expected here, and are only counted.
 func (s *mistakeScenario) countRefusal(err error) error {
 	if _, isRefused := errors.AsType[*risk.Error](err); isRefused {
 		s.refusedCount++
@@ -126,7 +127,7 @@ func (s *mistakeScenario) handlePayment(n *network, p *Payment, verdict *risk.Ve
 	if s.lastTerminal[p.Customer] != p.Terminal {
 		s.previousTerminal[p.Customer], s.lastTerminal[p.Customer] = s.lastTerminal[p.Customer], p.Terminal
 	}
-	if !s.doMerchantsComplain || verdict.Advice <= risk.Observe || p.Fraud {
+	if !s.merchantsComplain || verdict.Advice <= risk.Observe || p.Fraud {
 		return nil
 	}
 	for i := range verdict.Reasons {
@@ -204,35 +205,35 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	return simulation.tallies[Default]
 }
 
-// In most scenarios, 5% of the reports blame an innocent terminal. The reports claim such strong
-// evidence that a single one makes the terminal's customers verify their payments. Set
-// RISKNET_REPLAY_SEEDS to sum the results over several simulations.
+// In most scenarios, 5% of the reports blame an innocent terminal. One such report is enough to
+// make the terminal's customers verify their payments. Set RISKNET_REPLAY_SEEDS to sum the results
+// over several simulations.
 func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
-	seeds := 1
+	seedCount := 1
 	if text := os.Getenv("RISKNET_REPLAY_SEEDS"); text != "" {
 		var err error
-		if seeds, err = strconv.Atoi(text); err != nil {
+		if seedCount, err = strconv.Atoi(text); err != nil {
 			t.Fatal("RISKNET_REPLAY_SEEDS: ", err)
 		}
 	}
 	rows := []struct {
 		name            string
-		world           mistakeScenario
+		scenario        mistakeScenario
 		caught, stopped int
 	}{
 		{name: "no report is wrong"},
-		{name: "5% of the reports are wrong", world: mistakeScenario{wrongReportsPerMille: 50, confirmedPerMille: 200}},
-		{name: "wrongly listed merchants complain", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200}},
-		{name: "an acquirer also complains about all listings of its merchants", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200, hasDishonestAcquirer: true}},
-		{name: "reporters leave 3 of 10 complaints unanswered", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 300, confirmedPerMille: 200, hasDishonestAcquirer: true}},
-		{name: "no institution confirms reports", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100}},
+		{name: "5% of the reports are wrong", scenario: mistakeScenario{wrongReportsPerMille: 50, confirmedPerMille: 200}},
+		{name: "wrongly listed merchants complain", scenario: mistakeScenario{wrongReportsPerMille: 50, merchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200}},
+		{name: "an acquirer also complains about all listings of its merchants", scenario: mistakeScenario{wrongReportsPerMille: 50, merchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200, hasDishonestAcquirer: true}},
+		{name: "reporters leave 3 of 10 complaints unanswered", scenario: mistakeScenario{wrongReportsPerMille: 50, merchantsComplain: true, unansweredPerMille: 300, confirmedPerMille: 200, hasDishonestAcquirer: true}},
+		{name: "no institution confirms reports", scenario: mistakeScenario{wrongReportsPerMille: 50, merchantsComplain: true, unansweredPerMille: 100}},
 	}
-	for seed := range seeds {
+	for seed := range seedCount {
 		world := DefaultWorld()
 		world.Seed, world.Days, world.Customers, world.Terminals = uint64(seed+1), 75, 400, 800
 		payments := world.Generate()
 		for i := range rows {
-			tally := rows[i].world.simulate(t, payments)
+			tally := rows[i].scenario.simulate(t, payments)
 			rows[i].caught += tally.Caught()
 			rows[i].stopped += tally.Stopped
 		}
@@ -240,12 +241,12 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 	for _, row := range rows {
 		t.Logf("| %s | %d | %d |", row.name, row.caught, row.stopped)
 	}
-	withoutErrors, withoutComplaints := rows[0], rows[1]
+	withoutWrongReports, withoutComplaints := rows[0], rows[1]
 	for i, maxLostPercent := range map[int]int{2: 2, 3: 5, 4: 5} { // row -> percentage of caught frauds that may be lost
 		row := rows[i]
-		if 2*(row.stopped-withoutErrors.stopped) > withoutComplaints.stopped-withoutErrors.stopped || 100*row.caught < (100-maxLostPercent)*withoutErrors.caught {
+		if 2*(row.stopped-withoutWrongReports.stopped) > withoutComplaints.stopped-withoutWrongReports.stopped || 100*row.caught < (100-maxLostPercent)*withoutWrongReports.caught {
 			t.Errorf("%s: %d frauds are caught, and %d good payments stopped; without complaints %d and %d, and without wrong reports %d and %d",
-				row.name, row.caught, row.stopped, withoutComplaints.caught, withoutComplaints.stopped, withoutErrors.caught, withoutErrors.stopped)
+				row.name, row.caught, row.stopped, withoutComplaints.caught, withoutComplaints.stopped, withoutWrongReports.caught, withoutWrongReports.stopped)
 		}
 	}
 }

@@ -18,15 +18,16 @@ type stoppedAtPlace struct {
 	outcomeKnownAt       int64 // when the institution learns the outcome
 }
 
-// setRestThreshold sets how many institutions must find a reported place clean before its listings
-// are put to rest. Listings at rest do not stop payments.
+// setRestThreshold sets how many institutions must find a reported terminal free of fraud before
+// its listings (blacklist entries) stop blocking payments. Such listings are said to be "at rest".
 func (n *network) setRestThreshold(institutions uint16) error {
 	policy := *risk.PolicyOf(risk.ProtocolVersion)
 	policy.Version, policy.Rest = 1, institutions
 	return n.send(&n.hub, &risk.SetPolicy{Policy: policy}, nil, nil)
 }
 
-// recordStopped records a payment if reports about its terminal stopped it.
+// recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
+// other payments.
 func (d *desk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	isStoppedForPlace := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
@@ -34,14 +35,14 @@ func (d *desk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outco
 	if !isStoppedForPlace {
 		return
 	}
-	habit := &m.query.Facts().ByRole[risk.RolePayer].Moves
+	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves
 	place := reportedPlace{m.reporter, p.Terminal}
 	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
-		At: p.At, Payer: strconv.Itoa(int(p.Customer)), Usual: blame.IsUsualAmount(habit.Payments, habit.Mean, p.Amount)}})
+		At: p.At, Payer: strconv.Itoa(int(p.Customer)), Usual: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
 }
 
-// reportCleanPlaces reports the places that are clean again. It simulates institutions that run
-// `risknet decision rest` every night.
+// reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates
+// institutions that run `risknet decision rest` every night.
 func (d *desk) reportCleanPlaces(n *network) error {
 	byReporter := func(a, b reportedPlace) int {
 		return cmp.Or(slices.Compare(a.by[:], b.by[:]), cmp.Compare(a.terminal, b.terminal))

@@ -14,7 +14,7 @@ import (
 //
 // The result must also withstand two simultaneous attacks. Two of ten institutions falsely report
 // every terminal as clean, and a thief makes small payments with stolen cards from three banks.
-func TestCasesAtRest(t *testing.T) {
+func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
 	payments := world.Generate()
@@ -45,7 +45,7 @@ func TestCasesAtRest(t *testing.T) {
 	for name, tally := range map[string]*Tally{"without rest": withoutRest, "with rest": honest, "with rest and attacks": attacked} {
 		t.Logf("%s: %d frauds caught, %d of them at compromised terminals; %d good payments stopped", name, tally.Caught(), tally.Frauds[compromised], tally.Stopped)
 		if 10*tally.Frauds[compromised] < 9*withoutRest.Frauds[compromised] {
-			t.Errorf("%s: over a tenth fewer frauds are caught at compromised terminals", name)
+			t.Errorf("%s: frauds caught at compromised terminals fell by more than 10%%", name)
 		}
 	}
 	if honest.Stopped >= withoutRest.Stopped {

@@ -9,7 +9,7 @@ import (
 // EachEmptyKey calls visit for each key in the YAML text that has no value, and returns the first
 // error from visit. The arguments of visit are the key's full name, such as kinds.ip or tiers[2],
 // and the spelling of the missing value: "", "null" or "~".
-func EachEmptyKey(text []byte, visit func(key, written string) error) error {
+func EachEmptyKey(text []byte, visit func(key, spelling string) error) error {
 	root, err := parse(text)
 	if err != nil || root == nil {
 		return err
@@ -17,8 +17,9 @@ func EachEmptyKey(text []byte, visit func(key, written string) error) error {
 	return eachEmpty(root, "", visit)
 }
 
-// eachEmpty does not follow aliases, because their values are visited at the anchor.
-func eachEmpty(n *yaml.Node, key string, visit func(key, written string) error) error {
+// eachEmpty calls visit for each null value below n. It does not follow aliases, because their
+// values are visited at the anchor.
+func eachEmpty(n *yaml.Node, key string, visit func(key, spelling string) error) error {
 	if n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" {
 		return visit(key, n.Value)
 	}

@@ -29,7 +29,7 @@ func TestSettingsAreReadInAllEncodings(t *testing.T) {
 		}
 		got := defaults()
 		if err := settings.Decode(text, &got); err != nil || got.Text != "示例" || got.Wait.Seconds() != 5 || len(got.List) != 2 {
-			t.Errorf("%s: %+v (%v)", name, got, err)
+			t.Errorf("%s: got %+v, error %v", name, got, err)
 		}
 	}
 }

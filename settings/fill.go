@@ -35,17 +35,17 @@ func fill(v reflect.Value, n *yaml.Node, key string) error {
 	return nil
 }
 
-// eachEntry calls visit for each entry of a mapping. Only the given keys are permitted, or any key
-// if keys is nil. A null node counts as an empty mapping, because every line of a section may be
-// commented out.
-func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, value *yaml.Node) error) error {
+// eachEntry calls visit for each entry of a mapping. path is the mapping's full key. If allowedKeys
+// is not nil, any other key is an error. A null node counts as an empty mapping, because every line
+// of a section may be commented out.
+func eachEntry(n *yaml.Node, path string, allowedKeys []string, visit func(name string, value *yaml.Node) error) error {
 	switch {
 	case isNull(n):
 		return nil
-	case n.Kind != yaml.MappingNode && key == "":
+	case n.Kind != yaml.MappingNode && path == "":
 		return errorAt(n, "there are no settings here; write one key: value per line")
 	case n.Kind != yaml.MappingNode:
-		return errorAt(n, "%s: is a section; write its keys below it, one key: value per line", key)
+		return errorAt(n, "%s: is a section; write its keys below it, one key: value per line", path)
 	}
 	lineByKey := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -53,12 +53,12 @@ func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, 
 		switch {
 		case name.Kind != yaml.ScalarNode || name.ShortTag() == "!!merge":
 			return errorAt(n.Content[i], "a key must be a word, not << or a list; write each setting as key: value, one per line")
-		case keys != nil && strings.Contains(name.Value, ".") && slices.Contains(keys, firstPart(name.Value)):
-			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest on the next line, indented", joinKey(key, quoteShort(name.Value)), firstPart(name.Value))
-		case keys != nil && !slices.Contains(keys, name.Value):
-			return errorAt(name, "%s is not a key; use %s", joinKey(key, quoteInnerKey(name, value)), strings.Join(keys, ", "))
+		case allowedKeys != nil && strings.Contains(name.Value, ".") && slices.Contains(allowedKeys, firstPart(name.Value)):
+			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest on the next line, indented", joinKey(path, quoteShort(name.Value)), firstPart(name.Value))
+		case allowedKeys != nil && !slices.Contains(allowedKeys, name.Value):
+			return errorAt(name, "%s is not a key; use %s", joinKey(path, describeUnknownKey(name, value)), strings.Join(allowedKeys, ", "))
 		case lineByKey[name.Value] > 0:
-			return errorAt(name, "%s: is set twice, first in line %d; remove one of the two", joinKey(key, quoteShort(name.Value)), lineByKey[name.Value])
+			return errorAt(name, "%s: is set twice, first in line %d; remove one of the two", joinKey(path, quoteShort(name.Value)), lineByKey[name.Value])
 		}
 		lineByKey[name.Value] = name.Line
 		if err := visit(name.Value, value); err != nil {
@@ -73,9 +73,10 @@ func firstPart(key string) string {
 	return name
 }
 
-// quoteInnerKey returns an unknown key for an error message. If the key is a section, the result
-// includes the section's first key, because the user may have put that key in the wrong section.
-func quoteInnerKey(name, value *yaml.Node) string {
+// describeUnknownKey formats an unknown key for an error message. If the key is a section, the
+// result includes the section's first key, because the user may have put that key in the wrong
+// section.
+func describeUnknownKey(name, value *yaml.Node) string {
 	if value = resolve(value); value.Kind == yaml.MappingNode && len(value.Content) > 0 && value.Content[0].Kind == yaml.ScalarNode {
 		return joinKey(quoteShort(name.Value), quoteShort(value.Content[0].Value))
 	}

@@ -53,17 +53,17 @@ func setScalar(v reflect.Value, n *yaml.Node) error {
 	return setNumber(v, n.Value)
 }
 
-// parseDuration reads a number with a unit, or 0.
+// parseDuration is like time.ParseDuration, but its errors suggest a fix.
 func parseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	d, err := time.ParseDuration(text)
 	if err == nil {
 		return d, nil
 	}
-	if count, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(count) < 1e6 {
+	if number, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(number) < 1e6 {
 		return 0, fmt.Errorf("%s has no unit; write %ss for seconds", quoteShort(text), quoteShort(text))
-	} else if err == nil && math.Abs(count) < math.MaxInt64 {
-		return 0, fmt.Errorf("%s has no unit; write %s for nanoseconds", quoteShort(text), time.Duration(count))
+	} else if err == nil && math.Abs(number) < math.MaxInt64 {
+		return 0, fmt.Errorf("%s has no unit; write %s for nanoseconds", quoteShort(text), time.Duration(number))
 	}
 	return 0, fmt.Errorf("%s is not a duration; write a number and h, m, s or ms, such as 90s or 1h30m", quoteShort(text))
 }

@@ -6,5 +6,5 @@ import (
 	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 )
 
-// Property tests draw the same values in each run. To draw others, use -rapid.seed=0.
+// Fix the seed, so that property tests are repeatable. Pass -rapid.seed=0 for a random seed.
 func init() { _ = stdflag.Set("rapid.seed", "1") }

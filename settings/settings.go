@@ -22,8 +22,8 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// MaxBytes is the size limit of a settings file. It is far above the size of a complete, commented
-// file, and any text of this size is parsed in well under a second.
+// MaxBytes is the size limit of a settings file. It is generous, yet any file of this size is
+// parsed in well under a second.
 const MaxBytes = 256 << 10
 
 // ReadFile is like [Read] for a file. If the file is larger than limit, the error includes its
@@ -76,8 +76,8 @@ func Keys(text []byte) ([]string, error) {
 	return keys, err
 }
 
-// Set sets one field from an environment variable. The items of a list are separated by commas, or
-// written as in YAML: [a, "b, c"].
+// Set sets the field with the given dotted key to text, the value of an environment variable. The
+// items of a list are separated by commas, or written as in YAML: [a, "b, c"].
 func Set(target any, key, text string) error {
 	v := reflect.ValueOf(target).Elem()
 	for name := range strings.SplitSeq(key, ".") {
@@ -130,12 +130,12 @@ func visitSettings(v reflect.Value, prefix string, visit func(key string, value 
 func Encode(settings, defaults any) ([]byte, error) {
 	defaultValues := map[string]any{}
 	Each(defaults, func(key string, value any) { defaultValues[key] = value })
-	text := map[string]any{}
+	changed := map[string]any{}
 	Each(settings, func(key string, value any) {
 		if reflect.DeepEqual(value, defaultValues[key]) {
 			return
 		}
-		parent, names := text, strings.Split(key, ".")
+		parent, names := changed, strings.Split(key, ".")
 		for _, name := range names[:len(names)-1] {
 			section, ok := parent[name].(map[string]any)
 			if !ok {
@@ -146,7 +146,7 @@ func Encode(settings, defaults any) ([]byte, error) {
 		}
 		parent[names[len(names)-1]] = value // yaml writes a duration as 5s
 	})
-	return yaml.Marshal(text)
+	return yaml.Marshal(changed)
 }
 
 // parse returns the root of the only document, or nil if the text has no settings.

@@ -34,8 +34,8 @@ type pair struct {
 
 func defaults() sample { return sample{Usual: "usual", Wait: time.Second, Count: 7} }
 
-func TestClearValuesAreAccepted(t *testing.T) {
-	for text, want := range map[string]func(*sample){
+func TestDecodeAcceptsUnambiguousValues(t *testing.T) {
+	for text, applyChanges := range map[string]func(*sample){
 		"":                                 func(*sample) {},
 		"# text: x\n":                      func(*sample) {},
 		"---\ntext: x\n---\n":              func(s *sample) { s.Text = "x" },
@@ -68,15 +68,15 @@ func TestClearValuesAreAccepted(t *testing.T) {
 		"text: &a x\nusual: *a":            func(s *sample) { s.Text, s.Usual = "x", "x" },
 		"section: {inner: 3}\non: &b true": func(s *sample) { s.Section.Inner, s.On = 3, true },
 	} {
-		got, wantSample := defaults(), defaults()
-		want(&wantSample)
-		if err := settings.Decode([]byte(text), &got); err != nil || !reflect.DeepEqual(got, wantSample) {
-			t.Errorf("%q\ngot  %+v, %v\nwant %+v", text, got, err, wantSample)
+		got, want := defaults(), defaults()
+		applyChanges(&want)
+		if err := settings.Decode([]byte(text), &got); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q\ngot  %+v, %v\nwant %+v", text, got, err, want)
 		}
 	}
 }
 
-func TestUnclearValuesAreRefused(t *testing.T) {
+func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 	for text, want := range map[string]string{
 		"wait: 5":                       "line 1: wait: 5 has no unit; write 5s for seconds",
 		"wait: '5'":                     "wait: 5 has no unit",
@@ -144,10 +144,10 @@ func TestSetReadsEnvironmentVariables(t *testing.T) {
 		t.Errorf("got %+v, want %+v", s, want)
 	}
 	if err := settings.Set(&s, "list", `["a, b", c]`); err != nil || !reflect.DeepEqual(s.List, []string{"a, b", "c"}) {
-		t.Errorf("a list as in YAML: %q, %v", s.List, err)
+		t.Errorf("list in YAML syntax: got %q, %v", s.List, err)
 	}
 	if err := settings.Set(&s, "list", ""); err != nil || s.List != nil {
-		t.Errorf("an empty list: %q, %v", s.List, err)
+		t.Errorf("empty list: got %q, %v", s.List, err)
 	}
 	for _, v := range [][3]string{{"wait", "5", "wait: 5 has no unit"}, {"list", "a,,b", "list[1]: is empty"}, {"count", "", "count: "}, {"list", "[a", "list: "}, {"no.key", "1", "is not a key"}} {
 		if err := settings.Set(&s, v[0], v[1]); err == nil || !strings.Contains(err.Error(), v[2]) {
@@ -164,7 +164,7 @@ func TestLongFileIsRefused(t *testing.T) {
 		t.Errorf("a text of 6 bytes with the limit 5: %v", err)
 	}
 	if _, err := settings.ReadFile("/dev/zero", 1000); err == nil || !strings.Contains(err.Error(), "limit of 1000 bytes") {
-		t.Errorf("a file without an end: %v", err)
+		t.Errorf("endless file: got error %v, want the size limit", err)
 	}
 }
 
@@ -223,7 +223,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		decoded := defaults()
 		if err := settings.Decode(first, &decoded); err != nil {
-			t.Fatalf("%v in its own text\n%s", err, first)
+			t.Fatalf("cannot decode the output of Encode: %v\n%s", err, first)
 		}
 		if second, err := settings.Encode(decoded, defaults()); err != nil || !bytes.Equal(first, second) {
 			t.Fatalf("%s\nis read back as\n%s (%v)", first, second, err)

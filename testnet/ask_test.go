@@ -22,17 +22,17 @@ func (n *network) checkWithAsk(askClient *ask.Client, p ask.Payment) (answer ask
 	return answer, err
 }
 
-// The client libraries client and ask must return the same answer, however the identifiers are
-// spelled.
+// The two client libraries, package client and package ask, must return the same answer, however
+// the identifiers are spelled.
 func TestAskAndClientGiveSameAnswer(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 1, Institutions: []string{hubName, "member-1", "member-1"}})
-	var size uint64
+	var ledgerSize uint64
 	for kind, value := range map[risk.Kind]string{risk.KindMerchant: "0102/4711", risk.KindPhone: "13800138000", risk.KindIP: "203.0.113.0/28"} {
-		size = max(size, n.report("hub", "n1", kind, value).Size)
+		ledgerSize = max(ledgerSize, n.report("hub", "n1", kind, value).Size)
 	}
-	n.check("n2", "ip", "203.0.113.9", size)
-	n.check("n3", "ip", "203.0.113.9", size)
+	n.check("n2", "ip", "203.0.113.9", ledgerSize)
+	n.check("n3", "ip", "203.0.113.9", ledgerSize)
 	asker, err := client.NewAsker(n.ctx, n.client("member-1", ""), client.AskerConfig{Timeout: await.Patience})
 	n.must(err)
 	defer asker.Close()
@@ -69,7 +69,7 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 			wantRules = append(wantRules, r.Rule+" "+r.Advice)
 		}
 		if got.Listed != c.listed || want.Listed != c.listed || string(got.Advice) != want.Advice || got.ResponseCode != want.ResponseCode || !slices.Equal(rules, wantRules) {
-			t.Errorf("%s %q: package ask has %s, listed %t, %q; package client has %s, listed %t, %q", c.kind, c.value, got.Advice, got.Listed, rules, want.Advice, want.Listed, wantRules)
+			t.Errorf("%s %q: package ask returned %s, listed %t, %q; package client returned %s, listed %t, %q", c.kind, c.value, got.Advice, got.Listed, rules, want.Advice, want.Listed, wantRules)
 		}
 	}
 
@@ -79,6 +79,6 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 	n.must(n.Kill("n2"))
 	answer, err := n.checkWithAsk(askClient, ask.Payment{Subjects: []ask.Subject{ask.Payee("merchant", "0102/4711")}})
 	if err != nil || !answer.Listed || answer.Authorize() {
-		t.Errorf("from the other node: %+v, %v", answer, err)
+		t.Errorf("after failover: got %+v, %v; want a blacklisted merchant", answer, err)
 	}
 }

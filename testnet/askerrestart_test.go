@@ -14,12 +14,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A payment system starts before its node, and keeps working across node restarts and certificate
-// renewals. Whenever a check goes unanswered, the fallback answer states the reason.
+// A payment system (a client.Asker) starts before its node, and keeps working across node restarts
+// and certificate renewals. Whenever a check goes unanswered, the fallback answer states the
+// reason.
 func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
 	n := start(t, 2, 1)
-	size := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
-	n.check("n2", "device", "stolen", size)
+	ledgerSize := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
+	n.check("n2", "device", "stolen", ledgerSize)
 	n.must(n.Kill("n2"))
 	c := n.client("member-1", "")
 	asker, err := client.NewAsker(n.ctx, c, client.AskerConfig{Timeout: 300 * time.Millisecond, NoAnswer: risk.HoldFunds})

@@ -55,11 +55,11 @@ func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	n.restart("n1")
 	n.must(n.client("hub", "n1").ConfirmBackup(n.ctx, info.Size, info.Root[:]))
 	if backupAt := backupTime(); backupAt.Before(backupStart) || backupAt.After(backupEnd) {
-		t.Errorf("the backup was made at %s, and the metric says %s", backupStart, backupAt)
+		t.Errorf("backup started at %s, but got metric %s", backupStart, backupAt)
 	}
 	n.must(n.Kill("n1"))
 	n.restart("n1")
 	if backupAt := backupTime(); backupAt.Before(backupStart) || backupAt.After(backupEnd) {
-		t.Errorf("after a restart the metric says %s", backupAt)
+		t.Errorf("after a restart: got metric %s, want the time of the backup", backupAt)
 	}
 }

@@ -39,6 +39,7 @@ func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) e
 // ProfileDir returns the directory with the network's client configurations (profiles).
 func (p *Processes) ProfileDir() string { return filepath.Join(p.Dir, "profiles") }
 
+// faultControl returns the path of the node's socket for injecting faults.
 func (n *ProcessNode) faultControl() string {
 	return filepath.Join(filepath.Dir(n.Config), "fault.sock")
 }

@@ -41,7 +41,7 @@ type Demo struct {
 	lastMessageAt time.Time     // when it last said something
 	startDuration time.Duration // time to make the nodes' keys on this machine
 	listed        []string
-	eventTimes    eventTimes // of the events after the story; zero means usualEventTimes
+	eventTimes    eventTimes // of the events after the story; zero means defaultEventTimes
 	pastResults
 }
 

@@ -49,14 +49,14 @@ const figuresInChinese = `   每一行用一种办法判断同一批交易。机
    用 risknet replay 可以测算自己的交易。
 `
 
-// cancelAtText cancels a context when a text is written.
-type cancelAtText struct {
+// cancelingWriter cancels a context when its output contains text.
+type cancelingWriter struct {
 	text    string
 	cancel  context.CancelFunc
 	written bytes.Buffer
 }
 
-func (w *cancelAtText) Write(p []byte) (int, error) {
+func (w *cancelingWriter) Write(p []byte) (int, error) {
 	if w.written.Write(p); strings.Contains(string(p), w.text) {
 		w.cancel()
 	}
@@ -77,13 +77,13 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 			t.Setenv("TMPDIR", dir)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			out := &cancelAtText{text: step.firstText, cancel: cancel}
+			out := &cancelingWriter{text: step.firstText, cancel: cancel}
 			demo := &Demo{Nodes: 3, Out: out, Log: slog.New(slog.DiscardHandler), Chinese: step.chinese, Stay: true}
 			if err := demo.Run(ctx); !errors.Is(err, context.Canceled) {
-				t.Errorf("%v, after\n%s", err, out.written.String())
+				t.Errorf("got error %v, want context.Canceled; output:\n%s", err, out.written.String())
 			}
-			if leftFiles, err := os.ReadDir(dir); err != nil || len(leftFiles) > 0 {
-				t.Errorf("the demo left the files %v (%v)", leftFiles, err)
+			if leftovers, err := os.ReadDir(dir); err != nil || len(leftovers) > 0 {
+				t.Errorf("the demo left the files %v (%v)", leftovers, err)
 			}
 			wantOneLanguage(t, out.written.String(), step.chinese)
 		})
@@ -92,12 +92,12 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 
 // wantOneLanguage fails for each line of output that is in the wrong language or contains a
 // formatting error.
-func wantOneLanguage(t *testing.T, story string, chinese bool) {
+func wantOneLanguage(t *testing.T, output string, chinese bool) {
 	t.Helper()
-	for line := range strings.Lines(story) {
+	for line := range strings.Lines(output) {
 		hasHan := strings.ContainsFunc(line, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 		if strings.TrimSpace(line) != "" && hasHan != chinese || strings.Contains(line, "%!") {
-			t.Errorf("the demo prints %q", line)
+			t.Errorf("wrong language or formatting error in line %q", line)
 		}
 	}
 }
@@ -118,12 +118,12 @@ func TestDemoExplainsItsFigures(t *testing.T) {
 }
 
 var (
-	readyFirst = explain.Textf("n1 to be ready", "n1 就绪")
-	noLeader   = explain.Textf("nobody leads", "尚无主节点")
+	awaitedText = explain.Textf("n1 to be ready", "n1 就绪")
+	statusText  = explain.Textf("nobody leads", "尚无主节点")
 )
 
 // The test replaces the network with a function that returns its state at each poll.
-func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
+func TestWaitTimesOutOnlyWithoutProgress(t *testing.T) {
 	changingNetwork := func(n int) (string, error) { return fmt.Sprint("size ", n/200), nil }
 	idleNetwork := func(int) (string, error) { return "size 7", nil }
 	failingNetwork := func(n int) (string, error) {
@@ -140,7 +140,7 @@ func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
 	}{
 		"slow work, with a change every three minutes": {changingNetwork, 5 * time.Hour, 5 * time.Hour, ""},
 		"slow work without any change":                 {idleNetwork, 5 * time.Hour, 6 * time.Minute, "gave up waiting for n1 to be ready: nothing has changed for 5m0s, nobody leads"},
-		"a node has ended":                             {failingNetwork, 5 * time.Hour, time.Minute, "n2 has ended: no room"},
+		"a node has exited":                            {failingNetwork, 5 * time.Hour, time.Minute, "n2 has ended: no room"},
 		"slow work that does not need the network":     {nil, 5 * time.Hour, 5 * time.Hour, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -151,10 +151,10 @@ func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
 					progress = func() (string, explain.Text, error) {
 						checks++
 						state, err := test.network(checks)
-						return state, noLeader, err
+						return state, statusText, err
 					}
 				}
-				err := d.runWithProgress(t.Context(), readyFirst, progress, func(ctx context.Context) error {
+				err := d.runWithProgress(t.Context(), awaitedText, progress, func(ctx context.Context) error {
 					select {
 					case <-ctx.Done():
 						return ctx.Err()
@@ -179,8 +179,8 @@ func TestLongWaitPrintsMessages(t *testing.T) {
 		d := &Demo{Out: &out, begin: time.Now(), lastMessageAt: time.Now()}
 		ctx, cancel := context.WithTimeout(t.Context(), 11500*time.Millisecond)
 		defer cancel()
-		progress := func() (string, explain.Text, error) { return "size 7", noLeader, nil }
-		err := d.runWithProgress(ctx, readyFirst, progress, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+		progress := func() (string, explain.Text, error) { return "size 7", statusText, nil }
+		err := d.runWithProgress(ctx, awaitedText, progress, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 		if err == nil || out.String() != "   still waiting for n1 to be ready, nobody leads (10.0s)\n" {
 			t.Errorf("got output %q and error %v", out.String(), err)
 		}

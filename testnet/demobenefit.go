@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-// policyTexts describes each policy of package replay.
-var policyTexts = map[string]explain.Text{
+// policyDescriptions describes each way of sharing reports that package replay simulates.
+var policyDescriptions = map[string]explain.Text{
 	replay.Alone:     explain.Textf("each institution knows only its own reports", "各机构只凭自己报送的名单"),
 	replay.SharedOne: explain.Textf("reports are shared, and one is enough", "名单共享，一家报送即拦截"),
 	replay.SharedTwo: explain.Textf("reports are shared, and two institutions must agree", "名单共享，两家都报送才拦截"),
@@ -64,7 +64,7 @@ func (d *Demo) printComparison(result *replay.Result) {
 	})
 	for _, name := range replay.Policies() {
 		tally := result.Policies[name]
-		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.words(policyTexts[name])})
+		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.words(policyDescriptions[name])})
 	}
 	for _, line := range strings.Split(tableWriter.Render(), "\n") {
 		d.tell("%s", "%s", line)

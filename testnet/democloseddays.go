@@ -11,8 +11,8 @@ import (
 )
 
 // closePastDays submits the daily payment totals ("closes the days") since the start of last month,
-// so that last month's report is complete. It does not submit the wallet provider's totals for
-// yesterday, so that the demo's user has a task to do.
+// so that last month's report is complete. It leaves the wallet provider's totals for yesterday as
+// a task for the demo's user.
 func (sim *simulation) closePastDays(ctx context.Context) error {
 	now := time.Now()
 	group, groupCtx := errgroup.WithContext(ctx)

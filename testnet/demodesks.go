@@ -16,17 +16,18 @@ import (
 
 const (
 	// firstHoldAge is the age of the first hold request when the demo is ready. A hold asks an
-	// acquirer not to pay out an order, and lapses after two hours without an answer.
+	// acquirer to withhold the payment for a purchase order, and lapses after two hours without an
+	// answer.
 	firstHoldAge = 80 * time.Minute
-	// trialPayments is the number of payments for trying out a rule set. It must be large, because
-	// institutions do not tell the hub about a rule that matched only a few payments.
-	trialPayments = 2000
+	// ruleTrialPayments is the number of past payments against which a new rule set can be tested.
+	// It must be large, because institutions do not disclose small counts.
+	ruleTrialPayments = 2000
 	// colleague is an employee of the acquirer.
 	colleague = "Li Wei"
 )
 
-// fillDesks creates open tasks for each role's view (desk) in the web console.
-func (sim *simulation) fillDesks(ctx context.Context) error {
+// createConsoleTasks creates open tasks for each role in the web console.
+func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 	if sim.clockDelay.Load() > 0 {
 		if err := sim.await(ctx, explain.Textf("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
 			return err
@@ -146,11 +147,10 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 	return c.PutDraft(ctx, drafted.Draft)
 }
 
-// makeManyPayments makes a batch of payments and reports the outcomes of most. It shapes some
-// payments so that two of the rules match at many merchants, because institutions disclose only
-// large counts to the hub.
+// makeManyPayments makes a batch of payments and reports the outcomes of most. Some payments are
+// chosen to trigger two of the rules, often enough for the counts to be disclosed.
 func (sim *simulation) makeManyPayments(ctx context.Context) error {
-	orders, outcomes := make([]order, trialPayments), []*apiv1.PaymentOutcome{}
+	orders, outcomes := make([]order, ruleTrialPayments), []*apiv1.PaymentOutcome{}
 	for i := range orders {
 		orders[i] = sim.newOrder()
 		switch {
@@ -172,8 +172,8 @@ func (sim *simulation) makeManyPayments(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// answerHolds plays the acquirer's settlement system. It places the approved holds and releases
-// those that have ended.
+// answerHolds plays the acquirer's settlement system. It carries out approved hold requests and
+// releases the money of withdrawn ones.
 func (sim *simulation) answerHolds(ctx context.Context) error {
 	c := sim.clients[sim.acquirer]
 	return c.FollowHolds(ctx, &apiv1.ListHoldsRequest{Direction: "received", ToDo: true}, func(h *apiv1.Hold) error {

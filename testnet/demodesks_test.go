@@ -15,27 +15,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// demoWithPast is a demo with simulated history and open tasks for the web console.
-type demoWithPast struct {
+// demoFixture is a demo with simulated history and open tasks for the web console.
+type demoFixture struct {
 	*testing.T
 	*simulation
 	ctx context.Context
 }
 
-func (p *demoWithPast) must(err error) {
+func (p *demoFixture) must(err error) {
 	p.Helper()
 	if err != nil {
 		p.Fatal(err)
 	}
 }
 
-func newDemoWithPast(t *testing.T) *demoWithPast {
+func newDemoFixture(t *testing.T) *demoFixture {
 	dir, err := os.MkdirTemp("", "demo") // short, because socket paths have a length limit
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &Demo{Nodes: 3, Out: io.Discard, Log: slog.New(slog.DiscardHandler), Stay: true}
-	p := &demoWithPast{T: t, ctx: t.Context()}
+	p := &demoFixture{T: t, ctx: t.Context()}
 	t.Cleanup(func() {
 		if d.net != nil {
 			p.must(d.net.Stop())
@@ -49,15 +49,15 @@ func newDemoWithPast(t *testing.T) *demoWithPast {
 	p.simulation, err = d.newSimulation()
 	p.must(err)
 	t.Cleanup(p.close)
-	p.must(p.fillDesks(p.ctx))
+	p.must(p.createConsoleTasks(p.ctx))
 	p.must(p.makeManyPayments(p.ctx))
 	return p
 }
 
-func TestDemoHasTasksForEachDesk(t *testing.T) {
-	p := newDemoWithPast(t)
+func TestDemoCreatesTasksForEachRole(t *testing.T) {
+	p := newDemoFixture(t)
 	p.wantRefusedPayments()
-	p.wantProposedListing()
+	p.wantSuggestedListing()
 	p.wantAssignedHold()
 	c, _, err := p.connectHub(p.ctx)
 	p.must(err)
@@ -70,7 +70,7 @@ func TestDemoHasTasksForEachDesk(t *testing.T) {
 		t.Error("no institution is being admitted")
 	}
 	if !slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool { return i.Errors > 2 && i.Reported > 100 }) {
-		t.Error("no institution has many reports with some errors")
+		t.Error("no institution has many reports including some false ones")
 	}
 	yesterday := time.Now().AddDate(0, 0, -1).Format(time.DateOnly)
 	await.Condition(t, "one institution to have closed yesterday", func() bool {
@@ -89,7 +89,7 @@ func TestDemoHasTasksForEachDesk(t *testing.T) {
 
 // wantReportOfLastMonth verifies, as the auditor, that both members submitted each day's totals on
 // time.
-func (p *demoWithPast) wantReportOfLastMonth() {
+func (p *demoFixture) wantReportOfLastMonth() {
 	c, err := p.net.Client("auditor", "")
 	p.must(err)
 	defer c.Close()
@@ -113,7 +113,7 @@ func (p *demoWithPast) wantReportOfLastMonth() {
 
 // wantHitsAfterOutage requests the rule statistics as the hub. A member may be missing from them
 // only while its node is down.
-func (p *demoWithPast) wantHitsAfterOutage(c *client.Client) {
+func (p *demoFixture) wantHitsAfterOutage(c *client.Client) {
 	countHits := func() *apiv1.HitsResult {
 		hits, err := c.AskHits(p.ctx, &apiv1.CountHitsRequest{FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
 		p.must(err)
@@ -134,17 +134,17 @@ func (p *demoWithPast) wantHitsAfterOutage(c *client.Client) {
 	}
 	for _, rule := range []string{"static-code-limit", "betting-category"} {
 		if !slices.ContainsFunc(hits.Rules, func(r *apiv1.RuleHits) bool { return r.Rule == rule && r.Live.GetAll().GetPayments() > 0 }) {
-			p.Errorf("the members report no number for %s", rule)
+			p.Errorf("got no hit count for rule %s", rule)
 		}
 	}
 }
 
 // wantRefusedPayments expects last night's refused payments, and payment counts for the preceding
 // days.
-func (p *demoWithPast) wantRefusedPayments() {
+func (p *demoFixture) wantRefusedPayments() {
 	counts, err := p.clients[p.acquirer].CountPayments(p.ctx, time.Now().AddDate(0, 0, -9))
 	if err != nil || len(counts.Hours) < 9*24 {
-		p.Errorf("payments of %d hours are counted, %v", len(counts.GetHours()), err)
+		p.Errorf("got payment counts for %d hours (error: %v), want at least 9 days", len(counts.GetHours()), err)
 	}
 	var first, last int64
 	refused := 0
@@ -162,15 +162,15 @@ func (p *demoWithPast) wantRefusedPayments() {
 	}
 }
 
-// wantProposedListing expects the listing that the demo suggests searching for.
-func (p *demoWithPast) wantProposedListing() {
-	list, err := p.clients[p.acquirer].Listings(p.ctx, risk.KindMerchant, p.refusedOrder.merchant, 0)
-	if err != nil || !slices.ContainsFunc(list, func(l *apiv1.Listing) bool { return l.Id == p.nightListing.String() }) {
-		p.Errorf("listing %s is not among %v, %v", p.nightListing, list, err)
+// wantSuggestedListing expects the listing that the demo suggests searching for.
+func (p *demoFixture) wantSuggestedListing() {
+	listings, err := p.clients[p.acquirer].Listings(p.ctx, risk.KindMerchant, p.refusedOrder.merchant, 0)
+	if err != nil || !slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == p.nightListing.String() }) {
+		p.Errorf("listing %s is not among %v, %v", p.nightListing, listings, err)
 	}
 }
 
-func (p *demoWithPast) wantAssignedHold() {
+func (p *demoFixture) wantAssignedHold() {
 	var holds []*apiv1.InboxEntry
 	p.must(p.clients[p.acquirer].Inbox(p.ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "hold_asked" {
@@ -180,28 +180,28 @@ func (p *demoWithPast) wantAssignedHold() {
 	}))
 	slices.SortFunc(holds, func(a, b *apiv1.InboxEntry) int { return int(a.DueMs - b.DueMs) })
 	if len(holds) == 0 || holds[0].By != colleague || time.Until(time.UnixMilli(holds[0].DueMs)) > time.Hour {
-		p.Errorf("the hold requests are %v", holds)
+		p.Errorf("got hold requests %v, want an assigned one that is due within an hour", holds)
 	}
 }
 
-func (p *demoWithPast) wantLateComplaint(c *client.Client) {
-	late, waiting := 0, 0
+func (p *demoFixture) wantLateComplaint(c *client.Client) {
+	late, total := 0, 0
 	_, err := c.Complaints(p.ctx, &apiv1.ListComplaintsRequest{}, func(page *apiv1.ListComplaintsResponse) error {
 		for _, complaint := range page.Complaints {
-			if waiting++; complaint.Late {
+			if total++; complaint.Late {
 				late++
 			}
 		}
 		return nil
 	})
-	if err != nil || late != 1 || waiting != 3 {
-		p.Errorf("%d of %d complaints are late, want 1 of 3 (error: %v)", late, waiting, err)
+	if err != nil || late != 1 || total != 3 {
+		p.Errorf("%d of %d complaints are late, want 1 of 3 (error: %v)", late, total, err)
 	}
 }
 
 // wantRulesToSign expects a rule set that awaits a signature and that would have stopped some past
 // payments.
-func (p *demoWithPast) wantRulesToSign(c *client.Client) {
+func (p *demoFixture) wantRulesToSign(c *client.Client) {
 	drafts, err := c.Drafts(p.ctx)
 	p.must(err)
 	if len(drafts) != 1 || drafts[0].Err != nil {
@@ -213,6 +213,6 @@ func (p *demoWithPast) wantRulesToSign(c *client.Client) {
 	trial, err := c.AskTrial(p.ctx, &apiv1.TryRulesRequest{Source: source, FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
 	p.must(err)
 	if counts := trial.GetStopped().GetAll(); counts.GetAll().GetPayments() == 0 || counts.GetConfirmedGood().GetPayments() == 0 {
-		p.Errorf("the rule set would stop %v", counts)
+		p.Errorf("got %v, want the rule set to stop some good payments", counts)
 	}
 }

@@ -21,20 +21,19 @@ import (
 
 // The web console compares days and shows overdue tasks, so a demo that keeps running needs a
 // history. The nodes' clocks start pastDays days in the past and jump forward one day at a time.
-// The narrated part of the demo (the story) then takes place a few hours before the present.
+// The narrated part of the demo then takes place a few hours before the present.
 
 const (
 	pastDays = 56
-	// One merchant receives a burst of nightPayments payments. nightAgo is how long before the demo
-	// that happens: for a demo at 9:00, the burst is at 2:00.
-	nightAgo      = 7 * time.Hour
+	// One merchant receives a burst of nightPayments payments, nightBurstAge before the demo
+	// starts.
+	nightBurstAge = 7 * time.Hour
 	nightPayments = 400
 	// maxFreshAge is how old a node's data may be and still count as fresh.
 	maxFreshAge = 5 * time.Second
-	// maxClockTries limits the retries of a command that is refused for its timestamp. If a node
-	// compares its clock with the others' while the clocks jump forward, it distrusts its own clock
-	// until the next comparison.
-	maxClockTries = 50
+	// maxTimestampAttempts limits the attempts to send a command that is refused for its timestamp.
+	// This happens after the clocks jump, until the nodes have compared their clocks again.
+	maxTimestampAttempts = 50
 	// paymentsPerHour is the simulated payment rate of one institution.
 	paymentsPerHour = 9000
 )
@@ -45,15 +44,15 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 		return p.complain(ctx, p.wallet, risk.WrongFacts, "The goods were delivered, and the payer has confirmed it.")
 	},
 	27: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.wallet) }, // the hub then misses its two-week deadline
-	24: (*pastSimulation).liftAsMistake,
-	17: (*pastSimulation).liftAsMistake,
-	10: (*pastSimulation).liftAsMistake,
+	24: (*pastSimulation).retractFalseReport,
+	17: (*pastSimulation).retractFalseReport,
+	10: (*pastSimulation).retractFalseReport,
 	9:  (*pastSimulation).sendRefusedCommand,
 	6: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.acquirer, risk.NotMe, "The shop belongs to another company of the same name.")
 	},
 	4: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.acquirer) },
-	3: (*pastSimulation).liftAsMistake,
+	3: (*pastSimulation).retractFalseReport,
 	2: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.acquirer, risk.Cured, "The false offers were removed, and all payers have their money back.")
 	},
@@ -118,7 +117,7 @@ func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item
 	}
 	for tries := 1; ; tries++ {
 		receipt, err := r.author.Send(ctx, signed)
-		if err == nil || tries == maxClockTries || !strings.Contains(err.Error(), risk.TooNew.String()) && !strings.Contains(err.Error(), risk.TooOld.String()) {
+		if err == nil || tries == maxTimestampAttempts || !strings.Contains(err.Error(), risk.TooNew.String()) && !strings.Contains(err.Error(), risk.TooOld.String()) {
 			return receipt, err
 		}
 		select {
@@ -171,7 +170,7 @@ func (d *Demo) addPastPayments(context.Context) error {
 	return nil
 }
 
-// pastSimulation simulates the days before the story.
+// pastSimulation simulates the days before the narrated part of the demo.
 type pastSimulation struct {
 	*Demo
 	acquirer, wallet string
@@ -261,10 +260,11 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 	return errors.Join(err, refusalError(receipt))
 }
 
-// confirm has the reporter reject a complaint by confirming its listing. The hub must then decide.
-func (p *pastSimulation) confirm(ctx context.Context, reporter string) error {
-	answer := risk.ComplaintAnswer{Complaint: p.complaints[reporter], Act: risk.Confirm, Basis: risk.FactsChecked}
-	receipt, err := client.AnswerComplaints(ctx, p.reporters[reporter], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+// confirm has an institution reject the complaint about its listing (blacklist entry). The hub must
+// then decide.
+func (p *pastSimulation) confirm(ctx context.Context, institution string) error {
+	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.Confirm, Basis: risk.FactsChecked}
+	receipt, err := client.AnswerComplaints(ctx, p.reporters[institution], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	return errors.Join(err, refusalError(receipt))
 }
 
@@ -277,8 +277,8 @@ func refusalError(receipt *apiv1.Receipt) error {
 	return nil
 }
 
-// liftAsMistake lifts the newest listing of the wallet as an error.
-func (p *pastSimulation) liftAsMistake(ctx context.Context) error {
+// retractFalseReport removes the wallet provider's newest listing, and marks it as a false report.
+func (p *pastSimulation) retractFalseReport(ctx context.Context) error {
 	_, err := client.Lift(ctx, p.reporters[p.wallet], risk.LiftError, "a mix-up of two merchant numbers", p.newest[p.wallet])
 	return err
 }
@@ -295,7 +295,7 @@ func (p *pastSimulation) sendRefusedCommand(ctx context.Context) error {
 // makeNightPayments has two institutions report a merchant, and then makes many payments to it. It
 // starts early in an hour, so that all payments fall into that hour.
 func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
-	if err := p.moveClocks(ctx, time.Since(time.Now().Add(-nightAgo).Truncate(time.Hour).Add(10*time.Minute))); err != nil {
+	if err := p.moveClocks(ctx, time.Since(time.Now().Add(-nightBurstAge).Truncate(time.Hour).Add(10*time.Minute))); err != nil {
 		return err
 	}
 	p.refusedOrder = order{merchant: demoMerchant(17)}
@@ -303,17 +303,17 @@ func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 	if err := errors.Join(template.Set("code", "46"), template.Set("level", "1")); err != nil {
 		return err
 	}
-	size := uint64(0)
+	ledgerSize := uint64(0)
 	for _, name := range []string{p.wallet, hubName} {
 		result, err := p.reporters[name].report(ctx, template, p.refusedOrder.merchant)
 		if err != nil {
 			return err
 		}
-		if size = max(size, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
+		if ledgerSize = max(ledgerSize, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
 			p.nightListing = risk.ListingID{Leaf: result.From}
 		}
 	}
-	if err := p.net.awaitSize(ctx, size); err != nil {
+	if err := p.net.awaitSize(ctx, ledgerSize); err != nil {
 		return err
 	}
 	sim, err := p.newSimulation()

@@ -10,7 +10,7 @@ import (
 
 // addSealingKeys adds an encryption (sealing) key to each profile, for the texts of complaints.
 func (d *Demo) addSealingKeys(ctx context.Context) error {
-	size := uint64(0)
+	ledgerSize := uint64(0)
 	for _, name := range slices.Sorted(maps.Keys(d.net.Plan.Profiles)) {
 		c, err := d.net.Client(name, d.anyNode())
 		if err != nil {
@@ -26,7 +26,7 @@ func (d *Demo) addSealingKeys(ctx context.Context) error {
 				return err
 			}
 			receipt, err := r.Do(ctx, command, nil, nil)
-			size = receipt.GetLeaf() + 1
+			ledgerSize = receipt.GetLeaf() + 1
 			return err
 		})
 		c.Close()
@@ -34,5 +34,5 @@ func (d *Demo) addSealingKeys(ctx context.Context) error {
 			return err
 		}
 	}
-	return d.awaitSize(ctx, size)
+	return d.awaitSize(ctx, ledgerSize)
 }

@@ -26,14 +26,14 @@ type eventTimes struct {
 	outage  time.Duration // how long the failed node is down
 }
 
-var usualEventTimes = eventTimes{payment: 400 * time.Millisecond, listing: 15 * time.Minute, failure: 10 * time.Minute, outage: 20 * time.Second}
+var defaultEventTimes = eventTimes{payment: 400 * time.Millisecond, listing: 15 * time.Minute, failure: 10 * time.Minute, outage: 20 * time.Second}
 
 const (
 	// demoMerchants is the number of merchants of the acquirer, and demoPayers is the number of
-	// customers of the wallet.
+	// customers of the wallet provider.
 	demoMerchants, demoPayers = 1000, 5000
-	// listingDuration is how long a merchant stays listed. About one payment in forty then goes to a
-	// listed merchant.
+	// listingDuration is how long a merchant stays blacklisted. It is chosen so that about one
+	// payment in forty goes to a blacklisted merchant.
 	listingDuration = "6h"
 	checkTimeout    = time.Second
 	// maxChecks limits the concurrent payment checks.
@@ -54,7 +54,7 @@ func (d *Demo) stay(ctx context.Context) error {
 		return err
 	}
 	defer sim.close()
-	if err := sim.fillDesks(ctx); err != nil {
+	if err := sim.createConsoleTasks(ctx); err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -83,7 +83,7 @@ type simulation struct {
 	failedNode       string // empty if all nodes are running
 }
 
-// order is one payment.
+// order is a purchase order and its payment.
 type order struct {
 	number, merchant  string
 	amount            int64  // fen
@@ -121,7 +121,7 @@ func (sim *simulation) close() {
 
 // run simulates payments, listings and failures until the context ends. It logs errors and continues.
 func (sim *simulation) run(ctx context.Context) error {
-	times := cmp.Or(sim.eventTimes, usualEventTimes)
+	times := cmp.Or(sim.eventTimes, defaultEventTimes)
 	payments, listings, failures := time.NewTicker(times.payment), time.NewTicker(times.listing), time.NewTimer(times.failure/5)
 	defer payments.Stop()
 	defer listings.Stop()
@@ -151,7 +151,7 @@ func (sim *simulation) run(ctx context.Context) error {
 func demoMerchant(i int) string { return fmt.Sprintf("0102/%06d", 880_000+i) }
 
 // watchMerchants subscribes the acquirer to its merchants, so that its inbox shows when one of them
-// is listed.
+// is blacklisted.
 func (sim *simulation) watchMerchants(ctx context.Context) error {
 	var merchants []string
 	for i := range demoMerchants {
@@ -229,8 +229,8 @@ func (d *Demo) nodeOfInstitution(institution string) *PlannedNode {
 	return &d.net.Plan.Nodes[max(0, i)]
 }
 
-// reportMerchant has the wallet report the merchant of the last payment and ask the acquirer to
-// hold the money.
+// reportMerchant has the wallet provider report the merchant of the last payment and ask the
+// acquirer to hold the money.
 func (sim *simulation) reportMerchant(ctx context.Context) error {
 	if sim.failedNode != "" {
 		return nil
@@ -250,8 +250,8 @@ func (sim *simulation) reportMerchant(ctx context.Context) error {
 	return err
 }
 
-// toggleNode kills or restarts the last node, which the hub and the acquirer do not use. It does
-// nothing with fewer than three nodes, because the remaining nodes would have no majority.
+// toggleNode kills or restarts the last node. It does nothing with fewer than three nodes, because
+// the remaining nodes would have no majority.
 func (sim *simulation) toggleNode(ctx context.Context) error {
 	if sim.Nodes < 3 {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-func TestDemoSimulatesPaymentsAfterItsSteps(t *testing.T) {
+func TestDemoBackgroundSimulation(t *testing.T) {
 	n := startQuick(t, 3, 3)
 	d := &Demo{Nodes: 3, Out: io.Discard, Log: slog.New(slog.DiscardHandler), net: n.Local, begin: time.Now()}
 	sim, err := d.newSimulation()

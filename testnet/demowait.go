@@ -31,7 +31,7 @@ const (
 
 // setTimeouts lengthens the Raft timeouts on a slow machine, where late heartbeats would cause
 // constant elections. It estimates the machine's speed from the time that the demo has taken so
-// far. On an idle machine, generating the nodes' keys takes no more than 0.1 s.
+// far. On an idle machine, that is at most 0.1 s.
 func (d *Demo) setTimeouts(cfg *node.Config) {
 	if d.startDuration == 0 { // all nodes get the same timeouts
 		d.startDuration = time.Since(d.begin)
@@ -47,14 +47,14 @@ func setElectionTimeout(cfg *node.Config, timeout time.Duration) {
 }
 
 // progressCheck returns a string that changes whenever the network makes progress, and a status
-// sentence for the user. An error ends the wait.
-type progressCheck func() (state string, sentence explain.Text, err error)
+// message for the user. An error ends the wait.
+type progressCheck func() (state string, statusText explain.Text, err error)
 
 // await runs work that depends on the network, retrying after temporary errors. The work function
 // must not write to d.Out, which await uses concurrently. It must not stop a node either, because
 // await would treat that as a crash.
-func (d *Demo) await(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
-	return d.runWithProgress(ctx, awaited, d.net.progress(), func(ctx context.Context) error {
+func (d *Demo) await(ctx context.Context, description explain.Text, work func(context.Context) error) error {
+	return d.runWithProgress(ctx, description, d.net.progress(), func(ctx context.Context) error {
 		for {
 			err := work(ctx)
 			if callErr, ok := errors.AsType[*client.CallError](err); !ok || !callErr.Temporary() {
@@ -71,18 +71,18 @@ func (d *Demo) await(ctx context.Context, awaited explain.Text, work func(contex
 
 // awaitLocal runs work that does not depend on the network. It prints progress messages and never
 // gives up.
-func (d *Demo) awaitLocal(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
-	return d.runWithProgress(ctx, awaited, nil, work)
+func (d *Demo) awaitLocal(ctx context.Context, description explain.Text, work func(context.Context) error) error {
+	return d.runWithProgress(ctx, description, nil, work)
 }
 
 // runWithProgress runs work, and cancels it if the network stops making progress.
-func (d *Demo) runWithProgress(ctx context.Context, awaited explain.Text, progress progressCheck, work func(context.Context) error) error {
+func (d *Demo) runWithProgress(ctx context.Context, description explain.Text, progress progressCheck, work func(context.Context) error) error {
 	workCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var waitErr error
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		waitErr = d.watchProgress(workCtx, awaited, progress)
+		waitErr = d.watchProgress(workCtx, description, progress)
 		cancel()
 	})
 	err := work(workCtx)
@@ -96,12 +96,12 @@ func (d *Demo) runWithProgress(ctx context.Context, awaited explain.Text, progre
 	case waitErr != nil:
 		return waitErr
 	}
-	return bilingual.Errorf("等待“%s”时出错：%v", "waited for %s: %w", awaited, err)
+	return bilingual.Errorf("等待“%s”时出错：%v", "waited for %s: %w", description, err)
 }
 
 // watchProgress periodically prints what the demo is waiting for. It returns nil when ctx is done,
 // and an error if the network fails or stalls.
-func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress progressCheck) error {
+func (d *Demo) watchProgress(ctx context.Context, description explain.Text, progress progressCheck) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	lastState, unchangedChecks, messageInterval := "", 0, firstMessageAfter
@@ -111,25 +111,25 @@ func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress
 			return nil
 		case <-ticker.C:
 		}
-		var sentence explain.Text
+		var statusText explain.Text
 		if progress != nil {
 			state, status, err := progress()
 			if err != nil {
 				return bilingual.Errorf("放弃等待“%s”：%v；加 --verbose 可以查看节点日志",
-					"gave up waiting for %s: %w; use --verbose to see the nodes' logs", awaited, err)
+					"gave up waiting for %s: %w; use --verbose to see the nodes' logs", description, err)
 			}
 			if unchangedChecks++; state != lastState {
 				lastState, unchangedChecks = state, 0
 			}
-			sentence = explain.Textf(", %s", "，%s", status)
+			statusText = explain.Textf(", %s", "，%s", status)
 		}
 		if unchangedChecks == maxChecksWithoutChange {
 			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",
 				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see their logs",
-				awaited, maxChecksWithoutChange*checkInterval, sentence)
+				description, maxChecksWithoutChange*checkInterval, statusText)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {
-			d.tell("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", awaited, sentence, time.Since(d.begin).Seconds())
+			d.tell("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", description, statusText, time.Since(d.begin).Seconds())
 			messageInterval = min(2*messageInterval, maxMessageInterval)
 		}
 	}

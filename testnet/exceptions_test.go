@@ -21,8 +21,8 @@ func (n *network) addException(kind risk.Kind, value string, advice risk.Advice)
 	n.must(err)
 }
 
-// reportWithExceptions lists identifiers and also adds a "deny" exception for each, like the flag
-// --here deny.
+// reportWithExceptions blacklists identifiers and adds a "deny" exception for each, like an import
+// with --here deny.
 func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 	n.t.Helper()
 	c := n.client("member-1", "")
@@ -33,17 +33,17 @@ func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 	template := client.NewReport(kind, time.Now())
 	rows, err := template.OpenRows(strings.NewReader(strings.Join(values, "\n")), time.Time{}, client.RowOptions{Format: client.FormatValues, Identity: kind.String()})
 	n.must(err)
-	im := &client.Importer{Template: template, Keys: keys, To: author, Reporter: author.Reporter,
+	importer := &client.Importer{Template: template, Keys: keys, To: author, Reporter: author.Reporter,
 		Reject: func(r client.Reject) error { return fmt.Errorf("%s", r.Reason) },
 		Own:    &client.OwnExceptions{Advice: risk.Deny, To: c.PutOverrides}}
-	result, err := im.Run(n.ctx, rows)
+	result, err := importer.Run(n.ctx, rows)
 	n.must(err)
 	if result.Own != len(values) {
 		n.t.Fatalf("got %d exceptions for %v, want one each", result.Own, values)
 	}
 }
 
-// liftListings lifts all listings that an institution has reported for an identifier.
+// liftListings withdraws an identifier's listings (blacklist entries) on behalf of an institution.
 func (n *network) liftListings(profile string, kind risk.Kind, value string) {
 	n.t.Helper()
 	c := n.client(profile, "")
@@ -72,7 +72,8 @@ func formatAnswer(a *apiv1.CheckResponse) string {
 // phone returns one of ten phone numbers.
 func phone(i int) string { return fmt.Sprintf("+861380013800%d", i) }
 
-// exceptionCases are the checks of the following test, with the expected advice.
+// exceptionCases lists payment checks with the expected advice. fields holds alternating names and
+// values.
 var exceptionCases = []struct {
 	want   string
 	fields []string
@@ -135,7 +136,7 @@ func TestExceptionsApplyAtNodeOfOtherInstitution(t *testing.T) {
 		ownAnswers = append(ownAnswers, formatAnswer(answer))
 	}
 	n.must(n.Kill("n2"))
-	// If another subject of the payment is listed, the rules may be stricter than the exception.
+	// An exception for the payee does not cover a blacklisted payer.
 	if answer := check([]string{"payee.phone", phone(1), "payer.phone", phone(2)}); answer.Advice != "deny" {
 		t.Errorf("an exception for the payee weakens the answer about the listed payer: %s", formatAnswer(answer))
 	}

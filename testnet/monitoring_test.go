@@ -81,16 +81,16 @@ func (n *network) startPrometheus() *prometheus {
 	}
 	config := filepath.Join(dir, "prometheus.yml")
 	n.must(os.WriteFile(config, []byte(strings.NewReplacer("n1.example:7003", strings.Join(targets, "\n          - "), "15s", "200ms").Replace(string(example))), 0o600))
-	address, err := freeAddresses(1)
+	addresses, err := freeAddresses(1)
 	n.must(err)
-	cmd := exec.CommandContext(n.ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address[0], "--log.level=warn")
+	cmd := exec.CommandContext(n.ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+addresses[0], "--log.level=warn")
 	cmd.Stdout, cmd.Stderr = n.t.Output(), n.t.Output()
 	n.must(cmd.Start())
 	n.t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait() // it was killed
 	})
-	return &prometheus{n, "http://" + address[0]}
+	return &prometheus{n, "http://" + addresses[0]}
 }
 
 // get calls the Prometheus HTTP API and decodes the data into dst.
@@ -126,8 +126,8 @@ func (p *prometheus) awaitSeries(query string, series int) {
 	p.until(query, func() bool { got, err := p.countSeries(query); return err == nil && got == series })
 }
 
-// sendEachKindOfCheck sends one check for each category that the dashboard distinguishes.
-func (n *network) sendEachKindOfCheck() {
+// sendSampleChecks sends one check for each category that the dashboard distinguishes.
+func (n *network) sendSampleChecks() {
 	n.t.Helper()
 	n.check("n1", "ip", "203.0.113.7", 0)
 	n.check("n2", "ip", "198.51.100.1", 0)
@@ -154,9 +154,9 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 	p := n.startPrometheus()
 	n.report("member-1", "n2", risk.KindIP, "203.0.113.7")
 	p.awaitSeries(`risknet_ready == 1`, 3)
-	n.sendEachKindOfCheck()
+	n.sendSampleChecks()
 	p.awaitSeries(`risknet_check_errors_total{field="payment.currency"}`, 1)
-	n.sendEachKindOfCheck()
+	n.sendSampleChecks()
 	killedNode := "n3"
 	if n.awaitLeader() == killedNode {
 		killedNode = "n2"
@@ -184,7 +184,7 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 		}
 	}
 	if queries < 30 {
-		t.Errorf("the dashboard has %d queries", queries)
+		t.Errorf("got %d dashboard queries, want at least 30", queries)
 	}
 	p.wantValidAlerts()
 
@@ -217,8 +217,9 @@ func (n *network) metrics(name string) string {
 	return string(text)
 }
 
-// A node whose data is untrusted answers no checks until it has been rebuilt from the other nodes.
-// Afterwards, its metrics show the reason for the outage.
+// Deleting a node's anchor directory makes its data untrusted. The node then answers no checks
+// until it has been rebuilt from the other nodes. Afterwards, its metrics show the reason for the
+// outage.
 func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n := start(t, 3, 3)
 	planned, err := n.planned("n3")
@@ -266,12 +267,12 @@ func (p *prometheus) wantValidAlerts() {
 	slices.Sort(firing)
 	// The hub of a test network makes no backups.
 	if want := []string{"RisknetNoBackup", "RisknetNodeDown", "RisknetUnreadableFields"}; !slices.Equal(firing, want) {
-		p.t.Errorf("the alerts %v fire, want %v", firing, want)
+		p.t.Errorf("got firing alerts %v, want %v", firing, want)
 	}
 }
 
 // Each alarm in the operations guide must have an alerting rule.
-func TestEachAlarmOfGuideHasAlert(t *testing.T) {
+func TestDocumentedAlarmsHaveAlertRules(t *testing.T) {
 	guide, err := os.ReadFile("../docs/operations.md")
 	if err != nil {
 		t.Fatal(err)
@@ -298,6 +299,6 @@ func TestEachAlarmOfGuideHasAlert(t *testing.T) {
 		}
 	}
 	if rows < 30 {
-		t.Errorf("the table of alarms has %d rows", rows)
+		t.Errorf("got %d rows in the table of alarms, want at least 30", rows)
 	}
 }

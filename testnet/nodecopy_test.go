@@ -33,8 +33,8 @@ func (n *network) startCopy(dir string) *atomic.Pointer[node.Node] {
 	return &runningNode
 }
 
-// copyAlarm returns a node's alarm about a duplicate node, or "".
-func (n *network) copyAlarm(name string) string {
+// duplicateAlarm returns a node's alarm about a duplicate node, or "".
+func (n *network) duplicateAlarm(name string) string {
 	for _, alarm := range n.Node(name).Status().Alarms {
 		if strings.Contains(alarm, "runs twice") {
 			return alarm
@@ -48,7 +48,8 @@ func (n *network) copyAlarm(name string) string {
 func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
-		quick(cfg) // keep elections rare, or the copy falls behind
+		quick(cfg)
+		// Keep elections rare, or the copy falls behind.
 		cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = 3*time.Second, 3*time.Second, 1500*time.Millisecond
 	}})
 	n.report("member-1", "", risk.KindIP, "192.0.2.1")
@@ -61,10 +62,10 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	n.awaitVoters(3)
 	n.startCopy(dir)
 	for _, name := range []string{leader, thirdNode} {
-		n.eventually(name+" reports both processes", func() bool { return n.copyAlarm(name) != "" })
+		n.eventually(name+" reports both processes", func() bool { return n.duplicateAlarm(name) != "" })
 		for _, want := range []string{original + " runs twice", "answers at " + n.plannedAPI(original), "connects from 127.0.0.1", "delete its data and anchor"} {
-			if alarm := n.copyAlarm(name); !strings.Contains(alarm, want) {
-				t.Errorf("%s has the alarm %q, without %q", name, alarm, want)
+			if alarm := n.duplicateAlarm(name); !strings.Contains(alarm, want) {
+				t.Errorf("%s: got alarm %q, want it to contain %q", name, alarm, want)
 			}
 		}
 	}
@@ -87,7 +88,7 @@ func TestOldCopyIsReported(t *testing.T) {
 	n.report("member-1", original, risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
 	copiedNode := n.startCopy(dir)
-	n.eventually("another node reports the copy", func() bool { return n.copyAlarm(thirdNode) != "" })
+	n.eventually("another node reports the copy", func() bool { return n.duplicateAlarm(thirdNode) != "" })
 	n.eventually("the copy reports itself", func() bool {
 		current := copiedNode.Load()
 		return current != nil && current.Ready() != nil && strings.Contains(current.Ready().Error(), original+" runs twice")
@@ -105,7 +106,7 @@ func TestRestartedNodeIsNotReportedAsCopy(t *testing.T) {
 			n.restart(name)
 			n.awaitVoters(3)
 			for _, observer := range n.names() {
-				if alarm := n.copyAlarm(observer); alarm != "" {
+				if alarm := n.duplicateAlarm(observer); alarm != "" {
 					t.Fatalf("%s was restarted, and %s has the alarm: %s", name, observer, alarm)
 				}
 			}

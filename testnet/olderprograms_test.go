@@ -8,11 +8,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Raising the protocol version to 3 or higher adds a record that programs of versions 1 and 2
-// cannot read, which stops them safely. The record is an empty directory of institution codes.
-// Earlier releases raised the version without adding it. In that case the next command to raise the
-// version adds the record, even if it asks for the current version.
-func TestRaisedProtocolAddsRecordThatStopsOlderPrograms(t *testing.T) {
+// Raising the protocol version to 3 or higher also stores an empty table of institution codes.
+// Releases that support only versions 1 and 2 cannot read that record, so they stop safely. If an
+// earlier release raised the version without storing the record, the next raise stores it, even if
+// the version does not change.
+func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ raisedBefore, raiseTo uint32 }{
 		"raised from protocol 2 to 3":                      {0, 3},
@@ -46,7 +46,7 @@ func TestRaisedProtocolAddsRecordThatStopsOlderPrograms(t *testing.T) {
 }
 
 // If the raise needs a second signature, the draft must contain both the raise and the record.
-func TestDraftOfRaisedProtocolHasRecordThatStopsOlderPrograms(t *testing.T) {
+func TestRaiseProtocolDraftLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
 	oneKey, twoKeys := n.hubAuthors()
@@ -61,7 +61,7 @@ func TestDraftOfRaisedProtocolHasRecordThatStopsOlderPrograms(t *testing.T) {
 	}
 }
 
-// wantCodesVersion fails unless the directory of institution codes is empty and has this version.
+// wantCodesVersion fails unless the table of institution codes is empty and has this version.
 func (n *network) wantCodesVersion(hub *client.Client, version uint32) {
 	n.t.Helper()
 	codes, err := hub.InstitutionCodes(n.ctx)

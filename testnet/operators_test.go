@@ -24,13 +24,13 @@ func (n *network) awaitStatus(nodeName, description string, isExpected func(rows
 		}
 	}()
 	n.until(description, func() bool {
-		list, err := c.Status(n.ctx)
+		statuses, err := c.Status(n.ctx)
 		if err != nil {
 			return false
 		}
 		rows := map[string]*apiv1.StatusRow{}
 		lastStatus = ""
-		for _, row := range list {
+		for _, row := range statuses {
 			rows[row.Name] = row
 			lastStatus += "\n" + row.Name + " " + row.Role + " " + strings.Join(row.Alarms, "; ")
 		}
@@ -51,6 +51,7 @@ func findLeader(rows map[string]*apiv1.StatusRow) string {
 	return ""
 }
 
+// The anchor directory holds the files with which a node detects a rollback of its data.
 func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 	t.Parallel()
 	var fullNode atomic.Pointer[string]
@@ -108,8 +109,8 @@ func TestLeaderWithWrongClockIsReplaced(t *testing.T) {
 	}
 }
 
-// With only two clocks, it is unknown which one is wrong, so the alarm names both nodes.
-func TestStatusNamesBothNodesWhoseClocksDiffer(t *testing.T) {
+// With only two clocks, it is unknown which one is wrong, so the alarm mentions both nodes.
+func TestClockSkewAlarmWithTwoNodes(t *testing.T) {
 	t.Parallel()
 	n, setClock := startWithClocks(t, 3)
 	leader, other := "", ""
@@ -134,9 +135,9 @@ func TestStatusNamesBothNodesWhoseClocksDiffer(t *testing.T) {
 	}
 }
 
-// A node's configuration may spell its address differently from its registration. The node must not
-// be mistaken for a duplicate node.
-func TestNodeWithOtherSpellingOfItsAddressCanLead(t *testing.T) {
+// A node's configuration may use another host name than the one registered with the network. The
+// node must not be mistaken for a duplicate node.
+func TestNodeWithAddressAliasCanLead(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		quick(cfg)

@@ -29,13 +29,13 @@ func newOpenssl(t *testing.T) *openssl {
 	return o
 }
 
-// run runs openssl with the space-separated fields, followed by arguments that may contain spaces.
-func (o *openssl) run(fields string, arguments ...string) {
+// run runs openssl. commandLine is split at spaces; extraArgs are passed unchanged.
+func (o *openssl) run(commandLine string, extraArgs ...string) {
 	o.t.Helper()
-	command := exec.Command("openssl", append(strings.Fields(fields), arguments...)...)
+	command := exec.Command("openssl", append(strings.Fields(commandLine), extraArgs...)...)
 	command.Dir = o.dir
 	if output, err := command.CombinedOutput(); err != nil {
-		o.t.Fatalf("openssl %s: %v: %s", fields, err, output)
+		o.t.Fatalf("openssl %s: %v: %s", commandLine, err, output)
 	}
 }
 
@@ -55,24 +55,24 @@ func (o *openssl) issueCertificate(name, subject string) tls.Certificate {
 
 // A client has a certificate from its institution's private CA. That institution's node grants it
 // the full access of its role over gRPC, HTTP and Redis. Other nodes refuse the certificate.
-func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
+func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 	t.Parallel()
-	ownCA := newOpenssl(t)
+	privateCA := newOpenssl(t)
 	n := startTuned(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
 		cfg.Development, cfg.Redis.Plain = true, false
 		if cfg.Name == "n2" {
-			cfg.TLS.Programs = ownCA.file("own.pem")
+			cfg.TLS.Programs = privateCA.file("own.pem")
 		}
 	}})
 	for role, subject := range map[string]string{
 		node.RoleMember:   "/O=hub/OU=hub/CN=till 7",
 		node.RoleOperator: "/OU=operator/CN=prometheus",
 	} {
-		certificate := ownCA.issueCertificate(role, subject)
+		certificate := privateCA.issueCertificate(role, subject)
 		id := node.Identity{Network: n.Plan.Network, Institution: "member-1", Role: role}
 		ownNode, otherNode := n.callerWith("n2", id, certificate), n.callerWith("n1", id, certificate)
 		for _, row := range node.Permissions() {
-			if row.Door == "raft" {
+			if row.Door == "raft" { // Door is the endpoint
 				if err := ownNode.raft(); err == nil {
 					t.Errorf("%s was admitted on the Raft port", role)
 				}
@@ -87,31 +87,31 @@ func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
 		}
 	}
 
-	size := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
-	n.check("n2", "device", "stolen", size)
+	ledgerSize := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
+	n.check("n2", "device", "stolen", ledgerSize)
 	planned, err := n.planned("n2")
 	n.must(err)
 	c, err := client.Dial(&client.Profile{Endpoint: planned.API, CA: filepath.Join(n.Plan.Dir, "ca.pem"), Institution: "member-1",
-		Certificate: ownCA.file("member.pem"), Key: ownCA.file("member.key")}, "")
+		Certificate: privateCA.file("member.pem"), Key: privateCA.file("member.key")}, "")
 	n.must(err)
 	defer c.Close()
-	a, err := client.NewAsker(n.ctx, c, client.AskerConfig{})
+	asker, err := client.NewAsker(n.ctx, c, client.AskerConfig{})
 	n.must(err)
-	defer a.Close()
+	defer asker.Close()
 	var q client.Question
 	n.must(q.Set("payee.device", "stolen"))
-	if answer, err := a.Check(n.ctx, &q); err != nil || !answer.Listed {
+	if answer, err := asker.Check(n.ctx, &q); err != nil || !answer.Listed {
 		t.Errorf("check with a certificate from the private CA: got %v, %v; want a listed subject", answer, err)
 	}
 
-	n.must(os.WriteFile(ownCA.file("own.pem"), newOpensslCA(t), 0o600))
+	n.must(os.WriteFile(privateCA.file("own.pem"), newCACertificatePEM(t), 0o600))
 	n.eventually("certificates of the old CA are refused", func() bool {
 		_, err := c.Status(n.ctx)
-		return err != nil && strings.Contains(err.Error(), "refuses "+ownCA.file("member.pem")+": it does not know the CA that issued it; add that CA to the node's tls.programs")
+		return err != nil && strings.Contains(err.Error(), "refuses "+privateCA.file("member.pem")+": it does not know the CA that issued it; add that CA to the node's tls.programs")
 	})
 }
 
-func newOpensslCA(t *testing.T) []byte {
+func newCACertificatePEM(t *testing.T) []byte {
 	t.Helper()
 	text, err := os.ReadFile(newOpenssl(t).file("own.pem"))
 	if err != nil {

@@ -31,13 +31,13 @@ func (n *network) reportVictim() (rejection string, err error) {
 
 // Risk types for persons need protocol version 8. Under version 7, an import sends nothing and
 // explains what to do.
-func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
+func TestPersonRiskTypesRequireProtocol8(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Protocol: 7})
 	rejection, err := n.reportVictim()
 	n.must(err)
 	if want := "1004 is a risk type for persons, which needs protocol 8, and the network has protocol 7 in force; have the hub raise it (risknet cluster protocol), or report with code 99 and the role victim until then"; !strings.Contains(rejection, want) {
-		t.Errorf("under protocol 7: %q", rejection)
+		t.Errorf("protocol 7: got unexpected rejection %q", rejection)
 	}
 	if got := n.check("n2", "card", "6222021234567890128", 0); got.Listed {
 		t.Errorf("the card was listed although the record was rejected: %v", got)
@@ -46,12 +46,12 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 	receipt, err := twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
 	n.must(err)
 	if rejection, err = n.reportVictim(); err != nil || rejection != "" {
-		t.Fatalf("under protocol 8: %q, %v", rejection, err)
+		t.Fatalf("protocol 8: got rejection %q and error %v, want neither", rejection, err)
 	}
 	for _, name := range n.names() {
 		got := n.check(name, "card", "6222021234567890128", receipt.Leaf+2)
 		if got.Advice != "step_up" || len(got.Reasons) == 0 || got.Reasons[0].Code != 1004 {
-			t.Errorf("%s answers %v", name, got)
+			t.Errorf("%s: got %v, want step_up with code 1004", name, got)
 		}
 	}
 }

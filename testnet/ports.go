@@ -23,13 +23,12 @@ var (
 	triedPorts  atomic.Int32 // counts the ports that were tried
 )
 
-// reserveWindow reserves a window, a range of windowSize ports, for this process, and returns its
+// reserveWindow reserves a range of windowSize ports (a window) for this process, and returns its
 // first port. The reservation is a listener on that port. Without it, two processes could choose
 // the same free port before either has started its nodes.
 //
-// Nodes can outlive the process that reserved their range, and the free ports in such a range may
-// belong to nodes that are only temporarily down. So reserveWindow prefers a range without any
-// listener.
+// It prefers a window without any listener. A window with one may belong to nodes that outlived
+// their parent process, and its free ports to nodes that are temporarily down.
 //
 // The listener is returned only to keep the garbage collector from closing it.
 var reserveWindow = sync.OnceValues(func() (int, net.Listener) {
@@ -50,7 +49,7 @@ var reserveWindow = sync.OnceValues(func() (int, net.Listener) {
 	return firstPort + firstWindow*windowSize, nil // all windows are taken, so share one
 })
 
-// isUnusedWindow reports whether nobody listens in a range, apart from its first port.
+// isUnusedWindow reports whether all ports of a window, other than the first, are free.
 func isUnusedWindow(window int) bool {
 	for port := window + 1; port < window+windowSize; port++ {
 		listener, err := listenOn(port)
@@ -64,7 +63,7 @@ func isUnusedWindow(window int) bool {
 
 func acceptAnyWindow(int) bool { return true }
 
-// freeAddresses returns n addresses with free ports. It cycles through the range, to avoid reusing
+// freeAddresses returns n addresses with free ports. It cycles through the window, to avoid reusing
 // the port of a node that is temporarily down.
 func freeAddresses(n int) ([]string, error) {
 	var addresses []string

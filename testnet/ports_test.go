@@ -7,7 +7,7 @@ import (
 
 // Chosen ports stay free until the nodes start, so freeAddresses itself must avoid returning a port
 // twice.
-func TestTwoPlansShareNoPort(t *testing.T) {
+func TestFreeAddressesDoesNotRepeatPorts(t *testing.T) {
 	first, err := freeAddresses(40)
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func TestTwoPlansShareNoPort(t *testing.T) {
 	}
 }
 
-func TestNoPlanUsesTheRangeOfNodesThatRun(t *testing.T) {
+func TestWindowWithListenerIsInUse(t *testing.T) {
 	window, _ := reserveWindow()
 	if !isUnusedWindow(window) {
 		t.Skip("another program listens in this range")

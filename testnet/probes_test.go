@@ -45,7 +45,7 @@ func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 	n.must(n.Kill("n2"))
 	n.until("n3 is isolated", func() bool { return status("/readyz") == 503 })
 	if code := status("/livez"); code != 200 {
-		t.Errorf("/livez returns %d while n3 is isolated", code)
+		t.Errorf("/livez while n3 is isolated: got %d, want 200", code)
 	}
 	n.must(n.Start("n1"))
 	n.until("n3 is connected again", func() bool { return status("/readyz") == 200 })

@@ -17,9 +17,9 @@ rules:
 `
 
 // checkLargePayment checks a large payment at a node, and returns the advice.
-func (n *network) checkLargePayment(name string, size uint64) string {
+func (n *network) checkLargePayment(name string, minLedgerSize uint64) string {
 	n.t.Helper()
-	q := &client.Question{MinSize: size}
+	q := &client.Question{MinSize: minLedgerSize}
 	n.must(errors.Join(q.Set("phone", "13800138000"), q.Set("amount", "900"), q.Set("currency", "CNY")))
 	answer, err := n.client(n.institution(name), name).Check(n.ctx, q)
 	n.must(err)
@@ -75,14 +75,14 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	n.restart("n3")
 	for _, name := range n.names() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "allow" {
-			t.Errorf("the rule is off, and %s advises %s", name, got)
+			t.Errorf("%s with the rule off: got %s, want allow", name, got)
 		}
 	}
 	receipt, err = client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", 0)
 	n.must(err)
 	for _, name := range n.names() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "deny" {
-			t.Errorf("the rule is on again, and %s advises %s", name, got)
+			t.Errorf("%s with the rule on again: got %s, want deny", name, got)
 		}
 	}
 	rows, err := hub.Status(n.ctx)

@@ -7,27 +7,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// signRules is a rule set that reads payer.signs_7d, the number of recent signs of a stolen card.
-// Earlier releases do not support that fact.
-const signRules = `
+// theftSignalRules is a rule set that reads payer.signs_7d, a count of recent indications that the
+// payer's card was stolen. Earlier releases do not support that variable.
+const theftSignalRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
   - {id: watched, phase: in, when: payer.signs_7d >= 1 && payer.excess > 250, advice: step_up, mode: shadow, reason: {en: Watched., zh: 关注。}}
 `
 
-func TestRulesAboutSignsNeedProtocol8(t *testing.T) {
+func TestTheftSignalRulesRequireProtocol8(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 7})
 	author, twoKeys := n.hubAuthors()
 	hub := n.client("hub", "")
-	_, err := hub.PublishRules(n.ctx, author, []byte(signRules))
+	_, err := hub.PublishRules(n.ctx, author, []byte(theftSignalRules))
 	if err == nil || !strings.Contains(err.Error(), "payer.signs_7d needs protocol 8, and the network has 7 in force; raise the protocol first") {
-		t.Errorf("under protocol 7: %v", err)
+		t.Errorf("protocol 7: got %v, want an error that asks for protocol 8", err)
 	}
 	_, err = twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
 	n.must(err)
-	if _, err = hub.PublishRules(n.ctx, author, []byte(signRules)); err != nil {
-		t.Errorf("under protocol 8: %v", err)
+	if _, err = hub.PublishRules(n.ctx, author, []byte(theftSignalRules)); err != nil {
+		t.Errorf("protocol 8: got %v, want no error", err)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// emptyState stops a node and simulates the damage that release 13a3970 causes in a network founded
-// under protocol 3. That release skips the entries that it cannot read. The Raft log is complete,
-// and the state claims to be up to date but is empty.
-func (n *network) emptyState(name string) {
+// corruptState stops a node and simulates the damage that release 13a3970 causes in a network
+// created with protocol 3. That release skips the entries that it cannot read. As a result, the
+// Raft log is complete, but the state is empty and marked as up to date.
+func (n *network) corruptState(name string) {
 	n.t.Helper()
 	_, lastIndex := n.Node(name).Log()
 	term := n.Node(name).Status().Term
@@ -48,12 +48,12 @@ func (n *network) emptyState(name string) {
 	n.must(state.Close())
 }
 
-func TestNodeAppliesLogThatOlderProgramSkipped(t *testing.T) {
+func TestNodeReplaysSkippedLog(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "", risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
 	serverID := n.server("n3")
-	n.emptyState("n3")
+	n.corruptState("n3")
 	n.restart("n3")
 	if n.server("n3") != serverID {
 		t.Errorf("the node continues as server %s, want %s", n.server("n3"), serverID)
@@ -64,7 +64,7 @@ func TestNodeAppliesLogThatOlderProgramSkipped(t *testing.T) {
 
 // If the Raft log has been truncated too, the node cannot repair itself. Its alarm must describe a
 // remedy that works.
-func TestNodeReportsWhatToDoWithoutLogThatOlderProgramSkipped(t *testing.T) {
+func TestAlarmWhenSkippedLogIsTruncated(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
@@ -72,7 +72,7 @@ func TestNodeReportsWhatToDoWithoutLogThatOlderProgramSkipped(t *testing.T) {
 	for firstIndex := uint64(1); firstIndex == 1; firstIndex, _ = n.Node("n3").Log() {
 		n.report("member-1", "n2", risk.KindIP, values(0, 100)...)
 	}
-	n.emptyState("n3")
+	n.corruptState("n3")
 	n.must(n.Start("n3"))
 	data := filepath.Join(n.dir("n3"), "data")
 	alarms := strings.Join(n.Node("n3").Status().Alarms, "\n")

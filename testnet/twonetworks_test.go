@@ -25,9 +25,9 @@ func (n *network) loadConfig(name string) node.Config {
 
 // A network is recovered from n1 alone, and then the other nodes start with their old data. While
 // only n2 is back, it cannot confirm that n1 is the leader. Once n3 is back too, the two form a
-// majority of the old network, which causes a split brain. All nodes must report a remedy that
-// works.
-func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
+// majority of the old network, which causes a split brain. Each node's alarm must suggest a command
+// that resolves it.
+func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)
 	n.awaitEqualRoots()
@@ -62,7 +62,7 @@ func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
 	for _, name := range []string{"n2", "n3"} {
 		info, err := node.Rejoin(n.ctx, n.loadConfig(name))
 		if err != nil || info.Commands != 0 {
-			t.Fatalf("%s joins again: %+v, %v", name, info, err)
+			t.Fatalf("Rejoin(%s) = %+v, %v; want no commands and no error", name, info, err)
 		}
 	}
 	n.restart("n2")
@@ -86,14 +86,14 @@ func (l *logBuffer) Write(line []byte) (int, error) {
 	return l.text.Write(line)
 }
 
-func (l *logBuffer) has(text string) bool {
+func (l *logBuffer) contains(text string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Contains(l.text.String(), text)
 }
 
 // After a recovery, one voter returns with old data and the third node is lost. Too few nodes
-// remain to rebuild the voter automatically, so it must report a remedy that works.
+// remain to rebuild the voter automatically, so it must suggest a command that lets it rejoin.
 func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n := start(t, 3, 3)
 	n.must(n.Kill("n2"))
@@ -117,7 +117,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	go func() {
 		done <- node.Serve(ctx, n.loadConfig("n2"), node.Environment{}, slog.New(slog.NewTextHandler(log, nil)), nil)
 	}()
-	n.until("n2 reports what to do", func() bool { return log.has("risknet node rejoin --config node.yaml --yes") })
+	n.until("n2 reports what to do", func() bool { return log.contains("risknet node rejoin --config node.yaml --yes") })
 	stop()
 	if err := <-done; err == nil {
 		t.Error("Serve returned nil for a node with untrusted data, want an error")

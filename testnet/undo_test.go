@@ -8,24 +8,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Under protocol versions without undo, an import can be retracted only by lifting its listings as
-// errors. Each of these counts against the reporter's reputation.
-func TestImportIsLiftedAsErrorsBeforeUndoProtocol(t *testing.T) {
+// Under protocol versions without undo, an import can be retracted only by removing its blacklist
+// entries (listings) as false reports. Each of these counts against the reporter's reputation.
+func TestRetractImportBeforeUndoProtocol(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: client.UndoProtocol - 1})
-	earlier := n.report("hub", "", risk.KindDevice, "true-1")
+	earlierImport := n.report("hub", "", risk.KindDevice, "true-1")
 	wrongImport := n.report("hub", "", risk.KindDevice, "wrong-1", "wrong-2")
 	hub := n.client("hub", "")
 	author := n.author("hub")
 	plan, err := hub.PlanUndo(n.ctx, client.UndoRange{Reporter: author.Reporter, From: wrongImport.From, To: wrongImport.Size}, nil)
 	n.must(err)
-	if earlier.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
+	if earlierImport.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
 		t.Fatalf("got plan %+v, want 2 new listings", plan)
 	}
 	undo := client.UndoRun{To: author}
 	_, err = undo.Undo(n.ctx, plan, false)
 	if err == nil || !strings.Contains(err.Error(), "raise the protocol first") {
-		t.Errorf("an undo under protocol %d: %v", client.UndoProtocol-1, err)
+		t.Errorf("undo under protocol %d: got %v, want an error that asks to raise the protocol", client.UndoProtocol-1, err)
 	}
 	lift := client.UndoRun{To: author}
 	result, err := lift.EndAsErrors(n.ctx, plan)
@@ -36,6 +36,6 @@ func TestImportIsLiftedAsErrorsBeforeUndoProtocol(t *testing.T) {
 	secondPlan, err := hub.PlanUndo(n.ctx, client.UndoRange{Reporter: author.Reporter, From: wrongImport.From, To: wrongImport.Size}, nil)
 	n.must(err)
 	if secondPlan.Changes() != 0 || secondPlan.UnchangedByReason["reporter"] != 2 {
-		t.Errorf("a second undo of the same range: %+v", secondPlan)
+		t.Errorf("second undo of the same range: got plan %+v, want no changes", secondPlan)
 	}
 }

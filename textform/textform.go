@@ -39,7 +39,7 @@ func Detect(head []byte) (name string, decoder encoding.Encoding) {
 		return UTF16, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	case bytes.HasPrefix(head, []byte("\xfe\xff")), isUTF16(head, 0):
 		return UTF16, unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	case !isUTF8(head) && isChinese(head):
+	case !isUTF8(head) && isGB18030(head):
 		return GB18030, simplifiedchinese.GB18030
 	default:
 		return UTF8, nil
@@ -60,20 +60,21 @@ func isUTF16(head []byte, zeroByte int) bool {
 	return count > len(head)/4
 }
 
-// isUTF8 reports whether the beginning of a text is UTF-8. The last character may be incomplete.
+// isUTF8 reports whether head, the beginning of a text, is valid UTF-8. The last character may be
+// incomplete.
 func isUTF8(head []byte) bool {
-	for missing := 0; missing < utf8.UTFMax && missing <= len(head); missing++ {
-		if utf8.Valid(head[:len(head)-missing]) {
+	for trim := 0; trim < utf8.UTFMax && trim <= len(head); trim++ {
+		if utf8.Valid(head[:len(head)-trim]) {
 			return true
 		}
 	}
 	return false
 }
 
-// isChinese reports whether a text is probably GB 18030. All non-ASCII bytes must form valid pairs,
+// isGB18030 reports whether a text is probably GB 18030. All non-ASCII bytes must form valid pairs,
 // and most pairs must be in the common GB 2312 range, where both bytes are non-ASCII. The second
 // condition rules out Latin-1 text.
-func isChinese(head []byte) bool {
+func isGB18030(head []byte) bool {
 	commonPairs, otherPairs := 0, 0
 	for i := 0; i < len(head)-1; i++ {
 		switch first, second := head[i], head[i+1]; {

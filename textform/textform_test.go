@@ -15,15 +15,15 @@ const sample = "# 夜间大额付款需要验证\nname: 示例\nreason: {en: lar
 
 func TestEachEncodingIsRecognised(t *testing.T) {
 	for name, encoder := range map[string]encoding.Encoding{
-		textform.UTF8: encoding.Nop, "UTF-8 with a mark": unicode.UTF8BOM, "UTF-16 with a mark": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		textform.UTF8: encoding.Nop, "UTF-8 with a BOM": unicode.UTF8BOM, "UTF-16 with a BOM": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "UTF-16, big-endian": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 		textform.GB18030: simplifiedchinese.GB18030,
 	} {
-		saved, err := encoder.NewEncoder().String(sample)
+		encoded, err := encoder.NewEncoder().String(sample)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := textform.AsUTF8([]byte(saved)); string(got) != sample {
+		if got := textform.AsUTF8([]byte(encoded)); string(got) != sample {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -41,7 +41,7 @@ func TestUnknownEncodingIsUnchanged(t *testing.T) {
 	}
 }
 
-func FuzzOf(f *testing.F) {
+func FuzzDetect(f *testing.F) {
 	f.Add([]byte(sample))
 	f.Add([]byte("\xff\xfea\x00"))
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -64,8 +64,8 @@ func fillJournal(dir string, count int) (err error) {
 	return nil
 }
 
-// requestHolds stops the partner's node, then sends the partner count requests to hold the money of
-// an order. The requests remain queued at the busy node.
+// requestHolds stops the partner's node, then sends the partner count requests to hold (withhold) a
+// payment. The requests remain queued at the busy node.
 func (n *network) requestHolds(ctx context.Context, count int) error {
 	if err := n.testnet(ctx, "stop", "--node", partnerNode); err != nil || count == 0 {
 		return err

@@ -6,16 +6,15 @@ import (
 	"strconv"
 )
 
-// floorTrial measures a lower bound for the result "import-1m", the time to import a million
-// listings. In this trial, three Badger databases store records with the sizes of listings, and
-// nothing else runs.
+// floorTrial measures a lower bound for the benchmark "import-1m", which imports a million listings
+// (blacklist entries). It only writes records of the same size to three Badger databases.
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{
 		{name: twoRecords, what: "three badgers alone store the two records of each of these listings", peer: onlyBadger, unit: "s"},
 		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: onlyBadger, unit: "s"},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
-		peer, err := badgerAlone(ctx, o.million)
+		badgerResult, err := badgerAlone(ctx, o.million)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -28,6 +27,6 @@ func floorTrial(o options) trial {
 			OneRecord  float64 `json:"one_record_s"`
 		}
 		err = json.Unmarshal(out, &floor)
-		return figures{twoRecords: peer.Load, oneRecord: peer.Load}, figures{twoRecords: floor.TwoRecords, oneRecord: floor.OneRecord}, err
+		return figures{twoRecords: badgerResult.Load, oneRecord: badgerResult.Load}, figures{twoRecords: floor.TwoRecords, oneRecord: floor.OneRecord}, err
 	}}
 }

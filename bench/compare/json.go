@@ -22,24 +22,24 @@ const (
 	jsonCheck   = "/risknet.v1.Checks/Check"
 )
 
-// jsonTrial returns the benchmark for checks sent as JSON over HTTPS with raw identifiers, which is
-// how clients without gRPC send them. The baseline is a bare server that reads the same requests
-// and writes the same responses.
+// jsonTrial returns the benchmark for clients without gRPC. They send checks as JSON over HTTPS,
+// with unhashed identifiers. The baseline is a bare server that reads the same requests and writes
+// the same responses.
 func (n *network) jsonTrial(o options) trial {
 	r := row{name: "json", what: "JSON over HTTPS, raw identifiers, 50 callers", peer: "a bare HTTPS server", unit: "checks/s", least: 10_000}
-	address := ""
+	baselineAddress := ""
 	t := inTurn(r,
-		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, address) },
+		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, baselineAddress) },
 		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, n.nodes[0].HTTP) })
 	t.prepare = func(ctx context.Context) (stop func(), err error) {
-		address, stop, err = n.startEcho(ctx, "-json")
+		baselineAddress, stop, err = n.startEcho(ctx, "-json")
 		return stop, err
 	}
 	return t
 }
 
-// newRequest returns the JSON body of a check whose subjects are not blacklisted. It contains as
-// many subjects as the requests of the other benchmarks.
+// newRequest returns the JSON body of a check whose subjects (identifiers) are not blacklisted. It
+// contains as many subjects as the requests of the other benchmarks.
 func newRequest() []byte {
 	kinds := []string{"device", "ip", "account", "phone", "merchant", "email"}
 	values := []string{"nobody has this", "198.51.100.7", "6222020200112233440", "+8613800138000", "nobody sells this", "nobody@example.com"}
@@ -91,15 +91,15 @@ func post(ctx context.Context, httpClient *http.Client, url string, body []byte)
 	if err != nil {
 		return err
 	}
-	answer, err := io.ReadAll(response.Body)
+	responseBody, err := io.ReadAll(response.Body)
 	_ = response.Body.Close() // already read in full
-	if err == nil && !bytes.Contains(answer, []byte(`"advice"`)) {
-		err = fmt.Errorf("%s: %s", response.Status, answer)
+	if err == nil && !bytes.Contains(responseBody, []byte(`"advice"`)) {
+		err = fmt.Errorf("%s: %s", response.Status, responseBody)
 	}
 	return err
 }
 
-// hubTLS returns the TLS configuration of the hub's profile.
+// hubTLS returns the TLS configuration for calling a node as the institution "hub".
 func (n *network) hubTLS() (*tls.Config, error) {
 	cert, err := tls.LoadX509KeyPair(n.path("profiles", "hub", "tls.pem"), n.path("profiles", "hub", "tls.key"))
 	if err != nil {

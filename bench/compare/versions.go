@@ -46,7 +46,7 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 				}
 			}
 		}
-		for i := range 2 * o.goes {
+		for i := range 2 * o.goes { // o.goes is the number of runs per side
 			side := sides[(i+i/2)%2] // alternate which side runs first
 			rate, err := bench.measure(ctx, side.network)
 			if err != nil {
@@ -68,26 +68,26 @@ type benchmark struct {
 
 // benchmarks returns the benchmarks selected by o.rows, or all of them if o.rows is empty.
 func (o *options) benchmarks() ([]benchmark, error) {
-	all := []benchmark{}
+	available := []benchmark{}
 	for _, row := range []string{"unary", "stream", "batch", "raw"} {
-		all = append(all, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
+		available = append(available, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
 			return n.checksPerSecond(ctx, checkLoads[row], o.each)
 		}})
 	}
 	for _, depth := range []int{1, 16, 128} {
-		all = append(all, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
+		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
 			return errors.Join(haveRedis(ctx), n.learn(ctx, o.members))
 		}, measure: func(ctx context.Context, n *network) (float64, error) {
 			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.members, 1)
 		}})
 	}
 	if o.rows == "" {
-		return all, nil
+		return available, nil
 	}
 	var requested []benchmark
 	for name := range strings.SplitSeq(o.rows, ",") {
 		found := false
-		for _, bench := range all {
+		for _, bench := range available {
 			if bench.row == name {
 				requested, found = append(requested, bench), true
 			}

@@ -1,7 +1,7 @@
-// Command night measures the nightly import of a list in four cases: the first import, an import
-// without changes, an import with a newer source date, and an import that removes every entry. Each
-// risknet binary runs a separate three-node network on this machine. The binaries take turns at
-// each step.
+// Command night measures the nightly import of a blacklist in four cases: the first import, an
+// import without changes, an import with a newer source date, and an import that removes every
+// entry. Each risknet binary runs a separate three-node network on this machine. The binaries take
+// turns at each step.
 //
 //	go build ./cmd/risknet && go run ./bench/night --addresses 1000000 ./risknet [OTHER-RISKNET …]
 package main

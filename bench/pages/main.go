@@ -3,9 +3,9 @@
 //	go build ./cmd/risknet && go run ./bench/pages --dir NET --profile hub ./risknet
 //
 // NET is the directory created by `risknet testnet up`. The command requests each page in the
-// profile's menu, and searches for an order and a phone number. For each page, it prints the first,
-// median and slowest response time, and the combined CPU time of the console and the nodes. The
-// start page is requested first, right after the console starts. On a busy machine, CPU time is
+// console's menu, and searches for an order number and a phone number. For each page, it prints the
+// first, median and slowest response time, and the combined CPU time of the console and the nodes.
+// The start page is requested first, right after the console starts. On a busy machine, CPU time is
 // more reliable than response time.
 package main
 

@@ -11,21 +11,22 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// importFloor is the time in seconds that badger alone needs to store listings for three nodes on
-// one machine. An import cannot be faster, because it also needs Raft, signatures and the digest.
+// importFloor is the time in seconds that Badger alone needs to store listings (blacklist entries)
+// for three nodes on one machine. It is a lower bound for an import, which also runs Raft and
+// computes signatures and hashes.
 type importFloor struct {
-	TwoRecords float64 `json:"two_records_s"` // a listing under its id, and that id under its token
-	OneRecord  float64 `json:"one_record_s"`  // a listing under its token
+	TwoRecords float64 `json:"two_records_s"` // id -> listing, and token (hashed identifier) -> id
+	OneRecord  float64 `json:"one_record_s"`  // token -> listing
 }
 
-// These are the sizes of a listing that `risknet list import` makes with its defaults.
+// The two sizes are those of a listing that `risknet list import` creates with its default flags.
 const (
-	listingBytes = 465
-	linkKeyBytes = 37
-	floorNodes   = 3
+	listingBytes       = 465
+	tokenIndexKeyBytes = 37
+	floorNodes         = 3
 )
 
-// appealText stands for the texts that all listings of an import repeat.
+// appealText is filler. It imitates the text that is the same in all listings of an import.
 const appealText = "Ask for the report to be looked at again, and say what is wrong with it. "
 
 // measureImportFloor measures both layouts and prints the result.
@@ -34,10 +35,10 @@ func measureImportFloor(listings int) error {
 	var errTwo, errOne error
 	floor.TwoRecords, errTwo = storeAtEachNode(listings, func(batch *badger.WriteBatch, n uint64) error {
 		id := binary.BigEndian.AppendUint64([]byte{'l', 0, 0}, n)
-		return errors.Join(batch.Set(id, listingValue(n)), batch.Set(linkKey(n), id[1:]))
+		return errors.Join(batch.Set(id, listingValue(n)), batch.Set(tokenIndexKey(n), id[1:]))
 	})
 	floor.OneRecord, errOne = storeAtEachNode(listings, func(batch *badger.WriteBatch, n uint64) error {
-		return batch.Set(linkKey(n), listingValue(n))
+		return batch.Set(tokenIndexKey(n), listingValue(n))
 	})
 	if err := errors.Join(errTwo, errOne); err != nil {
 		return err
@@ -45,13 +46,13 @@ func measureImportFloor(listings int) error {
 	return json.NewEncoder(os.Stdout).Encode(&floor)
 }
 
-func linkKey(n uint64) []byte {
+func tokenIndexKey(n uint64) []byte {
 	token := tokenOf(n)
-	return append(append(make([]byte, 0, linkKeyBytes), 'f', 1), token[:]...)[:linkKeyBytes]
+	return append(append(make([]byte, 0, tokenIndexKeyBytes), 'f', 1), token[:]...)[:tokenIndexKeyBytes]
 }
 
-// listingValue returns a stand-in for an encoded listing: 64 bytes that differ for each listing
-// (token, salt and commitment), padded with repeated text.
+// listingValue returns a stand-in for an encoded listing: 64 bytes that differ for each listing,
+// padded with repeated text.
 func listingValue(n uint64) []byte {
 	value := make([]byte, 0, listingBytes+len(appealText))
 	for part := range uint64(4) {
@@ -67,15 +68,15 @@ func listingValue(n uint64) []byte {
 // storeAtEachNode fills one database per node, all concurrently, and returns the seconds that the
 // slowest took.
 func storeAtEachNode(listings int, add func(*badger.WriteBatch, uint64) error) (float64, error) {
-	var nodes sync.WaitGroup
+	var wg sync.WaitGroup
 	var errs [floorNodes]error
-	var ended [floorNodes]time.Duration
+	var elapsed [floorNodes]time.Duration
 	start := time.Now()
 	for node := range floorNodes {
-		nodes.Go(func() { ended[node], errs[node] = storeListings(listings, add, start) })
+		wg.Go(func() { elapsed[node], errs[node] = storeListings(listings, add, start) })
 	}
-	nodes.Wait()
-	return max(ended[0], ended[1], ended[2]).Seconds(), errors.Join(errs[:]...)
+	wg.Wait()
+	return max(elapsed[0], elapsed[1], elapsed[2]).Seconds(), errors.Join(errs[:]...)
 }
 
 // storeListings fills a new database, and returns how long after start the last listing was stored.

@@ -1,4 +1,4 @@
-// Command go checks each payment with risknet before authorization.
+// This example checks each payment with risknet before authorization.
 //
 //	echo T-1 9900 0102/4711 | go run ./examples/go TLS NODE [NODE]
 //
@@ -38,27 +38,27 @@ func main() {
 	}
 	defer node.Close()
 	var transaction, merchant string
-	var fen int64
+	var amountFen int64
 	for {
-		if _, err := fmt.Scanln(&transaction, &fen, &merchant); err != nil {
+		if _, err := fmt.Scanln(&transaction, &amountFen, &merchant); err != nil {
 			return
 		}
-		fmt.Printf("%s: %s\n", transaction, check(node, transaction, fen, merchant))
+		fmt.Printf("%s: %s\n", transaction, check(node, transaction, amountFen, merchant))
 	}
 }
 
-func check(node *ask.Client, transaction string, fen int64, merchant string) string {
+func check(node *ask.Client, transaction string, amountFen int64, merchant string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	answer, err := node.Check(ctx, ask.Payment{
-		TransactionID: transaction, Amount: fen, Currency: "CNY",
+		TransactionID: transaction, Amount: amountFen, Currency: "CNY",
 		Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
 	})
 	if err != nil { // never treat a failed check as "allow"
 		return fmt.Sprintf("step_up, because %v", err)
 	}
 	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)
-	if answer.Settlement != "" { // an answer may have settlement advice whatever its main advice
+	if answer.Settlement != "" { // may be set regardless of answer.Advice
 		text += "; the payee's money: " + string(answer.Settlement)
 	}
 	if answer.PayerWarning != "" {

@@ -18,7 +18,7 @@ const deadline = time.Second
 // maxLimitedAmount is the largest amount, in fen, that is authorized if risknet advises a limit.
 const maxLimitedAmount = 100_000
 
-// Response codes (DE 39), as UnionPay uses them. Only the first one approves a payment.
+// Response codes (DE 39), as UnionPay uses them. Only "00" approves a payment.
 const (
 	approved       = "00" // 承兑或交易成功
 	verifyPayer    = "01" // 查发卡方
@@ -74,14 +74,14 @@ func (h *host) decide(p *payment) verdict {
 		return verdict{Code: verifyPayer}
 	}
 	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.Unenforced)
-	if answer.Unenforced { // the institution is not live yet, so ignore the advice
+	if answer.Unenforced { // the institution is in its trial phase or suspended, so ignore the advice
 		return h.systems.authorize(p)
 	}
 	switch answer.Advice {
 	case ask.Allow, ask.Observe, ask.DelaySettlement, ask.HoldFunds:
 		return h.authorize(p, answer)
 	case ask.Limit:
-		if p.Currency != "156" || p.Amount > maxLimitedAmount {
+		if p.Currency != "156" || p.Amount > maxLimitedAmount { // 156 is CNY
 			return verdict{Code: overLimit}
 		}
 		return h.authorize(p, answer)
@@ -92,9 +92,10 @@ func (h *host) decide(p *payment) verdict {
 	}
 }
 
-// authorize lets the institution's own systems decide about a payment that risknet lets pass.
+// authorize handles a payment that risknet has not rejected. It forwards any settlement advice, and
+// then runs the institution's usual authorization.
 func (h *host) authorize(p *payment, answer ask.Answer) verdict {
-	settlement := answer.Settlement // may be set whatever answer.Advice is
+	settlement := answer.Settlement // may be set regardless of answer.Advice
 	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
 		settlement = answer.Advice // older nodes do not set Settlement
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/ask"
 )
 
-// For each merchant in merchantByAdvice, the test overrides the node's advice. There is no override
-// for goodMerchant.
+// The node allows payments to goodMerchant. For each merchant in merchantByAdvice, the test
+// configures the node to return that advice.
 const (
 	goodMerchant = "000000000004711"
 	acquirerCode = "48021000"
@@ -26,7 +26,7 @@ var merchantByAdvice = map[string]string{
 	"delay_settlement": "000000000000004", "hold_funds": "000000000000005", "deny": "000000000000006",
 }
 
-func TestEachAnswerHasItsResponseCode(t *testing.T) {
+func TestResponseCodeForEachAdvice(t *testing.T) {
 	n := startNetwork(t)
 	for advice, merchant := range merchantByAdvice {
 		n.run("member-1", "override", "put", "--kind", "merchant", "--advice", advice, "--expires", "1h", "--comment", "test", acquirerCode+"/"+merchant)
@@ -54,7 +54,7 @@ func TestEachAnswerHasItsResponseCode(t *testing.T) {
 				t.Errorf("got %+v, want %s", answer, tc.code)
 			}
 			if got := h.settlementAdvice(t, reference); got != tc.wantWithheld {
-				t.Errorf("the settlement system was told %q, want %q", got, tc.wantWithheld)
+				t.Errorf("got settlement advice %q, want %q", got, tc.wantWithheld)
 			}
 		})
 	}
@@ -73,7 +73,7 @@ func TestEachAnswerHasItsResponseCode(t *testing.T) {
 		n.run("hub", "testnet", "heal", "--dir", "net", "--node", "n3")
 		terminal.payUntil(t, goodMerchant, approved)
 	})
-	t.Run("an institution that is not live", func(t *testing.T) {
+	t.Run("a suspended institution", func(t *testing.T) {
 		n.run("hub", "institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
 		terminal.payUntil(t, merchantByAdvice["deny"], approved) // the backend decides
 		if _, answer := terminal.pay(t, merchantByAdvice["deny"], 600_000); answer.Code != noFunds {
@@ -117,21 +117,21 @@ func TestInvalidRequestsAreRefused(t *testing.T) {
 }
 
 // Card schemes verify an account with a payment of zero.
-func TestZeroAmountIsRead(t *testing.T) {
+func TestReadPaymentAcceptsZeroAmount(t *testing.T) {
 	message := iso8583.NewMessage(spec)
 	if err := message.Unpack([]byte("0100" + "1000000000000000" + "000000000000")); err != nil {
 		t.Fatal(err)
 	}
 	p, err := readPayment(message)
 	if err != nil || p.Amount != 0 {
-		t.Errorf("read %+v (%v)", p, err)
+		t.Errorf("got %+v (%v)", p, err)
 	}
 	if answer, err := newResponse("0100", &p, verdict{Code: approved}); err != nil || answer.GetFields()[4] == nil {
 		t.Errorf("the answer has no amount (%v)", err)
 	}
 }
 
-func TestRealMessageIsRead(t *testing.T) {
+func TestUnpackMessageWithoutSecondaryBitmap(t *testing.T) {
 	message, p := iso8583.NewMessage(spec), payment{}
 	err := message.Unpack([]byte("0100" + "5020400108C08000" + "196222021234567890128" + "000000009900" + "000001" + "5411" + "0848021000" + "000000000001" + "T0000017" + "898440358120123" + "156"))
 	if err == nil {
@@ -139,11 +139,11 @@ func TestRealMessageIsRead(t *testing.T) {
 	}
 	want := payment{Card: "6222021234567890128", Amount: 9900, Trace: "000001", Category: "5411", Acquirer: "48021000", Reference: "000000000001", Terminal: "T0000017", Merchant: "898440358120123", Currency: "156"}
 	if err != nil || p != want {
-		t.Errorf("read %+v (%v), want %+v", p, err, want)
+		t.Errorf("got %+v (%v), want %+v", p, err, want)
 	}
 }
 
-func TestPaymentIsConvertedForNode(t *testing.T) {
+func TestNodeRequest(t *testing.T) {
 	p := payment{Card: "6222020000000000", Amount: 9900, Category: "5411", Country: "156", Acquirer: "00048021000",
 		Reference: "000000000001", Terminal: "T17     ", Merchant: "8984403581201  ", Currency: "156"}
 	got := p.nodeRequest()

@@ -24,7 +24,7 @@ const (
 	headerRow = 2
 	// maxDigits is the precision of numbers in spreadsheets.
 	maxDigits = 15
-	// maxColumnWidth is the maximum column width, in Latin letters.
+	// maxColumnWidth is the maximum column width, in characters.
 	maxColumnWidth = 60
 	// boldFactor widens columns for bold digits. A spreadsheet shows ### if a number does not fit.
 	boldFactor  = 1.35
@@ -152,7 +152,7 @@ func (w *writer) setNumber(sheet, cell, text string, style cellStyle) {
 	w.setStyle(sheet, cell, style)
 }
 
-// displayWidth returns the width of text in Latin letters. A Chinese character counts as two.
+// displayWidth returns the width of text in columns. A Chinese character counts as two.
 func displayWidth(text string) (n int) {
 	for _, r := range text {
 		if n++; width.LookupRune(r).Kind() == width.EastAsianWide || width.LookupRune(r).Kind() == width.EastAsianFullwidth {
@@ -186,10 +186,10 @@ func (w *writer) addTable(reportTitle string, t *figures.Table) {
 	w.recordErr(w.file.SetPanes(sheet, &excelize.Panes{Freeze: true, YSplit: headerRow, TopLeftCell: cellName(0, headerRow+1), ActivePane: "bottomLeft"}))
 }
 
-func newChart(kind excelize.ChartType, title, names, values string) *excelize.Chart {
+func newChart(kind excelize.ChartType, title, categories, values string) *excelize.Chart {
 	font := excelize.Font{Color: "222222"}
 	return &excelize.Chart{Type: kind, Title: excelize.ChartTitle{Paragraph: []excelize.RichTextRun{{Text: title}}}, Legend: excelize.ChartLegend{Position: "none"}, VaryColors: new(false),
-		Series:    []excelize.ChartSeries{{Categories: names, Values: values, Fill: excelize.Fill{Type: "pattern", Pattern: 1, Color: []string{"2B5C8A"}}}},
+		Series:    []excelize.ChartSeries{{Categories: categories, Values: values, Fill: excelize.Fill{Type: "pattern", Pattern: 1, Color: []string{"2B5C8A"}}}},
 		XAxis:     excelize.ChartAxis{Font: font},
 		YAxis:     excelize.ChartAxis{Font: font, Minimum: new(0.0), MajorGridLines: true, NumFmt: excelize.ChartNumFmt{CustomNumFmt: "#,##0"}},
 		Dimension: excelize.ChartDimension{Width: 720, Height: 300}}

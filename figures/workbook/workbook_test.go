@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/figures"
 )
 
-func TestWorkbookHasExactNumbersPlainTextsAndCharts(t *testing.T) {
+func TestWriteCellsAndCharts(t *testing.T) {
 	const formula = `=HYPERLINK("x")`
 	newFigure := func(rail, scene, wallet string, amount int64) figures.Figure {
 		return figures.Figure{Words: figures.Dimensions{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}

@@ -59,7 +59,7 @@ var guards = map[string]bug{
 	"a restarted node is no copy": {"node/cloneprocess.go",
 		"if began <= history.lastAlive {", "if false {", "node", "TestOnlyAProcessThatReturns"},
 	"an empty state does not pass over the log": {"node/openstore.go",
-		"err != nil || !n.store.IgnoredAllCommands() {", "err != nil || true {", "testnet", "TestNodeAppliesLogThatOlderProgramSkipped"},
+		"err != nil || !n.store.IgnoredAllCommands() {", "err != nil || true {", "testnet", "TestNodeReplaysSkippedLog"},
 	"a leader is elected or vouched for": {"consensus/sender.go",
 		"return t.claims.lead(server, term)", "return nil", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
 	"who leads hands over": {"consensus/sender.go",

@@ -18,9 +18,9 @@ import (
 // releases maps the commit of each earlier release to the newest protocol version that it supports.
 var releases = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
 
-// canBuildReleases returns an error if neither the binaries nor the sources of the releases are
+// checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
 // available.
-func canBuildReleases() error {
+func checkReleasesAvailable() error {
 	for _, commit := range slices.Sorted(maps.Keys(releases)) {
 		if dir := os.Getenv("RISKNET_CHAOS_RELEASES"); dir != "" {
 			if _, err := os.Stat(filepath.Join(dir, commit)); err != nil {
@@ -61,20 +61,20 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 		return err
 	}
 	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
-	program, name := olderReleases[r.dice.IntN(len(olderReleases))], r.any()
-	r.strike(name)
+	release, name := olderReleases[r.dice.IntN(len(olderReleases))], r.any()
+	r.strike(name) // the node is expected to be unavailable
 	if err := r.Stop(name); err != nil {
 		return err
 	}
-	r.programs[name] = filepath.Join(r.released, program)
+	r.programs[name] = filepath.Join(r.released, release)
 	err = r.network.run(name)
 	delete(r.programs, name)
 	if err != nil {
 		return err
 	}
-	for end := time.Now().Add(r.breath(5*time.Second, 15*time.Second)); time.Now().Before(end) && wait(ctx, 50*time.Millisecond); {
+	for deadline := time.Now().Add(r.breath(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
 		if status, err := r.ask(ctx, name); err == nil && status.Ready {
-			r.witness.Violate(Honest, name, "the program of %s is ready on data of protocol %d", program, protocol)
+			r.witness.Violate(Honest, name, "the program of %s is ready on data of protocol %d", release, protocol)
 			break
 		}
 	}
@@ -85,8 +85,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 }
 
 // raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
-// the new version. The version cannot be lowered, so at version 8 it sometimes requests a fresh
-// network for the next run.
+// the new version. The version cannot be lowered, so at version 8 it sometimes sets r.renew to get
+// a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.asks["n1"]
 	network, err := hub.Network(ctx)

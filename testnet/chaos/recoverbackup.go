@@ -16,7 +16,7 @@ import (
 )
 
 // recoverOldBackup deletes the data of all voters, and then recovers the network from an old
-// backup. The non-voting nodes still have every acknowledged command, so none may be lost.
+// backup. The non-voting nodes still have every acknowledged command, so no command may be lost.
 func recoverOldBackup(ctx context.Context, r *rig) error {
 	firstNode, err := r.Node(r.names()[0])
 	if err != nil {
@@ -26,8 +26,8 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	if err := os.RemoveAll(backup); err != nil {
 		return err
 	}
-	if text, err := r.runRisknet("node", "backup", "--profile", r.Profiles["hub"], backup); err != nil {
-		return fmt.Errorf("backup: %w: %s", err, text)
+	if output, err := r.runRisknet("node", "backup", "--profile", r.Profiles["hub"], backup); err != nil {
+		return fmt.Errorf("backup: %w: %s", err, output)
 	}
 	if err := r.load.publishMany(500, 20); err != nil {
 		return err
@@ -35,14 +35,14 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	if err := r.loseVoters(ctx); err != nil {
 		return err
 	}
-	if text, err := r.runRisknet("node", "restore", "--config", firstNode.Config, backup); err != nil {
-		return fmt.Errorf("restore: %w: %s", err, text)
+	if output, err := r.runRisknet("node", "restore", "--config", firstNode.Config, backup); err != nil {
+		return fmt.Errorf("restore: %w: %s", err, output)
 	}
-	text, err := r.runRisknet("cluster", "recover", "--config", firstNode.Config, "--yes")
-	if err == nil || !strings.Contains(text, "--fetch-from") {
-		return fmt.Errorf("the recovery from an old backup does not name a node that holds more: %v: %s", err, text)
+	output, err := r.runRisknet("cluster", "recover", "--config", firstNode.Config, "--yes")
+	if err == nil || !strings.Contains(output, "--fetch-from") {
+		return fmt.Errorf("the recovery from an old backup did not suggest --fetch-from with a more recent node: %v: %s", err, output)
 	}
-	_, rest, _ := strings.Cut(text, "--fetch-from ")
+	_, rest, _ := strings.Cut(output, "--fetch-from ")
 	source, _, _ := strings.Cut(rest, " ")
 	// Crash the command while it replaces the state, and then run it again.
 	crashPoint := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.dice.IntN(3)]
@@ -63,7 +63,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		return err
 	}
 	voters, nonVoters := r.names()[:r.voters], r.names()[r.voters:]
-	r.strike(r.names()...) // all nodes become stale without a leader
+	r.strike(r.names()...) // expect failures on all nodes: without a leader, they become stale
 	if err := r.kill(others(voters, leader)...); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		}
 		for _, name := range nonVoters {
 			if status, err := r.ask(catchUpCtx, name); err != nil || status.Size < leaderStatus.Size {
-				return errors.Join(err, fmt.Errorf("%s lacks leaves that %s has", name, leader))
+				return errors.Join(err, fmt.Errorf("%s has not caught up with %s", name, leader))
 			}
 		}
 		return nil
@@ -105,6 +105,6 @@ func (r *rig) loseVoters(ctx context.Context) error {
 
 // runRisknet runs the program and returns its combined output.
 func (r *rig) runRisknet(args ...string) (string, error) {
-	text, err := exec.Command(r.program, args...).CombinedOutput()
-	return strings.TrimSpace(string(text)), err
+	output, err := exec.Command(r.program, args...).CombinedOutput()
+	return strings.TrimSpace(string(output)), err
 }

@@ -35,7 +35,7 @@ func rows() []row {
 		{name: "damaged-most", what: "bits of stopped nodes' files are turned, on all nodes but one", setting: three, fault: damagedMost},
 		{name: "full-disk", what: "a node's disk fills up until half of its reserve is left", setting: three, can: canMount, prepare: onSmallDisk, fault: fullDisk},
 		{name: "last-byte", what: "a node's disk is filled to the last byte by somebody else", setting: three, can: canMount, prepare: onSmallDisk, fault: lastByte},
-		{name: "older-program", what: "a program of an earlier release is started again, after the protocol was raised", setting: setting{nodes: 3, voters: 3, protocol: 2}, can: canBuildReleases, prepare: buildReleases, fault: startOlderProgram},
+		{name: "older-program", what: "a program of an earlier release is started again, after the protocol was raised", setting: setting{nodes: 3, voters: 3, protocol: 2}, can: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
 		{name: "bad-disk", what: "EIO or ENOSPC of a node's writes and syncs", setting: three, can: canTrace, fault: badDisk},
 	}
 }

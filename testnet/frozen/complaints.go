@@ -12,12 +12,13 @@ func (s *releaseScript) addSealingKey(profile string) {
 	s.editYAML(file, file, func(fields map[string]any) { fields["sealing_keys"] = []string{profile + ".seal"} })
 }
 
-// fileComplaints files complaints about listings and leaves them in different states.
+// fileComplaints files complaints about blacklist entries (listings) and leaves them in different
+// states.
 func (s *releaseScript) fileComplaints() {
-	paperFile := s.writeFile("paper.txt", "fixture")
+	attachment := s.writeFile("paper.txt", "fixture")
 	openComplaint := func(ground string) string {
 		listing := s.reportDevice("fixture-disputed-" + ground)
-		opened := s.parseReply(s.run("third", "", "complaint", "open", "--own", "--listing", listing, "--ground", ground, "--note", "fixture 示例", "--paper", paperFile))
+		opened := s.parseReply(s.run("third", "", "complaint", "open", "--own", "--listing", listing, "--ground", ground, "--note", "fixture 示例", "--paper", attachment))
 		if s.err == nil && len(opened.Complaints) != 1 {
 			s.err = fmt.Errorf("no complaint was opened about %s", listing)
 		}

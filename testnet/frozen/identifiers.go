@@ -19,7 +19,8 @@ type CheckedIdentifier struct {
 	IsRefused bool   `json:"refused,omitempty"`
 	Advice    string `json:"advice,omitempty"`
 	Listed    bool   `json:"listed,omitempty"`
-	// ReasonListings contains the ids of the listings that the check gave as reasons.
+	// ReasonListings contains the ids of the listings (blacklist entries) that the check cited as
+	// reasons.
 	ReasonListings []string `json:"named,omitempty"`
 	// OwnListings contains the ids of all listings of the identifier itself, in any state.
 	// RelatedListings contains those of enclosing IP ranges and domains.
@@ -65,7 +66,7 @@ func distinctKinds(subjects []subject) []string {
 	return slices.Compact(kinds)
 }
 
-// checkAll checks every spelling, and the devices that the script used.
+// checkAll checks every spelling, and the device ids that the script reported or queried.
 func (s *releaseScript) checkAll() []CheckedIdentifier {
 	subjects, err := readSubjects()
 	if err != nil && s.err == nil {

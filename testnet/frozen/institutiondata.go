@@ -12,8 +12,7 @@ func (s *releaseScript) addInstitutionCodes() {
 	s.run("hub", "", "institution", "code", "add", "0189", "--kind", "merchant")
 }
 
-// makePermits creates a product permit in each state. The pending request comes from
-// sendRequestsToHub.
+// makePermits grants, refuses and revokes acquirers' permits to use payment products.
 func (s *releaseScript) makePermits() {
 	until := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
 	s.run("hub", "", "permit", "product", "fixture", "--name", "Fixture", "--name-zh", "示例")
@@ -23,7 +22,8 @@ func (s *releaseScript) makePermits() {
 	s.run("hub", "", "permit", "revoke", "--product", "pay_score", "--acquirer", "0189", "--reason", "fraud_too_high", "--yes")
 }
 
-// reportCases reports two records with several identifiers each. They share one person.
+// reportCases reports two records with several identifiers each. Both records contain the same
+// person.
 func (s *releaseScript) reportCases() {
 	s.run("member-1", `merchant,company,person,phone,note
 0188/4711,91350100M000100Y43,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
@@ -33,7 +33,7 @@ func (s *releaseScript) reportCases() {
 }
 
 // identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedAddress is
-// an IP address whose listing requires any other payer to verify their identity.
+// blacklisted, so that only verified payers can pay from it without a challenge.
 const (
 	identifiedPhone  = "+86 137 0013 7000"
 	identifiedDevice = "fixture-identified"
@@ -53,8 +53,8 @@ func (s *releaseScript) recordFindings() {
 	s.run(localClientName, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
 }
 
-// fillInbox creates inbox entries for the hub: two about listed merchants, and two that a person
-// has handled.
+// fillInbox creates inbox entries for the hub: two about blacklisted merchants, and two that a
+// person has handled.
 func (s *releaseScript) fillInbox() {
 	s.run(localClientName, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
 	s.run("member-1", "0188/4715\n0188/4716\n", "list", "import", "--kind", "merchant", "--code", "12", "-")
@@ -63,7 +63,7 @@ func (s *releaseScript) fillInbox() {
 	s.run(localClientName, "", "inbox", "done", "products_asked", "--by", "fixture")
 }
 
-// closedDay returns a day that is over in every time zone.
+// closedDay returns a date that has ended in every time zone.
 func closedDay() string { return time.Now().AddDate(0, 0, -2).Format(time.DateOnly) }
 
 // closeDay submits an institution's payment totals for a day, and then corrects them.

@@ -14,7 +14,7 @@ import (
 func main() {
 	program := flag.String("program", "", "the released `program` (required)")
 	release := flag.String("release", "", "`name` of the release, such as its commit (required)")
-	out := flag.String("out", filepath.Join("testnet", "frozen", "testdata"), "`directory` that holds the releases")
+	outDir := flag.String("out", filepath.Join("testnet", "frozen", "testdata"), "`directory` that holds the releases")
 	flag.Parse()
 	if *program == "" || *release == "" || flag.NArg() > 0 {
 		flag.Usage()
@@ -24,7 +24,7 @@ func main() {
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, freezeTimeout)
 	defer cancel()
-	if err := freeze(ctx, *program, filepath.Join(*out, *release)); err != nil {
+	if err := freeze(ctx, *program, filepath.Join(*outDir, *release)); err != nil {
 		fmt.Fprintln(os.Stderr, "frozen:", err)
 		os.Exit(1)
 	}
@@ -43,10 +43,10 @@ type Release struct {
 	Acknowledged []string `json:"acknowledged"`
 }
 
-// freeze runs a network with a released program and saves its data in the directory out.
-func freeze(ctx context.Context, program, out string) (err error) {
-	if _, err := os.Stat(out); err == nil {
-		return fmt.Errorf("release: %s is there, and a release is frozen once; remove it if it was never committed", out)
+// freeze runs a network with a released program and saves its data in outDir.
+func freeze(ctx context.Context, program, outDir string) (err error) {
+	if _, err := os.Stat(outDir); err == nil {
+		return fmt.Errorf("release: %s is there, and a release is frozen once; remove it if it was never committed", outDir)
 	}
 	if program, err = filepath.Abs(program); err != nil {
 		return err
@@ -67,40 +67,40 @@ func freeze(ctx context.Context, program, out string) (err error) {
 	if s.err != nil {
 		return s.err
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if err := os.MkdirAll(outDir, 0o755); err != nil {
 		return err
 	}
-	err = writeLines(filepath.Join(out, answersFile), answers)
+	err = writeLines(filepath.Join(outDir, answersFile), answers)
 	if err == nil {
-		err = s.save(out)
+		err = s.save(outDir)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(out)) // leave no incomplete release behind
+		return errors.Join(err, os.RemoveAll(outDir)) // leave no incomplete release behind
 	}
 	return nil
 }
 
 // save records the node's state, and saves its data three times: as a backup, after a clean
 // shutdown, and after a kill.
-func (s *releaseScript) save(out string) error {
+func (s *releaseScript) save(outDir string) error {
 	var release Release
 	facts, err := surveyProfiles(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", localClientName+".yaml"))
 	if err != nil {
 		return err
 	}
 	release.Now, release.LastAlert = time.Now().UnixMilli(), lastAlert(facts)
-	if err := writeLines(filepath.Join(out, surveyFile), facts); err != nil {
+	if err := writeLines(filepath.Join(outDir, surveyFile), facts); err != nil {
 		return err
 	}
 	s.run("hub", "", "node", "backup", s.networkPath("backup"))
 	s.run("", "", "testnet", "stop", "--dir", s.networkPath(), "--node", "n1")
-	s.pack(filepath.Join(out, networkFile), "ca.pem", "ca.key", "profiles", "nodes/n1/*.*")
-	s.pack(filepath.Join(out, stoppedFile), "nodes/n1/data", "nodes/n1/anchor")
-	s.compress(filepath.Join(out, backupFile), s.networkPath("backup"))
+	s.pack(filepath.Join(outDir, networkFile), "ca.pem", "ca.key", "profiles", "nodes/n1/*.*")
+	s.pack(filepath.Join(outDir, stoppedFile), "nodes/n1/data", "nodes/n1/anchor")
+	s.compress(filepath.Join(outDir, backupFile), s.networkPath("backup"))
 	release.Acknowledged = s.killDuringReports()
-	s.pack(filepath.Join(out, killedFile), "nodes/n1/data", "nodes/n1/anchor")
+	s.pack(filepath.Join(outDir, killedFile), "nodes/n1/data", "nodes/n1/anchor")
 	if s.err != nil {
 		return s.err
 	}
-	return writeJSON(filepath.Join(out, releaseFile), release)
+	return writeJSON(filepath.Join(outDir, releaseFile), release)
 }

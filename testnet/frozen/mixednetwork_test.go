@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// moreSpellings13a3970 are spellings that release 13a3970 accepts and that are now normalised
-// differently.
+// moreSpellings13a3970 are spellings of identifiers that release 13a3970 accepts and that are now
+// normalised differently.
 var moreSpellings13a3970 = []string{
 	"email\tJohn.Smith@example.com", "email\tjose\u0301@example.org", "person\tname/ZHANG, San", "person\tname/买买提•艾力", "person\tHK/ID/A123456(3)",
 	"company\tname/Example Trading Co., Ltd.", "wallet\tTRC-20:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE", "wallet\ttron-mainnet:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE",
@@ -30,8 +30,8 @@ var moreSpellings13a3970 = []string{
 }
 
 // The network runs an earlier release, except for one institution and its node, which run the
-// current version. Each version must find the listings created by the other, given the same
-// spelling. RISKNET_RELEASED is the path of the released program.
+// current version. An identifier that one version blacklists must be found by the other.
+// RISKNET_RELEASED is the path of the released program.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
@@ -148,7 +148,7 @@ func (n *mixedNetwork) stopNode(i int) {
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		n.t.Fatal(err)
 	}
-	for syscall.Kill(pid, 0) == nil && n.t.Context().Err() == nil && !hasEnded(pid) {
+	for syscall.Kill(pid, 0) == nil && n.t.Context().Err() == nil && !hasExited(pid) {
 		time.Sleep(50 * time.Millisecond) // poll, because the node may not be our child process
 	}
 }
@@ -162,8 +162,8 @@ func (n *mixedNetwork) startProcess(i int, cmd *exec.Cmd) {
 	n.t.Cleanup(func() { _ = cmd.Process.Signal(syscall.SIGTERM); _ = cmd.Wait() })
 }
 
-// hasEnded reports whether a process is gone or is a zombie.
-func hasEnded(pid int) bool {
+// hasExited reports whether a process is gone or is a zombie.
+func hasExited(pid int) bool {
 	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	return err != nil || bytes.Contains(stat, []byte(") Z "))
 }
@@ -175,7 +175,7 @@ func (n *mixedNetwork) run(program, profile string, args ...string) (string, err
 	return string(out), err
 }
 
-// importValues reports values, and returns the accepted values.
+// importValues blacklists identifiers, and returns the ones that were accepted.
 func (n *mixedNetwork) importValues(program, profile, kind string, values []string) (accepted []string) {
 	var lines bytes.Buffer
 	for _, value := range values {

@@ -8,13 +8,13 @@ import (
 	"syscall"
 )
 
-// neighbourName is a second institution, which goes through all admission stages and runs its own
-// node.
+// neighbourName is the name of a second institution, which goes through all admission stages and
+// runs its own node.
 const neighbourName = "example"
 
 // addNeighbour admits the second institution and has it exchange requests with the hub. It then
-// stops that institution's node and re-registers it with unreachable ports. As a result, the saved
-// network has several nodes, but a test can still open the hub's node alone.
+// stops that institution's node and registers it again with unreachable ports, so that tests can
+// later run the hub's node on its own.
 func (s *releaseScript) addNeighbour() {
 	dir := s.networkPath("nodes", neighbourName)
 	addresses := s.freeAddresses(3)

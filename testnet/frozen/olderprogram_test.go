@@ -16,7 +16,7 @@ import (
 var newerDataMessages = []string{"install a newer risknet", "start the program that wrote it"}
 
 // After the protocol version is raised, a node is downgraded to the earlier release. The node must
-// not give fresh answers from the newer data, and must work again once it is upgraded.
+// not answer checks as if it were up to date, and must work again once it is upgraded.
 func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
@@ -40,7 +40,7 @@ func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 			continue
 		}
 		n.reportCase(newProgram, fmt.Sprintf("0102/47%d", protocol), fmt.Sprintf("1380013800%d", protocol))
-		n.wantNoAnswers(2, oldProgram, fmt.Sprintf("phone=1380013800%d", protocol))
+		n.wantNewerDataRefused(2, oldProgram, fmt.Sprintf("phone=1380013800%d", protocol))
 		n.upgradeNode(2, newProgram)
 		if out, err := n.run(newProgram, "member-2", "check", "--subject", fmt.Sprintf("phone=1380013800%d", protocol), "-o", "json"); !strings.Contains(out, `"listed":true`) {
 			t.Fatalf("the node lacks the listing: %v: %s", err, out)
@@ -49,8 +49,8 @@ func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	n.wantEqualRoots(newProgram)
 }
 
-// reportCase reports a merchant together with a phone number. Programs of protocol 2 cannot read
-// such a report.
+// reportCase reports a merchant together with a phone number. Releases that support only protocol 2
+// cannot read such a report.
 func (n *mixedNetwork) reportCase(program, merchant, phone string) {
 	n.t.Helper()
 	file := filepath.Join(n.dir, "case.csv")
@@ -60,9 +60,9 @@ func (n *mixedNetwork) reportCase(program, merchant, phone string) {
 	n.wantResult(program, "member-1", "", "list", "import", "--format", "csv", "--code", "12", file)
 }
 
-// wantNoAnswers starts a node with an older program, and expects no fresh answers until the node
-// logs that its data is too new.
-func (n *mixedNetwork) wantNoAnswers(i int, oldProgram, subject string) {
+// wantNewerDataRefused starts a node with an older program, and waits for it to log that the data
+// is too new. Meanwhile, any answer to a check must be marked as stale.
+func (n *mixedNetwork) wantNewerDataRefused(i int, oldProgram, subject string) {
 	n.t.Helper()
 	logPath := filepath.Join(n.dir, "older.log")
 	n.replaceProgram(i, oldProgram, logPath)

@@ -21,10 +21,10 @@ import (
 )
 
 // The current version must open the data saved by each release and find everything in it.
-func TestDataOfReleaseOpensCompletely(t *testing.T) {
+func TestOpenReleasedData(t *testing.T) {
 	releases, err := os.ReadDir("testdata")
 	if err != nil || len(releases) == 0 {
-		t.Fatalf("there is no release: %v", err)
+		t.Fatalf("found no release in testdata: %v", err)
 	}
 	for _, entry := range releases {
 		r := loadRelease(t, filepath.Join("testdata", entry.Name()))
@@ -44,14 +44,14 @@ func TestDataOfReleaseOpensCompletely(t *testing.T) {
 					t.Errorf("the report of %s was acknowledged, but it is not listed", device)
 				}
 			}
-			n.wantFacts(t, removeTypes(r.facts, factHead, "institution")) // later reports changed the counts in these facts
+			n.wantFacts(t, withoutTypes(r.facts, factHead, "institution")) // later reports changed the counts in these facts
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
 			n := r.open(t, r.restore(t))
-			n.wantFacts(t, removeTypes(r.facts, missingInBackups...))
+			n.wantFacts(t, withoutTypes(r.facts, missingInBackups...))
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
 		})
@@ -60,10 +60,10 @@ func TestDataOfReleaseOpensCompletely(t *testing.T) {
 
 // A release's client profiles, their logs of sent commands (outboxes) and an auditor's saved proof
 // must stay readable.
-func TestProfilesOfReleaseCanBeRead(t *testing.T) {
+func TestReadReleasedProfiles(t *testing.T) {
 	files, err := filepath.Glob("testdata/*/" + networkFile)
 	if err != nil || len(files) == 0 {
-		t.Fatalf("there is no release: %v", err)
+		t.Fatalf("found no release in testdata: %v", err)
 	}
 	for _, file := range files {
 		dir := t.TempDir()
@@ -108,8 +108,9 @@ func verifySavedProof(t *testing.T, profiles string) {
 	}
 }
 
-// missingInBackups lists the types of facts that a backup does not restore. factPartner is among
-// them, because the limits for automatic holds must be set again after a restore.
+// missingInBackups lists the types of facts (pieces of a node's state) that a backup does not
+// restore. This is intended for factPartner too: operators must set the limits for automatic
+// approvals again.
 var missingInBackups = []string{factAlert, factInbox, factPassed, factDraft, factPayer, factPartner}
 
 // filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
@@ -139,16 +140,15 @@ func (r *release) restore(t *testing.T) func(string, node.Config) {
 	}
 }
 
-// removeTypes returns the facts whose type is not among the given types.
-func removeTypes(facts []Fact, types ...string) []Fact {
+// withoutTypes returns the facts whose type is not among the given types.
+func withoutTypes(facts []Fact, types ...string) []Fact {
 	return slices.DeleteFunc(slices.Clone(facts), func(f Fact) bool {
 		factType, _, _ := strings.Cut(f.ID, " ")
 		return slices.Contains(types, factType)
 	})
 }
 
-// wantFacts fails unless each recorded fact (a piece of the node's state) is unchanged. New fields
-// are allowed.
+// wantFacts fails unless each recorded fact is unchanged. New fields are allowed.
 func (n *openedRelease) wantFacts(t *testing.T, facts []Fact) {
 	t.Helper()
 	currentFacts, err := survey(t.Context(), n.hub, n.localClient, n.now())
@@ -201,8 +201,9 @@ func contains(current, earlier any) bool {
 	return reflect.DeepEqual(current, earlier)
 }
 
-// wantAnswers fails unless every spelling still finds the listings that it found before. It may
-// find more. If it finds the same listings, the advice must be the same.
+// wantAnswers fails unless every identifier still matches the listings (blacklist entries) that it
+// matched in the release. It may match more. If it matches the same listings, the advice must be
+// the same.
 func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifier) {
 	t.Helper()
 	for _, earlier := range identifiers {
@@ -216,21 +217,21 @@ func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifie
 				reasonListings = append(reasonListings, reason.Listing)
 			}
 		}
-		if !hasAll(reasonListings, earlier.ReasonListings) || earlier.Listed && !answer.Listed {
+		if !containsAll(reasonListings, earlier.ReasonListings) || earlier.Listed && !answer.Listed {
 			t.Errorf("%s %q: want the listings %v as reasons, got %v", earlier.Kind, earlier.Text, earlier.ReasonListings, reasonListings)
 		}
-		if earlierAdvice, currentAdvice := mustParseAdvice(t, earlier.Advice), mustParseAdvice(t, answer.Advice); currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && hasAll(earlier.ReasonListings, reasonListings) {
+		if earlierAdvice, currentAdvice := mustParseAdvice(t, earlier.Advice), mustParseAdvice(t, answer.Advice); currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && containsAll(earlier.ReasonListings, reasonListings) {
 			t.Errorf("%s %q: the advice changed from %s to %s", earlier.Kind, earlier.Text, earlierAdvice, currentAdvice)
 		}
 		ownListings, relatedListings := n.listings(t, earlier.Kind, earlier.Text)
-		if !hasAll(ownListings, earlier.OwnListings) || !hasAll(slices.Concat(ownListings, relatedListings), earlier.RelatedListings) {
+		if !containsAll(ownListings, earlier.OwnListings) || !containsAll(slices.Concat(ownListings, relatedListings), earlier.RelatedListings) {
 			t.Errorf("%s %q: want listings %v and related %v; got %v and %v", earlier.Kind, earlier.Text, earlier.OwnListings, earlier.RelatedListings, ownListings, relatedListings)
 		}
 	}
 }
 
-func hasAll(current, earlier []string) bool {
-	return !slices.ContainsFunc(earlier, func(id string) bool { return !slices.Contains(current, id) })
+func containsAll(ids, wantIDs []string) bool {
+	return !slices.ContainsFunc(wantIDs, func(id string) bool { return !slices.Contains(ids, id) })
 }
 
 func mustParseAdvice(t *testing.T, name string) risk.Advice {
@@ -262,7 +263,7 @@ func (n *openedRelease) listings(t *testing.T, kindName, spelling string) (ownLi
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := n.localClient.Listings(t.Context(), kind, spelling, 0)
+	own, err := n.localClient.Listings(t.Context(), kind, spelling, 0)
 	if err != nil {
 		t.Errorf("%s %q: %v", kind, spelling, err)
 	}
@@ -270,7 +271,7 @@ func (n *openedRelease) listings(t *testing.T, kindName, spelling string) (ownLi
 	if err != nil {
 		t.Errorf("%s %q: %v", kind, spelling, err)
 	}
-	return listingIDs(list), listingIDs(related)
+	return listingIDs(own), listingIDs(related)
 }
 
 func listingIDs(listings []*apiv1.Listing) (ids []string) {
@@ -302,17 +303,17 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	if err := errors.Join(replica.Close(), log.VerifyItself(t.Context())); err != nil {
 		t.Error(err)
 	}
-	since, err := os.ReadFile(filepath.Join(n.profiles, savedCheckpoint))
+	checkpoint, err := os.ReadFile(filepath.Join(n.profiles, savedCheckpoint))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := audit.Prove(t.Context(), log, nil, since); err != nil {
-		t.Errorf("the ledger has not grown from the checkpoint that an auditor saved: %v", err)
+	if _, err := audit.Prove(t.Context(), log, nil, checkpoint); err != nil {
+		t.Errorf("the ledger is not consistent with the auditor's saved checkpoint: %v", err)
 	}
 }
 
-// wantAlerts changes the listings of subjects whose payments the released program checked, and
-// expects an alert for each such payment.
+// wantAlerts blacklists or clears identifiers that the released program saw in payments, and
+// expects an alert for each of those payments.
 func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 	t.Helper()
 	ctx := await.Context(t)
@@ -359,7 +360,7 @@ func lastOfEachKind(identifiers []CheckedIdentifier) []CheckedIdentifier {
 	return slices.Collect(maps.Values(last))
 }
 
-// report lists a device.
+// report blacklists a device.
 func (n *openedRelease) report(t *testing.T, sender client.Sender, device string) {
 	t.Helper()
 	keys, err := n.hub.Keyring(t.Context())

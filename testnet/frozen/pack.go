@@ -57,7 +57,7 @@ func packTree(archive *tar.Writer, base, root string) error {
 		if err != nil || !entry.Type().IsRegular() || entry.Name() == "node.log" {
 			return err
 		}
-		text, err := os.ReadFile(path)
+		content, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
@@ -66,15 +66,15 @@ func packTree(archive *tar.Writer, base, root string) error {
 			return err
 		}
 		header := &tar.Header{Name: filepath.ToSlash(name), Mode: 0o600}
-		if data := bytes.TrimRight(text, "\x00"); len(data) < len(text) {
-			header.PAXRecords = map[string]string{fileSizeRecord: strconv.Itoa(len(text))}
-			text = data
+		if trimmed := bytes.TrimRight(content, "\x00"); len(trimmed) < len(content) {
+			header.PAXRecords = map[string]string{fileSizeRecord: strconv.Itoa(len(content))}
+			content = trimmed
 		}
-		header.Size = int64(len(text))
+		header.Size = int64(len(content))
 		if err := archive.WriteHeader(header); err != nil {
 			return err
 		}
-		_, err = archive.Write(text)
+		_, err = archive.Write(content)
 		return err
 	})
 }
@@ -100,11 +100,11 @@ func writeCompressed(file string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	zip, err := gzip.NewWriterLevel(out, gzip.BestCompression)
+	gzipWriter, err := gzip.NewWriterLevel(out, gzip.BestCompression)
 	if err != nil {
 		return err
 	}
-	return errors.Join(write(zip), zip.Close(), out.Close())
+	return errors.Join(write(gzipWriter), gzipWriter.Close(), out.Close())
 }
 
 // writeLines writes one JSON value per line. It compresses the file if its name ends in .gz.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// exchangeHolds has the hub and the second institution send each other hold requests and warnings
-// about orders. A hold keeps an order's money from being paid out. Some requests stay unanswered.
-// The second institution's node must be running.
+// exchangeHolds has the hub and the second institution send each other warnings about purchase
+// orders, and requests to withhold (hold) their payment. Some requests stay unanswered. The second
+// institution's node must be running.
 func (s *releaseScript) exchangeHolds() {
 	s.run(localClientName, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
 	for _, order := range heldOrders {
@@ -41,8 +41,8 @@ func (s *releaseScript) exchangeHolds() {
 	s.awaitOutput(`"done"`, localClientName, "warning", "list", "--sent")
 }
 
-// heldOrders are named after the final state of their hold requests. The suffix -here marks
-// requests that the hub receives.
+// heldOrders lists order numbers. Each is named after the final state of its hold request. The
+// suffix -here marks requests that the hub receives.
 var heldOrders = []string{"H-asked", "H-held", "H-returned", "H-refused", "H-withdrawn", "H-asked-here", "H-held-here"}
 
 // sendRequestsToHub has the second institution send a product request, a complaint and a day's
@@ -64,12 +64,12 @@ func (s *releaseScript) retry(profile string, args ...string) {
 	})
 }
 
-// awaitOutput repeats a command until its output contains word.
-func (s *releaseScript) awaitOutput(word, profile string, args ...string) {
+// awaitOutput repeats a command until its output contains want.
+func (s *releaseScript) awaitOutput(want, profile string, args ...string) {
 	s.repeat(func() error {
 		output, err := s.runUnchecked(profile, "", args...)
-		if err == nil && !bytes.Contains(output, []byte(word)) {
-			err = errors.New(args[0] + " " + args[1] + " does not say " + word + ": " + string(output))
+		if err == nil && !bytes.Contains(output, []byte(want)) {
+			err = errors.New(args[0] + " " + args[1] + " does not say " + want + ": " + string(output))
 		}
 		return err
 	})

@@ -14,8 +14,8 @@ import (
 )
 
 // The nodes of a released network are upgraded one by one. The protocol version can be raised only
-// after all of them are upgraded. Before version 5, one key can activate a rule set on both old and
-// new nodes. From version 5 on, it takes two keys.
+// after all of them are upgraded. Activating a new rule set takes one signing key before version 5,
+// and two from then on.
 func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
@@ -25,7 +25,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	n.makeOneKeyProfile()
 	protocol := n.protocol(newProgram)
-	newest := int(risk.ProtocolVersion)
+	latestProtocol := int(risk.ProtocolVersion)
 	profile := "hub"
 	if protocol < 5 {
 		profile = "one"
@@ -42,13 +42,13 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	} else {
 		n.wantBrake(newProgram, "watching")
 	}
-	if protocol < newest {
+	if protocol < latestProtocol {
 		n.wantResult(newProgram, "hub", fmt.Sprintf("raise: protocol %d would stop n1", protocol+1), "cluster", "protocol", "--raise", fmt.Sprint(protocol+1), "--yes")
 	}
 
 	n.upgradeNode(0, newProgram)
 	n.upgradeNode(2, newProgram)
-	for protocol++; protocol <= newest; protocol++ {
+	for protocol++; protocol <= latestProtocol; protocol++ {
 		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
 	}
 	n.wantResult(newProgram, "one", "a new rule set needs 2 keys of the hub, and you sign with 1", "rules", "publish", n.writeRules(4), "--activate", "--yes")
@@ -127,8 +127,8 @@ func (n *mixedNetwork) wantEqualRoots(program string) {
 		Size uint64 `json:"size"`
 		Root string `json:"root"`
 	}
-	list := out[strings.Index(out, "["):]
-	if err := json.NewDecoder(strings.NewReader(list)).Decode(&rows); err != nil || len(rows) != 3 {
+	arrayJSON := out[strings.Index(out, "["):]
+	if err := json.NewDecoder(strings.NewReader(arrayJSON)).Decode(&rows); err != nil || len(rows) != 3 {
 		n.t.Fatalf("%v: %s", err, out)
 	}
 	for _, row := range rows {

@@ -82,11 +82,11 @@ func gunzip(t *testing.T, file string) []byte {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	zip, err := gzip.NewReader(in)
+	gzipReader, err := gzip.NewReader(in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := io.ReadAll(zip)
+	text, err := io.ReadAll(gzipReader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,8 @@ func gunzip(t *testing.T, file string) []byte {
 }
 
 // unpack extracts an archive into dir. If names are given, it extracts only those; a name that ends
-// in a slash selects a directory. It restores dropped trailing zeros as a sparse hole.
+// in a slash selects a directory. It restores the trailing zeros that were trimmed when the archive
+// was made.
 func unpack(t *testing.T, file, dir string, names ...string) {
 	t.Helper()
 	archive := tar.NewReader(bytes.NewReader(gunzip(t, file)))
@@ -117,7 +118,7 @@ func unpack(t *testing.T, file, dir string, names ...string) {
 		if err == nil {
 			err = errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600))
 		}
-		if size, isCut := header.PAXRecords[fileSizeRecord]; isCut && err == nil {
+		if size, wasTrimmed := header.PAXRecords[fileSizeRecord]; wasTrimmed && err == nil {
 			var length int64
 			if length, err = strconv.ParseInt(size, 10, 64); err == nil {
 				err = os.Truncate(path, length)
@@ -138,7 +139,7 @@ type openedRelease struct {
 }
 
 // open starts a node with a release's keys, after calling fill to provide its data. The node's
-// clock starts at the time of the recording, so that no listing has expired since.
+// clock starts at the time of the recording, so that nothing has expired.
 func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *openedRelease {
 	t.Helper()
 	dir := t.TempDir()
@@ -302,8 +303,8 @@ func readCertificate(t *testing.T, file string) *x509.Certificate {
 	return cert
 }
 
-// author signs the hub's commands with the time of the node's clock, whereas [client.Author] would
-// use the real time.
+// author timestamps the hub's commands with the node's clock, whereas [client.Author] would use the
+// real time.
 type author struct {
 	*client.Author
 	now func() time.Time
@@ -319,11 +320,11 @@ func (n *openedRelease) author(t *testing.T) *author {
 }
 
 func (a *author) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
-	signedToday, err := a.Sign(params, items, bodies)
+	signedNow, err := a.Sign(params, items, bodies)
 	if err != nil {
 		return nil, err
 	}
-	command, err := risk.DecodeCommand(signedToday.Header)
+	command, err := risk.DecodeCommand(signedNow.Header)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {
-		t.Skipf("the released program founds a network of protocol %d, which has no complaints and permissions", protocol)
+		t.Skipf("the released program creates a network with protocol %d, which supports neither complaints nor permits", protocol)
 	}
 	for profile, program := range map[string]string{"hub": oldProgram, "member-1": newProgram, "member-2": oldProgram} {
 		n.addSealingKey(program, profile)
@@ -44,8 +44,9 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	n.wantResult(oldProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// exchangeHold has asker request a hold on an order's money, which answerer places and then
-// returns. It also exchanges a warning about another order.
+// exchangeHold has asker request that the payment for a purchase order be withheld. answerer
+// withholds the money and then returns it to the payer. It also exchanges a warning about another
+// order.
 func (n *mixedNetwork) exchangeHold(askerProgram, asker, answererProgram, answerer string) {
 	n.t.Helper()
 	order, warnedOrder := "H-"+asker, "W-"+asker
@@ -63,8 +64,8 @@ func (n *mixedNetwork) exchangeHold(askerProgram, asker, answererProgram, answer
 	n.awaitOutput("done", askerProgram, asker, "warning", "list", "--sent")
 }
 
-// fileComplaint has filer complain about a listing by reporter. The reporter confirms the listing,
-// and the hub decides.
+// fileComplaint has filer complain about a blacklist entry (listing) created by reporter. The
+// reporter confirms the listing, and the hub decides.
 func (n *mixedNetwork) fileComplaint(hubProgram, filerProgram, filer, reporterProgram, reporter string) {
 	n.t.Helper()
 	merchant := "0102/" + filer

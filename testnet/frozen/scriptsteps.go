@@ -14,7 +14,7 @@ import (
 )
 
 // localClientName is the profile of a client program of the node's own institution. The node
-// journals only the checks of such clients, and sends alerts only to them.
+// records payment checks and sends alerts only for such clients.
 const localClientName = "teller"
 
 const rules = `name: fixture
@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings contains the configuration keys that a test network would leave at their defaults, so
-// that the saved configuration tests whether later versions still accept every key.
+// settings sets the keys that a test network would leave at their defaults. This way, tests of
+// later versions verify that every key is still accepted.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -98,13 +98,13 @@ func (s *releaseScript) configure() {
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 }
 
-// editYAML reads a YAML file, calls change on its fields, and writes the result to another path. If
-// that path is empty, it writes nothing.
-func (s *releaseScript) editYAML(from, to string, change func(fields map[string]any)) {
+// editYAML reads a YAML file, calls change on its fields, and writes the result to dst, unless dst
+// is empty.
+func (s *releaseScript) editYAML(src, dst string, change func(fields map[string]any)) {
 	if s.err != nil {
 		return
 	}
-	text, err := os.ReadFile(from)
+	text, err := os.ReadFile(src)
 	fields := map[string]any{}
 	if err == nil {
 		err = yaml.Unmarshal(text, &fields)
@@ -113,8 +113,8 @@ func (s *releaseScript) editYAML(from, to string, change func(fields map[string]
 		return
 	}
 	change(fields)
-	if text, s.err = yaml.Marshal(fields); s.err == nil && to != "" {
-		s.err = os.WriteFile(to, text, 0o600)
+	if text, s.err = yaml.Marshal(fields); s.err == nil && dst != "" {
+		s.err = os.WriteFile(dst, text, 0o600)
 	}
 }
 
@@ -154,8 +154,8 @@ func (s *releaseScript) copyProfile(from, to string, changes map[string]string) 
 	})
 }
 
-// reportAll reports every n-th subject of spellings.tsv in all its spellings. Spellings that the
-// program treats as different identifiers get separate listings.
+// reportAll blacklists every n-th identifier of spellings.tsv in all its spellings. Spellings that
+// the program considers distinct get separate listings (blacklist entries).
 func (s *releaseScript) reportAll(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
@@ -181,7 +181,7 @@ func (s *releaseScript) reportAll(profile, origin string, n int) {
 	for _, kind := range distinctKinds(subjects) {
 		args = append(args, "--column", kind+"="+kind)
 	}
-	if got := s.parseReply(s.run(profile, lines.String(), append(args, "-")...)); s.err == nil && got.Accepted == 0 {
+	if result := s.parseReply(s.run(profile, lines.String(), append(args, "-")...)); s.err == nil && result.Accepted == 0 {
 		s.err = fmt.Errorf("%s reported nothing", profile)
 	}
 }
@@ -205,7 +205,7 @@ func (s *releaseScript) changePolicy() {
 	}
 }
 
-// makeListingsInEachState brings listings of devices into every state that a command can cause.
+// makeListingsInEachState creates a device listing in each reachable state.
 func (s *releaseScript) makeListingsInEachState() {
 	report := s.reportDevice
 	inTwoSeconds := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
@@ -231,17 +231,17 @@ func (s *releaseScript) makeListingsInEachState() {
 // reportDevice reports a device as member-1, and returns the id of the listing.
 func (s *releaseScript) reportDevice(name string, args ...string) string {
 	s.run("member-1", name+"\n", append([]string{"list", "import", "--kind", "device", "-"}, args...)...)
-	got := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", "device", name))
-	if s.err == nil && len(got.Listings) == 0 {
+	result := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", "device", name))
+	if s.err == nil && len(result.Listings) == 0 {
 		s.err = fmt.Errorf("%s is not listed", name)
 	}
 	if s.err != nil {
 		return ""
 	}
-	return got.Listings[0].ID
+	return result.Listings[0].ID
 }
 
-// stateDevices are devices that are named after the state of their listing.
+// stateDevices are device ids, each named after the state of its listing.
 var stateDevices = []string{"fixture-ended", "fixture-effective-later", "fixture-review-due", "fixture-renewed", "fixture-withdrawn",
 	"fixture-error", "fixture-suspended", "fixture-resumed", "fixture-revised", "fixture-feedback"}
 
@@ -258,8 +258,8 @@ func (s *releaseScript) makeExceptions() {
 	}
 }
 
-// makeAlerts checks payments to two payees, and then lists and delists the first. The second is
-// listed later, by the test that opens the saved data.
+// makeAlerts checks payments to two payees, and then blacklists and clears the first. The second is
+// blacklisted later, by the test that opens the saved data.
 func (s *releaseScript) makeAlerts() {
 	for i, device := range alertedDevices {
 		s.run(localClientName, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Fact is one part of a node's state, such as a listing, a rule set or an alert.
+// Fact is one part of a node's state, such as a blacklist entry (listing), a rule set or an alert.
 type Fact struct {
 	ID    string          `json:"what"` // its type and its id
 	Value json.RawMessage `json:"is"`
@@ -58,11 +58,11 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	if s.addError(err); err == nil {
 		s.addFact("policy", client.WritePolicy(policy))
 	}
-	lives, defaultDays, err := hub.Lives(ctx)
+	lifetimes, defaultDays, err := hub.Lives(ctx)
 	s.addError(err)
 	codes := []map[string]any{}
-	for _, life := range lives {
-		codes = append(codes, map[string]any{"Code": life.Code, "Days": life.Days})
+	for _, lifetime := range lifetimes {
+		codes = append(codes, map[string]any{"Code": lifetime.Code, "Days": lifetime.Days})
 	}
 	s.addFact("lives", map[string]any{"codes": codes, "others": defaultDays})
 	protections, err := hub.Protections(ctx)
@@ -109,9 +109,9 @@ func (s *surveyor) addMessage(id string, m proto.Message) {
 }
 
 func (s *surveyor) readInstitutions() {
-	list, err := s.hub.Institutions(s.ctx)
+	institutions, err := s.hub.Institutions(s.ctx)
 	s.addError(err)
-	for _, institution := range list {
+	for _, institution := range institutions {
 		s.addMessage("institution "+institution.Reporter, institution)
 		id, err := risk.ParseID(institution.Reporter)
 		s.addError(err)
@@ -123,13 +123,13 @@ func (s *surveyor) readInstitutions() {
 	}
 }
 
-// readNetwork records the rule sets, the token key epochs, and the size and root hash of each
-// node's ledger.
+// readNetwork records the rule sets, the generations (epochs) of the hash key, and the size and
+// root hash of each node's ledger.
 func (s *surveyor) readNetwork() {
 	sets, err := s.hub.RuleSets(s.ctx)
 	s.addError(err)
-	for _, off := range sets.GetOff() {
-		s.addMessage("off "+off.Rule, off)
+	for _, disabled := range sets.GetOff() {
+		s.addMessage("off "+disabled.Rule, disabled)
 	}
 	for _, set := range sets.GetRuleSets() {
 		s.addMessage(fmt.Sprintf("rules %d", set.Version), set)

@@ -25,7 +25,7 @@ const (
 	factPayer   = "identified"
 )
 
-// readComplaints records the complaints, their decrypted texts, and the holidays that extend
+// readComplaints records the complaints, their decrypted texts, and the holidays that extend their
 // deadlines.
 func (s *surveyor) readComplaints() {
 	var ids []string
@@ -47,9 +47,9 @@ func (s *surveyor) readComplaints() {
 		}
 		s.addMessage("complaint "+id, complaint)
 		for i, step := range complaint.Steps {
-			words, err := s.hub.Profile().DecryptContent(step.Words)
+			content, err := s.hub.Profile().DecryptContent(step.Words)
 			s.addError(err)
-			s.addFact(fmt.Sprintf("words %s %d", id, i), words)
+			s.addFact(fmt.Sprintf("words %s %d", id, i), content)
 		}
 	}
 }
@@ -127,8 +127,8 @@ func (s *surveyor) readInstitutionData(localClient *client.Client) {
 	}
 }
 
-// readDrafts records the commands that await a signature. It cannot use client.Drafts, which signs
-// with the real time, because the node's clock may differ.
+// readDrafts records the commands that await a signature. It cannot use client.Drafts, because that
+// timestamps its request with the real time rather than the node's.
 func (s *surveyor) readDrafts(now time.Time) {
 	network, err := s.hub.Network(s.ctx)
 	s.addError(err)
@@ -138,15 +138,15 @@ func (s *surveyor) readDrafts(now time.Time) {
 	}
 	call, err := (&apiv1.DraftsCall{NetworkId: network.NetworkId, TimeMs: now.UnixMilli()}).MarshalVT()
 	s.addError(err)
-	public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [ed25519.PublicKeySize]byte(keys[0].Public().(ed25519.PublicKey))}
-	req := &apiv1.KeepDraftsRequest{Call: call, Key: public.ID().String(), Signature: ed25519.Sign(keys[0], append([]byte("risknet/v1 drafts\x00"), call...))}
+	publicKey := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [ed25519.PublicKeySize]byte(keys[0].Public().(ed25519.PublicKey))}
+	req := &apiv1.KeepDraftsRequest{Call: call, Key: publicKey.ID().String(), Signature: ed25519.Sign(keys[0], append([]byte("risknet/v1 drafts\x00"), call...))}
 	conn, err := s.hub.Conn(s.hub.Endpoint())
 	if s.addError(err); err != nil {
 		return
 	}
-	out, err := apiv1.NewDraftsClient(conn).KeepDrafts(s.ctx, req)
+	response, err := apiv1.NewDraftsClient(conn).KeepDrafts(s.ctx, req)
 	s.addError(err)
-	for _, stored := range out.GetDrafts() {
+	for _, stored := range response.GetDrafts() {
 		draft, err := client.ParseCommandDraft(stored.Text)
 		if s.addError(err); err == nil {
 			s.addFact(factDraft+" "+stored.Id, map[string]any{"is": draft.ID().String(), "ends": draft.EndsAt().UnixMilli(), "text": hex.EncodeToString(stored.Text)})

@@ -85,7 +85,7 @@ func countStopped(answers []*apiv1.CheckResponse) (n int) {
 	return n
 }
 
-// wantInboxEntry waits for an inbox entry of a type. The expected text has the form "state [rules]
+// wantInboxEntry waits for an inbox entry of the given type. want has the form "state [rules]
 // count".
 func (network *holdNetwork) wantInboxEntry(m *machine, entryType, want string) {
 	network.Helper()
@@ -128,8 +128,8 @@ func (network *holdNetwork) switchBrake(m *machine, off bool) {
 func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
+		defer cleanup()
 		network.activateRules(rulesBefore)
 		for name, answers := range network.sendPayments(network.machines, 100) {
 			if n := countStopped(answers); n > 0 {
@@ -148,7 +148,7 @@ func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 		network.wantInboxEntry(network.machines[2], "rules_braked", "new [too-large] 0")
 		network.wantInboxEntry(network.machines[0], "members_braked", "new [too-large] 3")
 
-		network.advanceClock(network.now() + 30*time.Hour) // restart all nodes after the first day has passed
+		network.advanceClock(network.now() + 30*time.Hour) // also restarts all nodes
 		for name, answers := range network.sendPayments(network.machines, 5) {
 			if n := countStopped(answers); n > 0 {
 				t.Errorf("%s stops %d payments after a restart", name, n)
@@ -162,7 +162,7 @@ func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 				want = 5
 			}
 			if n := countStopped(answers); n != want {
-				t.Errorf("the brake is off at member-1, and %s stops %d of 5 payments", name, n)
+				t.Errorf("with the brake off at member-1: %s stopped %d of 5 payments", name, n)
 			}
 		}
 	})

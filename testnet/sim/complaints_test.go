@@ -15,36 +15,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// disputedMerchant is a test case. Two institutions have listed the merchant with the strongest
-// evidence, so payments to it are denied. A third institution files complaints about the listings.
+// disputedMerchant is a test case. Two institutions have blacklisted the merchant with the
+// strongest evidence, so payments to it are denied. A third institution files complaints about
+// their blacklist entries (listings).
 type disputedMerchant struct {
 	name     string
 	openedOn int                          // day of the complaint
 	listing  int                          // 1 or 2 to dispute only that listing; 0 for both
 	answers  map[int]risk.ComplaintAnswer // answers to the complaint, by day
-	// advices is the expected advice on each of testDays. A * marks a disputed listing, and "clear"
-	// means not listed.
+	// advices is the expected advice on each of checkDays. A * marks a disputed listing, and "clear"
+	// means not blacklisted.
 	advices    string
 	finalState string
 }
 
-// testDays are the days on which the test acts and checks payments. No deadline falls on any of
+// checkDays are the days on which the test acts and checks payments. No deadline falls on any of
 // them.
-var testDays = []int{0, 4, 8, 22, 46, 58, 104}
+var checkDays = []int{0, 4, 8, 22, 46, 58, 104}
 
 func answerWith(a risk.ComplaintAct) risk.ComplaintAnswer { return risk.ComplaintAnswer{Act: a} }
 
 var confirmAnswer = risk.ComplaintAnswer{Act: risk.Confirm, Basis: risk.FactsChecked}
 
-const leavingReporter = "a reporter leaves, and the hub does nothing"
+const leavingReporterCase = "a reporter leaves, and the hub does nothing"
 
 // merchants covers the rows of the table in docs/complaints.md, and some special cases.
 var merchants = []disputedMerchant{
-	{name: "both reporters do not answer", advices: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
+	{name: "neither reporter answers", advices: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
 	{name: "only one reporter is asked, and does not answer", listing: 1, advices: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
-	{name: "the reporters ask for papers, and get none", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers)},
+	{name: "the reporters ask for documents, and get none", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers)},
 		advices: "deny* deny* deny* step_up* clear clear clear", finalState: "lapsed"},
-	{name: "the reporters get papers, and answer late", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers), 8: answerWith(risk.SendPapers), 22: confirmAnswer},
+	{name: "the reporters get documents, and answer late", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers), 8: answerWith(risk.SendPapers), 22: confirmAnswer},
 		advices: "deny* deny* deny* deny* deny* deny* step_up*", finalState: "confirmed"},
 	{name: "the reporters concede", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Concede)}, advices: "deny* clear clear clear clear clear clear", finalState: "conceded"},
 	{name: "the hub does not decide", answers: map[int]risk.ComplaintAnswer{0: confirmAnswer},
@@ -58,7 +59,7 @@ var merchants = []disputedMerchant{
 	{name: "the filer cancels the complaint", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Cancel)}, advices: "deny* deny deny deny deny deny deny", finalState: "cancelled"},
 	// Days 48 to 55 are holidays, which do not count towards deadlines.
 	{name: "a holiday extends the deadlines", openedOn: 46, advices: "deny deny deny deny deny* deny* clear", finalState: "lapsed"},
-	{name: leavingReporter, openedOn: 46, listing: 2, advices: "deny deny deny deny deny* deny* step_up", finalState: "lapsed"},
+	{name: leavingReporterCase, openedOn: 46, listing: 2, advices: "deny deny deny deny deny* deny* step_up", finalState: "lapsed"},
 	{name: "a reporter has left", openedOn: 58, answers: map[int]risk.ComplaintAnswer{58: confirmAnswer}, advices: "deny deny deny deny deny deny* step_up*", finalState: "confirmed"},
 }
 
@@ -74,21 +75,21 @@ type longRun struct {
 }
 
 // newLongRun starts a network with one node per given institution, or four nodes by default.
-func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, end func()) {
+func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, cleanup func()) {
 	t.Helper()
 	world, err := newWorld(settings{seed: 1, dir: dir, nodes: max(4, len(institutions)), institutions: institutions, log: simLog()})
 	w = &longRun{T: t, World: world, listings: map[string][]risk.ListingID{}, complaints: map[string][]risk.ID{}}
-	end = func() {
+	cleanup = func() {
 		if err := world.stop(); err != nil {
 			t.Error(err)
 		}
 	}
 	if err != nil {
-		end()
+		cleanup()
 		t.Fatal(err)
 	}
 	w.awaitReady()
-	return w, end
+	return w, cleanup
 }
 
 // advanceToDay moves the clock to a day.
@@ -166,13 +167,13 @@ func (w *longRun) runAs(name string, run func(ctx context.Context, c *client.Cli
 	return receipt
 }
 
-// lastReceipt records the receipt of an importer's last command.
-type lastReceipt struct {
+// receiptRecorder records the receipt of an importer's last command.
+type receiptRecorder struct {
 	*client.Author
 	receipt *apiv1.Receipt
 }
 
-func (l *lastReceipt) Do(ctx context.Context, p risk.Params, items []risk.Item, bodies []risk.Body) (receipt *apiv1.Receipt, err error) {
+func (l *receiptRecorder) Do(ctx context.Context, p risk.Params, items []risk.Item, bodies []risk.Body) (receipt *apiv1.Receipt, err error) {
 	l.receipt, err = l.Author.Do(ctx, p, items, bodies)
 	return l.receipt, err
 }
@@ -200,7 +201,7 @@ func (w *longRun) reportMerchants(institution string, names []string) {
 		if err != nil {
 			return nil, err
 		}
-		author := &lastReceipt{Author: a}
+		author := &receiptRecorder{Author: a}
 		importer := &client.Importer{Template: template, Keys: keys, To: author, InFlight: 1, Reject: func(r client.Reject) error { return fmt.Errorf("%s", r.Reason) }}
 		_, err = importer.Run(ctx, rows)
 		return author.receipt, err
@@ -262,7 +263,7 @@ func (w *longRun) sendAnswers() {
 			return client.AnswerComplaints(ctx, a, answers[institution])
 		})
 		if n := countRefusals(receipt); n > 0 {
-			w.Errorf("day %d: %d acts of %s are refused: %v", w.day, n, institution, receipt.Outcomes)
+			w.Errorf("day %d: %d answers from %s were refused: %v", w.day, n, institution, receipt.Outcomes)
 		}
 	}
 }
@@ -285,7 +286,7 @@ func (w *longRun) compareAnswers() {
 			w.Fatal(err)
 		}
 		for _, m := range merchants {
-			want := strings.Fields(m.advices)[slices.Index(testDays, w.day)]
+			want := strings.Fields(m.advices)[slices.Index(checkDays, w.day)]
 			if got := w.checkMerchant(c, m.name); got != want {
 				w.Errorf("day %d: %s: %s advises %s, want %s", w.day, m.name, node.Name, got, want)
 			}
@@ -319,8 +320,8 @@ func (w *longRun) checkMerchant(c *client.Client, name string) string {
 func TestComplaintsOverMonths(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, end := newLongRun(t, dir)
-		defer end()
+		w, cleanup := newLongRun(t, dir)
+		defer cleanup()
 		var names []string
 		for _, m := range merchants {
 			names = append(names, m.name)
@@ -331,13 +332,13 @@ func TestComplaintsOverMonths(t *testing.T) {
 		w.reportMerchants("member-1", names)
 		w.reportMerchants("member-2", names)
 		w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-			var confirmed []risk.ListingID // each confirmation makes 20 reports count as good
+			var confirmed []risk.ListingID // confirmations raise the reporters' reputation
 			for i := range 20 {
 				confirmed = append(confirmed, w.listings[fmt.Sprint("bad ", i)]...)
 			}
 			return client.SendFinding(ctx, a, risk.FoundRight, confirmed...)
 		})
-		for _, day := range testDays {
+		for _, day := range checkDays {
 			if w.down = ""; day == 8 {
 				w.down = "n3" // this voter misses the decisions of the day
 			}
@@ -358,7 +359,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 			}
 		}
 		if n := w.fileAgain("the filer cancels the complaint"); n > 0 {
-			t.Errorf("after 100 days %d new complaints are refused", n)
+			t.Errorf("after 100 days: got %d refused complaints, want 0", n)
 		}
 	})
 }
@@ -374,7 +375,7 @@ func (w *longRun) compareInboxes() {
 		if err != nil {
 			w.Fatal(err)
 		}
-		id := w.complaints["both reporters do not answer"][0].String()
+		id := w.complaints["neither reporter answers"][0].String()
 		if err := w.await(2*time.Minute, func() error {
 			got := "nothing"
 			err := c.Inbox(context.Background(), 0, nil, func(e *apiv1.InboxEntry) error {
@@ -405,14 +406,14 @@ func (w *longRun) runEvents() {
 	switch w.day {
 	case 22:
 		if n := w.fileAgain("the filer cancels the complaint"); n != 2 {
-			w.Errorf("after 18 days %d of 2 new complaints are refused", n)
+			w.Errorf("after 18 days: got %d refused complaints, want 2", n)
 		}
 	case 46:
 		from := w.begin.AddDate(0, 0, 48).UnixMilli()
 		sendAsHub(&risk.SetHolidays{Periods: []risk.ClosedPeriod{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
 	case 58:
 		sendAsHub(&risk.Advance{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
-		if c := w.complaint(leavingReporter); c.State != "referred" || c.WaitsFor != "hub" {
+		if c := w.complaint(leavingReporterCase); c.State != "referred" || c.WaitsFor != "hub" {
 			w.Errorf("after the reporter left: got state %s, waiting for %s; want referred, waiting for hub", c.State, c.WaitsFor)
 		}
 	}

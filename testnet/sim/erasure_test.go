@@ -24,9 +24,9 @@ const (
 	sealedText = "the terminal changed hands in March"
 )
 
-// wantTextInFiles searches the file or directory at path for the texts. If want is true, at least
-// one must occur. Otherwise none may occur.
-func (w *longRun) wantTextInFiles(path string, want bool, texts ...[]byte) {
+// wantTextInFiles searches the file or directory at path for the texts. If wantPresent is true, at
+// least one must occur. Otherwise none may occur.
+func (w *longRun) wantTextInFiles(path string, wantPresent bool, texts ...[]byte) {
 	w.Helper()
 	var files []string
 	err := filepath.WalkDir(path, func(path string, entry fs.DirEntry, err error) error {
@@ -39,8 +39,8 @@ func (w *longRun) wantTextInFiles(path string, want bool, texts ...[]byte) {
 		}
 		return err
 	})
-	if err != nil || (len(files) > 0) != want {
-		w.Errorf("found %.40q in the files %q, want it present: %t (error: %v)", texts[0], files, want, err)
+	if err != nil || (len(files) > 0) != wantPresent {
+		w.Errorf("found %.40q in the files %q, want it present: %t (error: %v)", texts[0], files, wantPresent, err)
 	}
 }
 
@@ -158,8 +158,8 @@ func (w *longRun) cleanNode(m *machine) {
 	w.awaitReady()
 }
 
-// readSealedWords returns the encrypted text of a complaint from a node.
-func (w *longRun) readSealedWords(m *machine, id risk.ID) []byte {
+// readComplaintCiphertext returns the encrypted text of a complaint from a node.
+func (w *longRun) readComplaintCiphertext(m *machine, id risk.ID) []byte {
 	w.Helper()
 	c, err := w.dial("reader", m.Institution, m)
 	if err != nil {
@@ -173,14 +173,14 @@ func (w *longRun) readSealedWords(m *machine, id risk.ID) []byte {
 	return got.Steps[0].Words
 }
 
-// An uninvolved institution can search its node's files and backups. It may find public notes
-// there, but complaint texts only as ciphertext. After the hub erases a complaint's text, the
-// ciphertext must disappear too.
+// The files and backups of an uninvolved institution's node contain public notes in plain text, but
+// complaint texts only as ciphertext. After the hub erases a complaint's text, the ciphertext must
+// disappear too.
 func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, end := newLongRun(t, dir)
-		defer end()
+		w, cleanup := newLongRun(t, dir)
+		defer cleanup()
 		w.reportMerchants("member-1", []string{"one"})
 		w.addSealingKey("member-1")
 		uninvolved := w.machines[3]
@@ -191,7 +191,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		w.wantTextInFiles(dir, true, []byte(publicNote))
 		w.wantTextInFiles(earlierBackup, true, splitBytes(ciphertext)...)
 		w.wantTextInFiles(dir, false, []byte(sealedText))
-		if _, err := sealed.Open(w.readSealedWords(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNoMatchingKey) {
+		if _, err := sealed.Open(w.readComplaintCiphertext(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNoMatchingKey) {
 			t.Errorf("an uninvolved institution can decrypt the text: %v", err)
 		}
 
@@ -199,7 +199,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 			return a.Do(ctx, &risk.Erase{Complaints: []risk.ID{id}}, nil, nil)
 		})
 		for _, m := range w.machines {
-			if got := w.readSealedWords(m, id); len(got) > 0 {
+			if got := w.readComplaintCiphertext(m, id); len(got) > 0 {
 				t.Errorf("%s still returns %d bytes of the erased text", m.Name, len(got))
 			}
 		}
@@ -207,7 +207,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		w.wantTextInFiles(laterBackup, false, splitBytes(ciphertext)...)
 
 		w.restoreBackup(uninvolved, earlierBackup)
-		if got := w.readSealedWords(uninvolved, id); len(got) > 0 {
+		if got := w.readComplaintCiphertext(uninvolved, id); len(got) > 0 {
 			t.Errorf("a node from an older backup still returns %d bytes of the erased text", len(got))
 		}
 		w.wantTextInFiles(w.backup(uninvolved, "later"), false, splitBytes(ciphertext)...)
@@ -215,7 +215,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 			w.cleanNode(m)
 			w.wantTextInFiles(m.Dir, false, splitBytes(ciphertext)...)
 		}
-		w.readSealedWords(uninvolved, id) // the complaint itself must still exist
+		w.readComplaintCiphertext(uninvolved, id) // the complaint itself must still exist
 	})
 }
 
@@ -229,12 +229,12 @@ func (w *longRun) fileSealedComplaint(name string) (id risk.ID, ciphertext []byt
 		if err != nil {
 			return nil, err
 		}
-		sealedWords, _, err := client.Seal(client.ComplaintContent{Text: sealedText}, keys, reporters[0])
+		sealedBody, _, err := client.Seal(client.ComplaintContent{Text: sealedText}, keys, reporters[0])
 		if err != nil {
 			return nil, err
 		}
-		ciphertext = sealedWords.Data
-		return client.Complain(ctx, a, []client.PreparedComplaint{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedWords}})
+		ciphertext = sealedBody.Data
+		return client.Complain(ctx, a, []client.PreparedComplaint{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedBody}})
 	})
 	return id, ciphertext
 }

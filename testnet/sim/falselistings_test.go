@@ -35,9 +35,9 @@ func (w *longRun) checkPayment(node *machine, shop string) string {
 	return w.checkMerchant(c, shop)
 }
 
-// Three institutions falsely list a competitor's merchants every Friday and retract the listings
-// overnight, each in a different way. The first time could be a mistake. After a few weeks, their
-// new listings must no longer stop payments.
+// Three institutions falsely blacklist a competitor's merchants every Friday and retract these
+// entries (listings) overnight, each in a different way. The first time could be a mistake. After a
+// few weeks, their new listings must no longer stop payments.
 func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 	dir := t.TempDir()
 	attackers := []struct {
@@ -83,7 +83,7 @@ func (w *longRun) endListings(institution string, end endListingsFunc, shops []s
 		return end(ctx, a, ids)
 	})
 	if n := countRefusals(receipt); n > 0 {
-		w.Errorf("day %d: %d of the listings of %s stay: %v", w.day, n, institution, receipt.Outcomes)
+		w.Errorf("day %d: %d listings of %s could not be retracted: %v", w.day, n, institution, receipt.Outcomes)
 	}
 	if got := w.checkPayment(w.machines[4], shops[7]); got != "clear" {
 		w.Errorf("day %d: after %s retracted its listings: got %s, want clear", w.day, institution, got)

@@ -34,17 +34,17 @@ func (c *dayCloser) addSealingKey(institution string) {
 	})
 }
 
-func (c *dayCloser) runAt(institution string, run func(ctx context.Context, node *client.Client) error) error {
+func (c *dayCloser) runAt(institution string, run func(ctx context.Context, conn *client.Client) error) error {
 	c.Helper()
-	node, err := c.dial("person-"+institution, institution, nil)
+	conn, err := c.dial("person-"+institution, institution, nil)
 	if err != nil {
 		c.Fatal(err)
 	}
-	defer node.Close()
+	defer conn.Close()
 	if file := c.keys[institution]; file != "" {
-		node.Profile().SealingKeys = []string{file}
+		conn.Profile().SealingKeys = []string{file}
 	}
-	return run(context.Background(), node)
+	return run(context.Background(), conn)
 }
 
 // closeDay closes a day with one payment.
@@ -73,8 +73,8 @@ func (c *dayCloser) wantMonth(institution, want string) {
 		if err == nil {
 			isUninvolved := func(r figures.Remark) bool { return !slices.Contains(m.Institutions, r.Institution) }
 			got = fmt.Sprintf("closed %d, late %v, missing %v", m.Closed, m.Late, slices.DeleteFunc(m.Missing, isUninvolved))
-			for _, n := range m.All {
-				got += fmt.Sprintf(", %d fen", n.Amount)
+			for _, line := range m.All {
+				got += fmt.Sprintf(", %d fen", line.Amount)
 			}
 		}
 		return err
@@ -88,8 +88,8 @@ func (c *dayCloser) wantMonth(institution, want string) {
 func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, end := newLongRun(t, dir)
-		defer end()
+		w, cleanup := newLongRun(t, dir)
+		defer cleanup()
 		c := &dayCloser{w, map[string]string{}}
 		hub, memberNode, uninvolved := w.machines[0], w.machines[1], w.machines[3]
 		if hub.Institution != "hub" || memberNode.Institution != "member-1" {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// allowAndHold approves a request to hold an order's money at the acquirer's node, and holds the
+// allowAndHold has the acquirer approve a request to withhold a payment (a hold), and withhold the
 // full amount.
 func (network *holdNetwork) allowAndHold(id string) {
 	network.Helper()
@@ -34,20 +34,20 @@ func (network *holdNetwork) disconnect(node, other *machine) (reconnect func()) 
 	return func() { setCut(false) }
 }
 
-// twoNodePairs is a network in which a wallet provider and an acquirer have two nodes each.
-type twoNodePairs struct {
+// redundantNetwork is a network in which a wallet provider and an acquirer have two nodes each.
+type redundantNetwork struct {
 	*holdNetwork
 	wallets, acquirers []*machine
 }
 
-func (p *twoNodePairs) wantHoldStateEverywhere(id, want string) {
+func (p *redundantNetwork) wantHoldStateEverywhere(id, want string) {
 	p.Helper()
 	for _, m := range p.machines[1:] {
 		p.wantHoldState(m, id, want)
 	}
 }
 
-func (p *twoNodePairs) runAsHub(command risk.Params) {
+func (p *redundantNetwork) runAsHub(command risk.Params) {
 	p.Helper()
 	p.runAs("hub", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		return a.Do(ctx, command, nil, nil)
@@ -55,7 +55,7 @@ func (p *twoNodePairs) runAsHub(command risk.Params) {
 }
 
 // Two people answer one request differently at two nodes that are disconnected from each other.
-func (p *twoNodePairs) testTwoAnswers() {
+func (p *redundantNetwork) testTwoAnswers() {
 	id := p.askHold("A-1", 500_00)
 	p.wantHoldStateEverywhere(id, "asked")
 	var reconnects []func()
@@ -65,7 +65,7 @@ func (p *twoNodePairs) testTwoAnswers() {
 	p.allowAndHold(id)
 	p.acquirer = p.acquirers[1]
 	if err := p.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "refused", Reason: "no_balance"}); err != nil {
-		p.Errorf("the second colleague: %v", err)
+		p.Errorf("refusing at the second node: %v", err)
 	}
 	for _, reconnect := range reconnects {
 		reconnect()
@@ -75,7 +75,7 @@ func (p *twoNodePairs) testTwoAnswers() {
 
 // One of the acquirer's nodes accepts connections but never answers. This may delay the first
 // request, but not later requests.
-func (p *twoNodePairs) testHangingNode() {
+func (p *redundantNetwork) testHangingNode() {
 	p.Switch.Dark(p.acquirers[0].Name, true)
 	p.wantHoldState(p.acquirers[1], p.askHold("A-4", 500_00), "asked")
 	time.Sleep(6 * time.Second) // let the wallet detect the hanging node
@@ -89,7 +89,7 @@ func (p *twoNodePairs) testHangingNode() {
 
 // Connections break at random, so some messages arrive but their receipts are lost. No message may
 // be duplicated.
-func (p *twoNodePairs) testBrokenConnections() {
+func (p *redundantNetwork) testBrokenConnections() {
 	changeConnections := func(change func(*Faults)) {
 		for _, w := range p.wallets {
 			for _, a := range p.acquirers {
@@ -123,7 +123,7 @@ func (p *twoNodePairs) testBrokenConnections() {
 
 // A node's clock is further ahead than the acquirer tolerates in a hold request. The node corrects
 // for this by comparing clocks with other nodes, so its request is accepted.
-func (p *twoNodePairs) testFastClock() {
+func (p *redundantNetwork) testFastClock() {
 	p.wallet = p.wallets[1]
 	p.wallet.clock.set(10 * time.Minute)
 	time.Sleep(10 * time.Second) // let the nodes compare clocks
@@ -136,12 +136,12 @@ func (p *twoNodePairs) testFastClock() {
 // The wallet's second node cannot reach the first, and learns of a request from the acquirer
 // instead. Then the first node dies and is removed before its next request reaches the acquirer.
 // The second node must deliver that request.
-func (p *twoNodePairs) testLostNode() {
+func (p *redundantNetwork) testLostNode() {
 	reconnect := p.disconnect(p.wallets[0], p.wallets[1])
 	id := p.askHold("A-2", 500_00)
 	p.wantHoldState(p.acquirers[0], id, "asked")
 	p.wantHoldState(p.acquirers[1], id, "asked")
-	healFirst, healSecond := p.disconnect(p.wallets[0], p.acquirers[0]), p.disconnect(p.wallets[0], p.acquirers[1])
+	reconnectFirst, reconnectSecond := p.disconnect(p.wallets[0], p.acquirers[0]), p.disconnect(p.wallets[0], p.acquirers[1])
 	p.allowAndHold(id)
 	p.wantHoldState(p.wallets[1], id, "held")
 	reconnect()
@@ -152,8 +152,8 @@ func (p *twoNodePairs) testLostNode() {
 		p.Fatal(err)
 	}
 	p.runAsHub(&risk.RemoveNode{Node: p.wallets[0].ID})
-	healFirst()
-	healSecond()
+	reconnectFirst()
+	reconnectSecond()
 	p.wantHoldState(p.acquirers[0], id, "asked")
 	if err := p.runAt(p.acquirers[0], func(ctx context.Context, c *client.Client) error {
 		return c.PartnerMessages(ctx, id, func(m *apiv1.KeptMessage) error {
@@ -168,7 +168,7 @@ func (p *twoNodePairs) testLostNode() {
 }
 
 // A suspended institution cannot ask for holds.
-func (p *twoNodePairs) testSuspendedInstitution() {
+func (p *redundantNetwork) testSuspendedInstitution() {
 	p.runAsHub(&risk.Advance{Reporter: p.reporter("member-1"), To: risk.StageSuspended})
 	if err := p.await(time.Minute, func() error {
 		err := p.runAt(p.wallet, func(ctx context.Context, c *client.Client) error {
@@ -184,12 +184,12 @@ func (p *twoNodePairs) testSuspendedInstitution() {
 	}
 }
 
-func TestHoldsOfInstitutionsWithTwoNodes(t *testing.T) {
+func TestHoldsWithTwoNodesPerInstitution(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
-		defer end()
-		p := &twoNodePairs{holdNetwork: network, wallets: network.machines[1:3], acquirers: network.machines[3:5]}
+		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
+		defer cleanup()
+		p := &redundantNetwork{holdNetwork: network, wallets: network.machines[1:3], acquirers: network.machines[3:5]}
 		network.acquirer = p.acquirers[0]
 		p.testTwoAnswers()
 		p.testHangingNode()

@@ -16,8 +16,8 @@ import (
 )
 
 // holdNetwork is a network for testing holds. In a hold, a wallet provider (member-1) asks an
-// acquirer (member-2) not to pay out an order's money. The orders field simulates the acquirer's
-// settlement system.
+// acquirer (member-2) to withhold the payment for a purchase order. The orders field simulates the
+// acquirer's settlement system.
 type holdNetwork struct {
 	*longRun
 	wallet, acquirer, third *machine
@@ -40,10 +40,10 @@ func (network *holdNetwork) runAt(m *machine, run func(ctx context.Context, c *c
 	return run(context.Background(), c)
 }
 
-func (network *holdNetwork) askHold(number string, amount int64) (id string) {
+func (network *holdNetwork) askHold(orderNumber string, amount int64) (id string) {
 	network.Helper()
 	if err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {
-		h, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: number, Amount: amount, Currency: "CNY", Code: 12, Words: "the payer of " + number + " was deceived"})
+		h, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: orderNumber, Amount: amount, Currency: "CNY", Code: 12, Words: "the payer of " + orderNumber + " was deceived"})
 		id = h.GetId()
 		return err
 	}); err != nil {
@@ -130,10 +130,10 @@ func (network *holdNetwork) inbox(m *machine) (entries []string) {
 }
 
 func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*holdNetwork, func()) {
-	w, end := newLongRun(t, dir, institutions...)
+	w, cleanup := newLongRun(t, dir, institutions...)
 	return &holdNetwork{longRun: w, wallet: w.machines[1], acquirer: w.machines[2], third: w.machines[3], orders: map[string]order{
 		"A-1": {"member-1", 500_00, false}, "A-2": {"member-1", 500_00, false}, "A-3": {"member-1", 80_00, false},
-		"A-4": {"member-1", 500_00, true}, "A-5": {"member-3", 500_00, false}, "A-6": {"member-1", 500_00, false}}}, end
+		"A-4": {"member-1", 500_00, true}, "A-5": {"member-3", 500_00, false}, "A-6": {"member-1", 500_00, false}}}, cleanup
 }
 
 // Hold requests end in different ways. Only the two institutions involved may store data about
@@ -141,8 +141,8 @@ func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*holdNetw
 func TestHoldsBetweenTwoInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir)
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir)
+		defer cleanup()
 		if err := network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 			_, err := c.SetAcceptance(ctx, &apiv1.SetAcceptanceRequest{Partner: "member-1", Currency: "CNY", Amount: 100_00, Hours: 72})
 			return err
@@ -208,8 +208,8 @@ func TestHoldsBetweenTwoInstitutions(t *testing.T) {
 func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir)
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir)
+		defer cleanup()
 		held := network.askHold("A-1", 500_00)
 		network.wantHoldState(network.acquirer, held, "asked")
 		if err := network.answer(&apiv1.AnswerHoldRequest{Id: held, Answer: "allow"}); err != nil {
@@ -247,7 +247,7 @@ func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 		network.wantHoldStateAtBoth(held, "released cleared")
 		secondRequest := network.askHold("A-2", 500_00)
 		if secondRequest == missedRequest {
-			t.Error("a hold that has lapsed cannot be asked for again")
+			t.Error("repeating a lapsed request returned the old id, want a new one")
 		}
 		network.wantHoldState(network.acquirer, secondRequest, "asked")
 
@@ -266,13 +266,13 @@ func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 	})
 }
 
-// An institution requests holds on a thousand orders that other institutions paid. All are refused,
-// and the acquirer's inbox reports the attempt.
+// An institution requests holds on a thousand orders that were paid by another institution's
+// customers. All are refused, and the acquirer's inbox reports the attempt.
 func TestHoldsOnOrdersOfOtherInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir)
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir)
+		defer cleanup()
 		const requests = 1_000
 		if err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {
 			for i := range requests {

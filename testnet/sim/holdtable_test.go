@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// A user sends a batch of hold requests through a disconnected node, and then again through the
-// institution's other node, where they succeed. When the first node reconnects, its duplicates must
-// not cancel the holds.
-func TestTableOfHoldsCanBeSentAgainAtOtherNode(t *testing.T) {
+// A user sends a batch of requests to withhold payments (holds) through a disconnected node, and
+// then again through the institution's other node, where they succeed. When the first node
+// reconnects, its duplicates must not cancel the holds.
+func TestHoldBatchResentThroughOtherNode(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
+		defer cleanup()
 		network.acquirer = network.machines[3]
 		wallets := network.machines[1:3]
 		const orders = 700 // spans several replication batches of 100
@@ -28,7 +28,7 @@ func TestTableOfHoldsCanBeSentAgainAtOtherNode(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		sendTable := func(m *machine) {
+		sendBatch := func(m *machine) {
 			if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 				for i := range orders {
 					number := fmt.Sprint("T-", i)
@@ -46,8 +46,8 @@ func TestTableOfHoldsCanBeSentAgainAtOtherNode(t *testing.T) {
 		for _, other := range []*machine{network.machines[0], wallets[0], network.acquirer} {
 			reconnects = append(reconnects, network.disconnect(wallets[1], other))
 		}
-		sendTable(wallets[1])
-		sendTable(wallets[0])
+		sendBatch(wallets[1])
+		sendBatch(wallets[0])
 		time.Sleep(10 * time.Second)
 		network.answerTasks()
 		time.Sleep(10 * time.Second)

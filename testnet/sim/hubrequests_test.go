@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// passRequest sends an opaque request to the hub through a node.
-func (network *holdNetwork) passRequest(node *machine, payload string) {
+// sendToHub sends an opaque request to the hub through a node.
+func (network *holdNetwork) sendToHub(node *machine, payload string) {
 	network.Helper()
 	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		conn, err := c.Conn(c.Endpoint())
@@ -27,8 +27,9 @@ func (network *holdNetwork) passRequest(node *machine, payload string) {
 	}
 }
 
-// wantRequests removes removedIDs at a hub node, and waits until the remaining requests equal want.
-// It returns their ids.
+// wantRequests deletes the requests with removedIDs at one of the hub's nodes. It then waits until
+// the payloads of the remaining requests, joined by spaces, equal want. It returns the ids of those
+// requests.
 func (network *holdNetwork) wantRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
@@ -59,8 +60,8 @@ func (network *holdNetwork) wantRequests(node *machine, want string, removedIDs 
 func TestHubNodesShareReceivedRequests(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
+		defer cleanup()
 		first, second, members := network.machines[0], network.machines[1], network.machines[2:4]
 		stopNode := func(m *machine) {
 			t.Helper()
@@ -76,11 +77,11 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 		}
 
 		stopNode(second)
-		network.passRequest(members[0], "one")
+		network.sendToHub(members[0], "one")
 		startNode(second)
 		network.wantRequests(second, "one")
 		stopNode(first)
-		network.passRequest(members[1], "two")
+		network.sendToHub(members[1], "two")
 		gotIDs := network.wantRequests(second, "one two")
 		network.wantRequests(second, "two", gotIDs[0])
 		startNode(first)
@@ -93,7 +94,7 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 		// A hanging node of an uninvolved institution must cause no delay.
 		network.Switch.Dark(network.machines[4].Name, true)
 		start := time.Now()
-		if network.passRequest(members[0], "three"); time.Since(start) > time.Second {
+		if network.sendToHub(members[0], "three"); time.Since(start) > time.Second {
 			t.Errorf("the request took %s", time.Since(start))
 		}
 		network.Switch.Dark(network.machines[4].Name, false)

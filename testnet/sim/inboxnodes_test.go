@@ -23,8 +23,8 @@ type inboxNetwork struct {
 }
 
 func newInboxNetwork(t *testing.T, dir string) (*inboxNetwork, func()) {
-	base, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
-	return &inboxNetwork{holdNetwork: base, nodes: base.machines[1:3], cursors: map[*machine]uint64{}}, end
+	base, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
+	return &inboxNetwork{holdNetwork: base, nodes: base.machines[1:3], cursors: map[*machine]uint64{}}, cleanup
 }
 
 // awaitEntryText waits until each node's inbox yields a new or changed entry that matches want, in
@@ -97,8 +97,8 @@ func (network *inboxNetwork) must(err error) {
 func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newInboxNetwork(t, dir)
-		defer end()
+		network, cleanup := newInboxNetwork(t, dir)
+		defer cleanup()
 		firstNode, secondNode := network.nodes[0], network.nodes[1]
 		network.must(network.runAt(firstNode, func(ctx context.Context, node *client.Client) error {
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall"})), func(_ int, err error) { t.Error(err) })
@@ -137,11 +137,11 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 }
 
 // A reminder about an approaching deadline must not unassign a complaint.
-func TestReminderDoesNotTakeEntryFromPerson(t *testing.T) {
+func TestReminderKeepsAssignee(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newInboxNetwork(t, dir)
-		defer end()
+		network, cleanup := newInboxNetwork(t, dir)
+		defer cleanup()
 		network.reportMerchants("member-1", []string{"shop"})
 		if network.complain(disputedMerchant{name: "shop"}) > 0 {
 			t.Fatal("the complaint is refused")
@@ -149,24 +149,24 @@ func TestReminderDoesNotTakeEntryFromPerson(t *testing.T) {
 		e := network.awaitEntryText("complaint_waits new", network.nodes...)
 		network.must(network.handleEntry(network.nodes[0], e.Id, "taken", "Li", ""))
 		network.awaitEntryText("complaint_waits taken Li", network.nodes...)
-		due := int(time.UnixMilli(e.DueMs).Sub(network.begin) / (24 * time.Hour))
-		network.advanceToDay(due)
+		dueDay := int(time.UnixMilli(e.DueMs).Sub(network.begin) / (24 * time.Hour))
+		network.advanceToDay(dueDay)
 		if e := network.awaitEntryText("complaint_waits taken Li", network.nodes...); e.HoursLeft == 0 || e.HoursLeft > 24 {
-			t.Errorf("on the last day %d hours are left", e.HoursLeft)
+			t.Errorf("on the last day: got %d hours left, want 1 to 24", e.HoursLeft)
 		}
-		network.advanceToDay(due + 1)
+		network.advanceToDay(dueDay + 1)
 		network.awaitEntryText("complaint_late taken Li", network.nodes...)
 		network.wantUnchangedEntry(e.Id, "complaint_late taken Li")
 	})
 }
 
-// Each node checks some payments to a merchant. When the merchant is listed, both nodes must report
-// the total.
-func TestPaymentsOfBothNodesAreAdded(t *testing.T) {
+// Each node checks some payments to a merchant. When the merchant is blacklisted, both nodes must
+// report the total.
+func TestPaymentCountsAreSummedAcrossNodes(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newInboxNetwork(t, dir)
-		defer end()
+		network, cleanup := newInboxNetwork(t, dir)
+		defer cleanup()
 		for i, m := range []*machine{network.nodes[0], network.nodes[1], network.nodes[1]} {
 			network.must(network.runAt(m, func(ctx context.Context, node *client.Client) error {
 				q := client.Question{}
@@ -194,13 +194,13 @@ func TestPaymentsOfBothNodesAreAdded(t *testing.T) {
 	})
 }
 
-// A person takes a hold request at the first node before the second node has received it. The
-// request's late arrival there must not unassign the inbox entry.
-func TestLateRequestDoesNotTakeEntryFromPerson(t *testing.T) {
+// An employee claims a request to withhold a payment at the first node, before the second node has
+// received it. The request's late arrival there must not unassign the inbox entry.
+func TestLateRequestKeepsAssignee(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newInboxNetwork(t, dir)
-		defer end()
+		network, cleanup := newInboxNetwork(t, dir)
+		defer cleanup()
 		network.must(network.nodes[1].halt())
 		network.must(network.runAt(network.machines[3], func(ctx context.Context, node *client.Client) error {
 			_, err := node.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-1", Order: "B-1", Amount: 500_00, Currency: "CNY", Code: 12})

@@ -13,15 +13,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// member-2 lists three of member-1's merchants by mistake, and undoes the listings while one of
-// member-1's nodes is down. Each listing has an entry in member-1's inbox. Both nodes must close
-// the entry that nobody has worked on. The other two entries must reopen, because a person still
-// has to act: an employee, Li, had taken one, and money was held for the other.
+// member-2 blacklists three of member-1's merchants by mistake, which creates three entries in
+// member-1's inbox. It undoes the mistake while one of member-1's nodes is down. Both nodes must
+// close the untouched entry. The other two entries must reopen, because an employee had claimed
+// one, and money was withheld for the other.
 func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newInboxNetwork(t, dir)
-		defer end()
+		network, cleanup := newInboxNetwork(t, dir)
+		defer cleanup()
 		network.must(network.runAt(network.nodes[0], func(ctx context.Context, node *client.Client) error {
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall", "barber"})), func(_ int, err error) { t.Error(err) })
 			if err == nil {
@@ -52,8 +52,8 @@ func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 	})
 }
 
-// entriesByListing waits until both nodes have count new entries about listed subjects. It returns
-// the entry ids by listing.
+// entriesByListing waits until both nodes have count new entries about blacklisted merchants. It
+// returns the entry ids, keyed by the id of the blacklist entry (listing).
 func (network *inboxNetwork) entriesByListing(count int) map[string]string {
 	network.Helper()
 	var entryIDs map[string]string
@@ -69,7 +69,7 @@ func (network *inboxNetwork) entriesByListing(count int) map[string]string {
 				})
 			})
 			if err == nil && len(entryIDs) != count {
-				err = fmt.Errorf("%s has %d entries", m.Name, len(entryIDs))
+				err = fmt.Errorf("%s: got %d entries", m.Name, len(entryIDs))
 			}
 			return err
 		}))

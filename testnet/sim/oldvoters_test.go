@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wantNewerState returns an error unless the node still has the ledger head want, and reports that
-// it is ahead of the network.
-func wantNewerState(m *machine, want risk.Head) error {
+// checkAheadOfNetwork verifies that the node's ledger head is still want, and that the node reports
+// being ahead of the network.
+func checkAheadOfNetwork(m *machine, want risk.Head) error {
 	n := m.running()
 	if head := n.Head(); head != want {
 		return fmt.Errorf("the node has %d leaves with root %s, want %d with root %s", head.Size, head.Root, want.Size, want.Root)
 	}
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "holds more than the network") {
-		return fmt.Errorf("the error of Ready is %v", err)
+		return fmt.Errorf("Ready() = %v, want an error that the node is ahead", err)
 	}
 	return nil
 }
@@ -46,12 +46,12 @@ func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
 }
 
 // All voters are rolled back to the same older state, including the anchor files that would reveal
-// a rollback. The fourth node must keep the listings that the network has lost.
+// a rollback. The fourth node must keep the data that the network has lost.
 func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, end := newLongRun(t, dir)
-		defer end()
+		w, cleanup := newLongRun(t, dir)
+		defer cleanup()
 		voters, fourth := w.machines[:3], w.machines[3]
 		w.reportMerchants("member-1", []string{"before"})
 		olderDir, newerDir, laterDir := filepath.Join(dir, "older"), filepath.Join(dir, "newer"), filepath.Join(dir, "later")
@@ -66,7 +66,7 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 		wantHead := fourth.running().Head()
 		wantKept := func(event string) {
 			t.Helper()
-			if err := w.await(time.Minute, func() error { return wantNewerState(fourth, wantHead) }); err != nil {
+			if err := w.await(time.Minute, func() error { return checkAheadOfNetwork(fourth, wantHead) }); err != nil {
 				t.Fatalf("%s: %v", event, err)
 			}
 		}

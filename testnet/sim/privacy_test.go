@@ -91,12 +91,12 @@ func (network *holdNetwork) readEverything(node *machine) string {
 	return strings.Join(lines, "\n")
 }
 
-// simulateMistake has member-1 wrongly list 300 merchants. member-2 regularly pays the first
-// paidMerchants of them. Once the mistake has been detected, it returns the result of
-// readEverything for each institution.
+// simulateMistake has member-1 wrongly blacklist 300 merchants. member-2 regularly pays the first
+// paidMerchants of them. simulateMistake waits until the mistake is detected, and returns what each
+// institution can then read.
 func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]string {
-	network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
-	defer end()
+	network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
+	defer cleanup()
 	var shops []string
 	for i := range 300 {
 		shops = append(shops, fmt.Sprint("shop ", i))
@@ -122,18 +122,18 @@ func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]str
 	return texts
 }
 
-// A member's payments to 40 merchants are stopped in one run, and to 300 in the other. The hub and
-// the other members must not be able to tell the two runs apart.
+// In one run, a member's payments to 40 merchants are stopped. In the other, its payments to 300
+// are. The hub and the other members must not be able to tell the two runs apart.
 func TestMemberCannotReadPaymentsOfOtherMember(t *testing.T) {
-	var few, many map[string]string
+	var with40, with300 map[string]string
 	dirs := []string{t.TempDir(), t.TempDir()}
-	synctest.Test(t, func(t *testing.T) { few = simulateMistake(t, dirs[0], 40) })
-	synctest.Test(t, func(t *testing.T) { many = simulateMistake(t, dirs[1], 300) })
-	for institution, text := range few {
-		if isEqual := text == many[institution]; institution == "member-2" && isEqual {
+	synctest.Test(t, func(t *testing.T) { with40 = simulateMistake(t, dirs[0], 40) })
+	synctest.Test(t, func(t *testing.T) { with300 = simulateMistake(t, dirs[1], 300) })
+	for institution, text := range with40 {
+		if isEqual := text == with300[institution]; institution == "member-2" && isEqual {
 			t.Errorf("member-2 does not see how many of its own payments are stopped:\n%s", text)
 		} else if institution != "member-2" && !isEqual {
-			t.Errorf("%s can tell the runs apart; with 40 merchants:\n%s\nwith 300:\n%s", institution, text, many[institution])
+			t.Errorf("%s can tell the runs apart; with 40 merchants:\n%s\nwith 300:\n%s", institution, text, with300[institution])
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (network *holdNetwork) countAllowed(nodes []*machine, names []string) (allo
 	return allowed
 }
 
-// wantDoubtEntries waits until a node's inbox entries about suspected wrong listings equal want.
+// wantDoubtEntries waits until a node's inbox entries about suspect blacklist entries equal want.
 func (network *holdNetwork) wantDoubtEntries(m *machine, want string) {
 	network.Helper()
 	if err := network.await(3*time.Minute, func() error {
@@ -72,14 +72,14 @@ func (network *holdNetwork) wantDoubtEntries(m *machine, want string) {
 	}
 }
 
-// A member lists thirty honest merchants. Another member pays them through two nodes, so neither
-// node alone reaches the alert threshold of twenty. The payer, the hub and the reporter must each
-// get an inbox entry on every node. An uninvolved institution gets none.
+// A member blacklists thirty honest merchants. Another member pays them through two nodes, so
+// neither node alone reaches the alert threshold of twenty. The payer, the hub and the reporter
+// must each get an inbox entry on every node. An uninvolved institution gets none.
 func TestWrongListingsAreReportedToThreeInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
-		defer end()
+		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
+		defer cleanup()
 		hub, payers, reporter, uninvolved := network.machines[0], network.machines[1:3], network.machines[3], network.machines[4]
 		if n := network.countAllowed(payers, shops(0, 240)); n != 240 {
 			t.Fatalf("%d payments are allowed", n)

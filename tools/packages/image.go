@@ -21,7 +21,7 @@ import (
 const imageUser = 65532
 
 // writeImage writes a container image as a tar file in OCI layout.
-func (r *release) writeImage(arch, out string) error {
+func (r *release) writeImage(arch, outDir string) error {
 	layer, err := r.layer(r.programPath("linux/" + arch))
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (r *release) writeImage(arch, out string) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(filepath.Join(out, "risknet-"+tag+"-"+arch+".oci.tar"), func(file *os.File) error { return writeTar(file, entries) })
+	return writeFile(filepath.Join(outDir, "risknet-"+tag+"-"+arch+".oci.tar"), func(file *os.File) error { return writeTar(file, entries) })
 }
 
 // layer returns the image's only layer, with the program, its licences, its user and a data
@@ -95,12 +95,12 @@ func addDockerManifest(target layout.Path, image v1.Image, name string) error {
 	if err != nil {
 		return err
 	}
-	blob := func(hash v1.Hash) string { return "blobs/" + hash.Algorithm + "/" + hash.Hex }
+	blobPath := func(hash v1.Hash) string { return "blobs/" + hash.Algorithm + "/" + hash.Hex }
 	var layers []string
 	for _, layer := range manifest.Layers {
-		layers = append(layers, blob(layer.Digest))
+		layers = append(layers, blobPath(layer.Digest))
 	}
-	text, err := json.Marshal([]map[string]any{{"Config": blob(manifest.Config.Digest), "RepoTags": []string{name}, "Layers": layers}})
+	text, err := json.Marshal([]map[string]any{{"Config": blobPath(manifest.Config.Digest), "RepoTags": []string{name}, "Layers": layers}})
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,6 @@
-// Command packages builds the packages that people install: a deb, an rpm, a container image and a tarball for each
-// architecture. All contain the same program, and all but the image contain the same files. The command
-// works in a clone and in an unpacked archive of the source.
+// Command packages builds the installable packages: a deb, an rpm, a container image and a tarball
+// for each architecture. All contain the same program, and all but the image contain the same
+// files. The command works in a clone and in an unpacked archive of the source.
 //
 //	go -C tools run ./packages [-out DIR] [-arch amd64,arm64]
 //
@@ -8,8 +8,9 @@
 //
 //	go -C tools run ./packages -tag v1.2.0
 //
-// builds a release from the checked-out tag: the packages for all architectures, their checksums, and the release
-// notes. With the same tag and the same version of Go, the files are the same on every machine.
+// This builds a release from the checked-out tag: the packages for all architectures, their
+// checksums, and the release notes. With the same tag and the same version of Go, the files are the
+// same on every machine.
 package main
 
 import (
@@ -67,7 +68,7 @@ func run(ctx context.Context, tag, out string, archs []string) error {
 	if !filepath.IsAbs(out) {
 		out = filepath.Join(source, out)
 	}
-	if git, err := os.Lstat(filepath.Join(source, ".git")); err == nil && !git.IsDir() {
+	if gitInfo, err := os.Lstat(filepath.Join(source, ".git")); err == nil && !gitInfo.IsDir() {
 		return fmt.Errorf("%s is a worktree, and Go does not record a version in programs that are built there; %s", source, versionHint)
 	}
 	r := &release{source: source, tag: tag}
@@ -101,9 +102,9 @@ type task struct {
 }
 
 // tasks returns the steps of the build, grouped into stages. All programs are compiled before any
-// package is written. Otherwise the go command would see the package as an untracked file in the
-// clone, and would mark the version of the next program as modified.
-func (r *release) tasks(archs []string, out string) (stages [][]task) {
+// package is written. Otherwise the go command would see a package as an untracked file, and stamp
+// later binaries as modified.
+func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 	hostPlatform := runtime.GOOS + "/" + runtime.GOARCH
 	platforms := []string{hostPlatform}
 	for _, arch := range archs {
@@ -117,15 +118,15 @@ func (r *release) tasks(archs []string, out string) (stages [][]task) {
 	}
 	for _, arch := range archs {
 		for _, format := range []string{"deb", "rpm"} {
-			packages = append(packages, task{format + " for " + arch, func() error { return r.writePackage(format, arch, out) }})
+			packages = append(packages, task{format + " for " + arch, func() error { return r.writePackage(format, arch, outDir) }})
 		}
 		packages = append(packages,
-			task{"image for " + arch, func() error { return r.writeImage(arch, out) }},
-			task{"tarball for " + arch, func() error { return r.writeTarball(arch, out) }})
+			task{"image for " + arch, func() error { return r.writeImage(arch, outDir) }},
+			task{"tarball for " + arch, func() error { return r.writeTarball(arch, outDir) }})
 	}
 	stages = [][]task{programs, {{"manual, completion and licences", r.prepare}}, packages}
 	if r.tag != "" {
-		stages = append(stages, []task{{"checksums", func() error { return writeSums(out) }}}, []task{{"release notes", func() error { return r.writeNotes(out) }}})
+		stages = append(stages, []task{{"checksums", func() error { return writeSums(outDir) }}}, []task{{"release notes", func() error { return r.writeNotes(outDir) }}})
 	}
 	return stages
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// checksumFile is in the format of sha256sum.
+// checksumFile is the name of the checksum list, which is in the format of sha256sum.
 const checksumFile = "SHA256SUMS"
 
 func writeSums(dir string) error {
@@ -40,7 +40,7 @@ var fileKinds = []struct{ extension, system string }{
 // may edit them.
 func (r *release) writeNotes(dir string) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n## Files\n\n| for | amd64 and arm64 |\n|---|---|\n", r.linkToTag(r.changes))
+	fmt.Fprintf(&text, "%s\n\n## Files\n\n| for | amd64 and arm64 |\n|---|---|\n", r.absoluteLinks(r.changes))
 	for _, kind := range fileKinds {
 		files, err := filepath.Glob(filepath.Join(dir, "*"+kind.extension))
 		if err != nil {
@@ -51,7 +51,7 @@ func (r *release) writeNotes(dir string) error {
 		}
 		fmt.Fprintf(&text, "| %s | %s |\n", kind.system, strings.Join(files, "<br>"))
 	}
-	fmt.Fprintf(&text, r.linkToTag(installNotes), checksumFile, homepage, r.tag, r.goVersion)
+	fmt.Fprintf(&text, r.absoluteLinks(installNotes), checksumFile, homepage, r.tag, r.goVersion)
 	return os.WriteFile(filepath.Join(dir, "release-notes.md"), []byte(text.String()), 0o644)
 }
 
@@ -66,9 +66,9 @@ const installNotes = `
 
 var linkPattern = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 
-// linkToTag turns relative links into absolute links to the tagged files, because the notes are
+// absoluteLinks turns relative links into absolute links to the tagged files, because the notes are
 // read outside the repository.
-func (r *release) linkToTag(text string) string {
+func (r *release) absoluteLinks(text string) string {
 	return linkPattern.ReplaceAllStringFunc(text, func(link string) string {
 		target := linkPattern.FindStringSubmatch(link)[1]
 		if strings.Contains(target, "://") {

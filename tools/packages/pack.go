@@ -13,7 +13,7 @@ import (
 )
 
 // writePackage writes a deb or rpm package.
-func (r *release) writePackage(format, arch, out string) error {
+func (r *release) writePackage(format, arch, outDir string) error {
 	contents, err := r.packageContents(format, r.programPath("linux/"+arch))
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (r *release) writePackage(format, arch, out string) error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(out, packager.ConventionalFileName(info))
+	path := filepath.Join(outDir, packager.ConventionalFileName(info))
 	return writeFile(path, func(target *os.File) error { return packager.Package(info, target) })
 }
 

@@ -52,14 +52,14 @@ func (r *release) prepare() error {
 	if err != nil {
 		return err
 	}
-	var program struct {
+	var versionInfo struct {
 		Version   string
 		GoVersion string `json:"go_version"`
 	}
-	if err := json.Unmarshal(output, &program); err != nil {
+	if err := json.Unmarshal(output, &versionInfo); err != nil {
 		return err
 	}
-	r.version, r.goVersion = program.Version, program.GoVersion
+	r.version, r.goVersion = versionInfo.Version, versionInfo.GoVersion
 	switch {
 	case !strings.HasPrefix(r.version, "v"):
 		return fmt.Errorf("the program does not know its version (%s); %s", r.version, versionHint)
@@ -173,9 +173,9 @@ func (r *release) programPath(platform string) string {
 // build compiles a static binary for a platform. It targets the baseline CPU of the architecture,
 // whatever the local Go settings are.
 func (r *release) build(platform string) error {
-	system, arch, _ := strings.Cut(platform, "/")
+	goos, arch, _ := strings.Cut(platform, "/")
 	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", r.programPath(platform), "./cmd/risknet")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0")
 	return cmd.Run()
 }
 

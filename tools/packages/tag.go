@@ -14,7 +14,7 @@ import (
 // checkTag verifies that the clone is a clean checkout of the tag, and returns the tag's section of
 // CHANGELOG.md. It also sets SOURCE_DATE_EPOCH to the commit time, which all files of the release
 // then carry.
-func checkTag(source, tag, out string) (string, error) {
+func checkTag(source, tag, outDir string) (string, error) {
 	if err := module.Check("github.com/risknet/risknet", tag); err != nil {
 		return "", fmt.Errorf("tag: Go does not accept %q as a version of this module; use a tag like v1.2.0", tag)
 	}
@@ -51,8 +51,8 @@ func checkTag(source, tag, out string) (string, error) {
 	if changes == "" {
 		return "", fmt.Errorf("CHANGELOG.md has no lines under \"## %s\"; write them there, commit, and tag that commit", tag)
 	}
-	if _, err := os.Lstat(out); !errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("%s exists already; remove it, or specify another directory with -out", out)
+	if _, err := os.Lstat(outDir); !errors.Is(err, os.ErrNotExist) {
+		return "", fmt.Errorf("%s exists already; remove it, or specify another directory with -out", outDir)
 	}
 	return changes, os.Setenv("SOURCE_DATE_EPOCH", commitTime)
 }
@@ -73,16 +73,16 @@ func writeDirectory(dir string, fill func(string) error) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
-	unfinished, err := os.MkdirTemp(filepath.Dir(dir), ".unfinished-")
+	tempDir, err := os.MkdirTemp(filepath.Dir(dir), ".unfinished-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(unfinished) // no effect after the rename
-	if err := fill(unfinished); err != nil {
+	defer os.RemoveAll(tempDir) // no effect after the rename
+	if err := fill(tempDir); err != nil {
 		return err
 	}
-	if err := os.Chmod(unfinished, 0o755); err != nil {
+	if err := os.Chmod(tempDir, 0o755); err != nil {
 		return err
 	}
-	return os.Rename(unfinished, dir)
+	return os.Rename(tempDir, dir)
 }

@@ -34,7 +34,7 @@ func newClone(t *testing.T) (dir string, git func(...string)) {
 	return dir, git
 }
 
-func TestReleaseNeedsCleanCheckoutOfItsTag(t *testing.T) {
+func TestCheckTag(t *testing.T) {
 	write := func(t *testing.T, path string) {
 		if err := os.WriteFile(path, nil, 0o644); err != nil {
 			t.Fatal(err)
@@ -98,7 +98,7 @@ func TestFailedReleaseLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestNotesLinkToFilesOfTag(t *testing.T) {
+func TestReleaseNotesUseAbsoluteLinks(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "risknet_1.2.0_amd64.deb"), nil, 0o644); err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 
 // writeTarball writes an archive for systems without deb or rpm. It contains one directory that
 // mirrors /usr, and the program can run from there.
-func (r *release) writeTarball(arch, out string) error {
+func (r *release) writeTarball(arch, outDir string) error {
 	name := "risknet-" + r.version + "-linux-" + arch
 	binary, err := os.ReadFile(r.programPath("linux/" + arch))
 	if err != nil {
@@ -27,12 +27,12 @@ func (r *release) writeTarball(arch, out string) error {
 		entries = append(entries, entry{name + strings.TrimPrefix(f.path, "/usr"), 0o644, 0, f.content})
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.name, b.name) })
-	return writeFile(filepath.Join(out, name+".tar.gz"), func(to *os.File) error {
-		archive := gzip.NewWriter(to)
-		if err := writeTar(archive, entries); err != nil {
+	return writeFile(filepath.Join(outDir, name+".tar.gz"), func(file *os.File) error {
+		gzipWriter := gzip.NewWriter(file)
+		if err := writeTar(gzipWriter, entries); err != nil {
 			return err
 		}
-		return archive.Close()
+		return gzipWriter.Close()
 	})
 }
 
