@@ -22,7 +22,7 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 		return o.admitRefund(e)
 	case Remove:
 		if o.State != Kept || o.Open != o.Amount || o.events >= maxOrderEvents {
-			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because something has happened to it since it was added", o.Order)
+			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because it has changed since it was added", o.Order)
 		}
 		return true, nil
 	}
@@ -46,9 +46,9 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 	case o.State != requiredState:
 		return false, o.wrongStateError()
 	case o.Hold != "":
-		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; move no money before that hold ends (risknet hold list)", o.Order, o.Hold)
+		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
-		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; move the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
+		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	}
 	e.Amount = o.Open
 	return true, nil
@@ -65,7 +65,7 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 		return false, nil
 	case earlier != nil:
 		return false, bilingual.Errorf("订单 %s 已登记编号为 %q 的退款 %s；另一笔退款请使用其自己的编号",
-			"reference: order %s has the refund %q of %s already; give another refund its own number", o.Order, e.Reference, o.formatAmount(earlier.Amount))
+			"reference: order %s has the refund %q of %s already; give each refund its own number", o.Order, e.Reference, o.formatAmount(earlier.Amount))
 	case o.Open == 0 && o.State != Refunded:
 		return false, o.wrongStateError()
 	case e.Amount > refundable:

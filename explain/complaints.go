@@ -21,7 +21,7 @@ type complaintNode interface {
 func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, params risk.Params, bodies []risk.Body) error {
 	switch p := params.(type) {
 	case *risk.SetHolidays:
-		effect.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
+		effect.addEffect("replaces the periods during which complaint deadlines are paused; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
 		for _, period := range p.Periods {
 			effect.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
 		}
@@ -88,14 +88,14 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 	}
 	content, err := e.ReaderProfile.DecryptContent(sealed)
 	if err != nil {
-		effect.Warnings = append(effect.Warnings, Textf("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
+		effect.Warnings = append(effect.Warnings, Textf("it contains text that your profile's keys cannot decrypt", "附有说明，但本机构的密钥无法查看"))
 		return
 	}
 	if content.Text != "" {
 		effect.addEffect("with the text: %s", "说明：%s", oneLine(content.Text))
 	}
 	for _, p := range content.Papers {
-		effect.addEffect("with the paper %s", "材料：%s", oneLine(p.Name))
+		effect.addEffect("with the attachment %s", "材料：%s", oneLine(p.Name))
 	}
 }
 

@@ -31,7 +31,7 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 	}
 	var reasons []string
 	if len(withOtherKey) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s would stop, because its key of epoch %d differs from the one in this file; one operator makes the key, and all others replace theirs by a copy", strings.Join(withOtherKey, ", "), epoch))
+		reasons = append(reasons, fmt.Sprintf("%s would stop, because its key of epoch %d differs from the one in this file; one operator makes the key, and all others must use a copy of it", strings.Join(withOtherKey, ", "), epoch))
 	}
 	if len(withoutKey) > 0 {
 		reasons = append(reasons, fmt.Sprintf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))

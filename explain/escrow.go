@@ -13,7 +13,7 @@ var escrowEndReasons = map[string]Text{
 	escrow.ListingSuspended: Textf("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
 	escrow.Complaint:        Textf("a listing of the merchant no longer counts after a complaint", "经申诉，该商户的名单记录已不再有效"),
 	escrow.TooFewOrigins:    Textf("the merchant is no longer reported by two origins or an authority", "已不再有两个独立来源或有权机关报送该商户"),
-	escrow.ByDecision:       Textf("a person has ended it", "已由人工结束"),
+	escrow.ByDecision:       Textf("it was ended manually", "已由人工结束"),
 }
 
 // EscrowEnd explains why an escrow has ended.

@@ -41,7 +41,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		}
 		texts = append(texts, Textf("the weight of your reports is now %[1]s and no longer %[2]s, because %[3]s", "贵机构报送的权重由 %[2]s 降至 %[1]s，原因：%[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))
 	case e.What == "reports_undone":
-		texts = append(texts, Textf("the hub has undone %[1]s of yours; report only the right ones again", "清算机构已撤回贵机构报送的 %[1]s；请仅重新报送正确的记录", countText(int(e.Count), "listing", "条名单记录")))
+		texts = append(texts, Textf("the hub has undone %[1]s of yours; resubmit only the correct ones", "清算机构已撤回贵机构报送的 %[1]s；请仅重新报送正确的记录", countText(int(e.Count), "listing", "条名单记录")))
 	case e.What == "exceptions_unneeded" && e.Count > 0:
 		texts = append(texts, Textf("%[1]s of yours let somebody pass whose listing was undone; see them with risknet override list, and end them with risknet override remove", "贵机构有 %[1]s放行的主体，其名单记录已被撤回；请用 risknet override list 查看，并用 risknet override remove 取消", countText(int(e.Count), "exception", "条例外")))
 	case e.Reason == "undone":

@@ -44,7 +44,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 		case risk.ItemResume:
 			effect.addEffect("resumes listing %s; note: %q", "恢复名单记录 %s；备注：%q", item.Target, note)
 		default:
-			return fmt.Errorf("has an item of operation %d, which this program cannot explain; sign with a newer one", item.Op)
+			return fmt.Errorf("has an item with operation %d, which this program cannot explain; sign with a newer version", item.Op)
 		}
 	}
 	return nil

@@ -58,9 +58,9 @@ func Link(link *apiv1.MerchantLink) Text {
 func explainAcquirerCode(request *apiv1.MerchantLink) Text {
 	switch {
 	case request.IsOwnCode:
-		return Textf("it names the acquirer's code %[1]s, which is its own", "所填收单机构代码 %[1]s 属于该机构", request.Acquirer)
+		return Textf("it gives the acquirer code %[1]s, which is its own", "所填收单机构代码 %[1]s 属于该机构", request.Acquirer)
 	case request.Acquirer == "":
-		return Textf("it names no acquirer's code, so ask it for the number", "未填写收单机构代码，请向其核实商户编号")
+		return Textf("it gives no acquirer code, so ask it for the number", "未填写收单机构代码，请向其核实商户编号")
 	}
 	return Textf("the directory of institution codes does not say whether the code %[1]s is its own", "机构代码表未载明代码 %[1]s 是否属于该机构", request.Acquirer)
 }

@@ -29,7 +29,7 @@ func PermitChange(c *risk.PermitChange) Text {
 	case risk.GrantPermit:
 		return Textf("opens %s to acquirer %s until %s", "向收单机构 %[2]s 开放 %[1]s，有效期至 %[3]s", c.Product, c.Acquirer, client.LastDay(c.Until))
 	case risk.RefusePermit:
-		return Textf("refuses %[1]s to acquirer %[2]s; a permission that it has stays valid until its date. Next step: %[3]s", "不向收单机构 %[2]s 开放 %[1]s；已开放的到期前仍有效。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
+		return Textf("refuses %[1]s to acquirer %[2]s; any existing permit stays valid until it expires. Next step: %[3]s", "不向收单机构 %[2]s 开放 %[1]s；已开放的到期前仍有效。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	default:
 		return Textf("takes %[1]s from acquirer %[2]s at once. Next step: %[3]s", "立即收回收单机构 %[2]s 的 %[1]s。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	}

@@ -127,9 +127,9 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "is only on trial now (shadow)", "改为影子模式，不再影响结果")
 	add(before.Mode != after.Mode && after.Mode == rules.On, "counts now, and was on trial (shadow)", "由影子模式转为正式生效")
 	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", wordList(after.PhaseNames()), wordList(before.PhaseNames()))
-	add(before.When != after.When, "has another condition", "触发条件已修改")
+	add(before.When != after.When, "has a different condition", "触发条件已修改")
 	add(before.Code != after.Code, "has risk code %d instead of %d", "风险类型代码改为 %d，原为 %d", after.Code, before.Code)
-	add(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives another reason", "理由已修改")
+	add(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason", "理由已修改")
 	return changes
 }
 
@@ -164,7 +164,7 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	}
 	program, err := rules.Compile(source)
 	if err != nil {
-		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer one", version, err)
+		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
 	}
 	effect.Set, effect.Trial = version, e.trialResult(program)
 	effect.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
@@ -194,7 +194,7 @@ func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source [
 	}
 	before, err := rules.Parse(activeSource)
 	if err != nil {
-		return fmt.Errorf("takes the place of rule set %d, which this program cannot read; sign with a newer one", active)
+		return fmt.Errorf("replaces rule set %d, which this program cannot read; sign with a newer version", active)
 	}
 	changes := Summary(before, after)
 	if len(changes) == 0 {

@@ -27,7 +27,7 @@ func explainSettlement(e *apiv1.InboxEntry) Text {
 		until = formatUTC(e.SettlementUntilMs)
 	}
 	if e.UndoTo > 0 { // the entry covers a whole import, and so several merchants
-		return Textf("prepaid money may be in danger at some of these merchants, and a check of each says whether: %[1]s",
+		return Textf("prepaid money may be in danger at some of these merchants, so check each of them: %[1]s",
 			"其中部分商户的预付款可能存在风险，请逐一查询确认：%[1]s", Settlement(e.Settlement, until))
 	}
 	return Textf("prepaid money may be in danger: %[1]s", "预付款可能存在风险：%[1]s", Settlement(e.Settlement, until))

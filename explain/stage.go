@@ -51,7 +51,7 @@ func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.St
 		effect.addEffect("ends the trial of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
 		return nil
 	case risk.RulesInShadow:
-		effect.addEffect("runs rule set %d in shadow on every node: answers name its rules, and their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
+		effect.addEffect("runs rule set %d in shadow on every node: answers list its matching rules, but their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
 		return nil
 	}
 	sets, err := e.node.RuleSets(ctx)

@@ -54,8 +54,8 @@ func coverageText(r *apiv1.Reach) Text {
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
 	"kept": Textf("older answers are not kept any more", "更早的应答已不再保存"),
-	"time": Textf("there was no time for older answers; give more with --within", "时间不足，未统计更早的应答"),
-	"room": Textf("the trial has reached its largest number of payments; for older ones, give their time with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
+	"time": Textf("time ran out before older answers were read; allow more with --within", "时间不足，未统计更早的应答"),
+	"room": Textf("the trial has reached its payment limit; select older payments with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
 }
 
 // Gaps lists the data that is missing from a result.
@@ -64,7 +64,7 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, reason)
 	}
 	if r.GetOutcomesCut() {
-		gaps = append(gaps, Textf("there was no time to read how all payments ended; give more with --within", "时间不足，未能读取全部交易结果"))
+		gaps = append(gaps, Textf("time ran out before all payment outcomes were read; allow more with --within", "时间不足，未能读取全部交易结果"))
 	}
 	for _, m := range r.GetMissing() {
 		gaps = append(gaps, Textf("missing: %s (%s)", "缺少：%s（%s）", oneLine(m.Name), oneLine(m.Why)))

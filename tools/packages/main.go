@@ -166,7 +166,7 @@ func sourceDir() (string, error) {
 	}
 	tools := filepath.Dir(strings.TrimSpace(string(mod)))
 	if filepath.Base(tools) != "tools" {
-		return "", fmt.Errorf("this is not the module tools; run it as: go -C tools run ./packages")
+		return "", fmt.Errorf("not in the tools module; run it as: go -C tools run ./packages")
 	}
 	return filepath.Dir(tools), nil
 }

@@ -37,9 +37,9 @@ const (
 )
 
 // versionHint is appended to errors about a missing version stamp.
-const versionHint = "build in a clone with git installed, or in an unpacked archive of git archive"
+const versionHint = "build in a clone with git installed, or in the unpacked output of git archive"
 
-const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to found\na network and add a node. man risknet describes each command.\n"
+const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to create\na network and add a node. man risknet describes each command.\n"
 
 //go:embed files/risknet@.service
 var systemdUnit string
