@@ -79,15 +79,18 @@ func (pc *peerChecks) checkAll(ctx context.Context) {
 	if err != nil {
 		return // retried in the next round
 	}
+	// Select the peers before the first dial starts, because the dials write to pc.accepted.
+	var unverified []nodeAddress
+	for _, node := range nodes {
+		if address := (nodeAddress{node.Institution, node.Name, node.API}); node.Node != pc.ID && !pc.accepted[address] {
+			unverified = append(unverified, address)
+		}
+	}
 	var mu sync.Mutex
 	var group errgroup.Group
 	group.SetLimit(maxConcurrentDials)
 	refused := map[nodeAddress]refusal{}
-	for _, node := range nodes {
-		address := nodeAddress{node.Institution, node.Name, node.API}
-		if node.Node == pc.ID || pc.accepted[address] {
-			continue
-		}
+	for _, address := range unverified {
 		group.Go(func() error {
 			rejection, isAccepted := pc.connect(ctx, address)
 			mu.Lock()

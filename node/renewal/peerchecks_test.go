@@ -128,3 +128,33 @@ func TestRefusedCertificatesAreReported(t *testing.T) {
 		})
 	}
 }
+
+// There are more peers than concurrent dials, so results arrive while the round still starts
+// dials. Run this test with -race after a change to checkAll.
+func TestManyPeersAreVerifiedOnce(t *testing.T) {
+	ca, err := identity.NewAuthority("net", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var peers []*risk.PutNode
+	for i := range 3 * maxConcurrentDials {
+		creds, _ := newCredentials(t, "n"+string(rune('a'+i)), ca, ca)
+		peers = append(peers, startServer(t, creds))
+	}
+	k, _ := newLoggedKeeper()
+	k.creds, _ = newCredentials(t, "n1", ca, ca)
+	k.Nodes = func() ([]*risk.PutNode, error) { return peers, nil }
+	checks := newPeerChecks(k)
+	checks.accepted = map[nodeAddress]bool{}
+	for round := 0; round < 10 && len(checks.accepted) < len(peers); round++ { // a dial may time out on a busy machine
+		checks.checkAll(t.Context())
+	}
+	if len(checks.accepted) != len(peers) {
+		t.Fatalf("got %d verified peers, want %d", len(checks.accepted), len(peers))
+	}
+	k.dial = func(_ context.Context, address string) (net.Conn, error) {
+		t.Errorf("the verified peer %s was dialled again", address)
+		return nil, net.ErrClosed
+	}
+	checks.checkAll(t.Context())
+}
