@@ -235,8 +235,11 @@ func (c *Console) rejectsCSV(pc *pageContext) error {
 		return errReportExpired
 	}
 	t, _ := c.newestTask(r)
-	result, ok := t.result.(*importResult)
-	if !t.hasEnded() || !ok {
+	var result *importResult
+	if t.hasEnded() {
+		result, _ = t.result.(*importResult)
+	}
+	if result == nil {
 		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; load this table again when that is done")
 	}
 	table := [][]string{{pc.translate("Line"), pc.translate("What is wrong"), pc.translate("Text in the file")}}

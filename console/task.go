@@ -38,7 +38,7 @@ func (t *task) progress() *progress {
 	return &snapshot
 }
 
-// listingHasEnded reports whether the task has finished and its result is available.
+// hasEnded reports whether the task has finished and its result is available.
 func (t *task) hasEnded() bool {
 	select {
 	case <-t.done:
