@@ -192,7 +192,8 @@ func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) er
 	return nil
 }
 
-// MergeSignatures adds the signatures of another copy of the request.
+// MergeSignatures adds the signatures of another copy of the request. If it returns an error, r is
+// unchanged.
 func (r *Rescue) MergeSignatures(other *Rescue) error {
 	ownCode, err := r.Code()
 	if err != nil {
@@ -201,11 +202,19 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 	if otherCode, err := other.Code(); err != nil || otherCode != ownCode {
 		return errors.Join(errors.New("is a copy of another request; send the one that all have signed"), err)
 	}
-	for i, n := range other.Nodes {
-		if len(n.Signature) > 0 {
-			r.Nodes[i].Signature = n.Signature
+	// The code does not cover the signing nodes, so the copies may list them differently.
+	merged := slices.Clone(r.Nodes)
+	for _, signer := range other.Nodes {
+		if len(signer.Signature) == 0 {
+			continue
 		}
+		index := slices.IndexFunc(merged, func(n RescueNode) bool { return n.ID == signer.ID })
+		if index < 0 {
+			return fmt.Errorf("nodes: %q has signed this copy, but the first copy does not list that node; send only copies of the unchanged request", signer.Name)
+		}
+		merged[index].Signature = signer.Signature
 	}
+	copy(r.Nodes, merged)
 	return nil
 }
 
