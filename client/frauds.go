@@ -157,7 +157,7 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 			return err
 		}
 		if fraud.Left == "" {
-			f.add(field.kind, row.Cells[i], decisions[0].AtMs, confirmation.AtMs)
+			f.add(field.kind, row.Cells[i], paidAt(decisions[0]), confirmation.AtMs)
 		}
 		visit(fraud)
 	}
