@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -147,7 +146,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		v := mustCheck(t, checker, q)
 		hasIdentityReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonIdentity })
 		hasListingReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == "" && r.Advice >= risk.StepUp })
-		if v.Advice != c.want || hasIdentityReason != (c.want < risk.StepUp) || !hasListingReason && q.Subjects[len(q.Subjects)-1].Kind == risk.KindMerchant && !strings.Contains(name, "own exception") {
+		if v.Advice != c.want || hasIdentityReason != (c.want < risk.StepUp) || !hasListingReason && q.Subjects[len(q.Subjects)-1].Kind == risk.KindMerchant {
 			t.Errorf("%s: got %s, want %s; reasons %+v", name, v.Advice, c.want, v.Reasons)
 		}
 	}

@@ -75,7 +75,19 @@ func TestChangedBodyIsRefused(t *testing.T) {
 }
 
 func TestTextAndReadersHaveLimits(t *testing.T) {
-	keys := newKeyPairs(t, 6)
+	keys := newKeyPairs(t, MaxReaders+1)
+	var readers [][]byte
+	for _, pair := range keys {
+		readers = append(readers, pair.public)
+	}
+	if body, err := Seal([]byte("x"), readers[:MaxReaders]...); err != nil {
+		t.Errorf("Seal refused %d readers: %v", MaxReaders, err)
+	} else if got, err := Open(body, keys[MaxReaders-1].private); err != nil || string(got) != "x" {
+		t.Errorf("the last reader got %q, %v", got, err)
+	}
+	if _, err := Seal([]byte("x"), readers...); err == nil {
+		t.Errorf("Seal accepted %d readers", len(readers))
+	}
 	if body, err := Seal(make([]byte, MaxText), keys[0].public); err != nil || len(body) > 12<<10 {
 		t.Errorf("the longest text takes %d bytes, %v", len(body), err)
 	}
