@@ -158,7 +158,7 @@ func (s *step) applyFinding(f Finding) (Outcome, error) {
 	case err != nil:
 		return Outcome{}, err
 	case !f.Result.Valid():
-		return Outcome{}, refuse(BadField, "result", "must be confirmed, wrong or the number of a handling result")
+		return Outcome{}, refuse(BadField, "result", "must be confirmed, wrong, clean or the number of a handling result")
 	case l.Reporter == s.cmd.Author:
 		return Outcome{}, refuse(NotPermitted, "listing", "listing %s is your own; revise or lift it", l.ID)
 	}
