@@ -26,17 +26,13 @@ import (
 //	lane i  = bytes 2i and 2i+1, little-endian
 //	digest  = SHA-256("risknet/v1 state\0" | lanes)
 //
-// In memory, four lanes share a word. The arithmetic masks out carries between lanes.
+// In memory, four lanes share a word.
 type Lanes [laneWords]uint64
 
 // Size is the size of encoded [Lanes] in bytes.
 const Size = 2048
 
-const (
-	laneWords = Size / 8
-	lowBits   = 0x7fff_7fff_7fff_7fff
-	highBits  = 0x8000_8000_8000_8000
-)
+const laneWords = Size / 8
 
 // Hasher computes the elements of records. It is not safe for concurrent use.
 type Hasher struct {
@@ -63,10 +59,7 @@ func (h *Hasher) expand(key, value []byte) {
 // Add adds a record to the multiset.
 func (l *Lanes) Add(h *Hasher, key, value []byte) {
 	h.expand(key, value)
-	for i := range l {
-		a, b := l[i], binary.LittleEndian.Uint64(h.bytes[8*i:])
-		l[i] = ((a & lowBits) + (b & lowBits)) ^ ((a ^ b) & highBits)
-	}
+	addElement(l, &h.bytes)
 }
 
 // Join adds all records of another multiset.
@@ -80,10 +73,7 @@ func (l *Lanes) Join(other *Lanes) {
 // Remove removes a record from the multiset.
 func (l *Lanes) Remove(h *Hasher, key, value []byte) {
 	h.expand(key, value)
-	for i := range l {
-		a, b := l[i], binary.LittleEndian.Uint64(h.bytes[8*i:])
-		l[i] = ((a | highBits) - (b & lowBits)) ^ ((a ^ ^b) & highBits)
-	}
+	subtractElement(l, &h.bytes)
 }
 
 // Digest returns the digest of the multiset. Every ledger entry contains this digest of the state.
