@@ -54,7 +54,7 @@ func infoOf(m *meta) (ArchiveInfo, error) {
 // WriteArchive writes the newest state and its ledger. Commands can be applied meanwhile. It needs
 // space for an image in the state's directory. Any goroutine can call it.
 func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, error) {
-	image, m, err := s.openImage(ctx.Err)
+	image, m, err := s.openImage(ctx.Err, false)
 	if err != nil {
 		return ArchiveInfo{}, err
 	}
@@ -151,10 +151,11 @@ func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 		return info, err
 	}
 	image := &hashedReader{from: io.LimitReader(r.in, size), reader: r}
-	if _, err := s.receive(dir, image); err != nil {
+	head, err := s.receive(dir, image)
+	if err != nil {
 		return info, err
 	}
-	m, err := s.openBuilt(dir)
+	m, err := s.openBuilt(dir, head.early)
 	if err != nil {
 		return info, err
 	}

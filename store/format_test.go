@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"io"
 	"path/filepath"
 	"testing"
 
@@ -64,16 +63,7 @@ func verifyFormat(t *testing.T, s *Store, want byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	snapshot, err := s.OpenImage(func() error { return nil })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer snapshot.Close()
-	header := make([]byte, len(imageMagic)+len(risk.Hash{})+4+1)
-	if _, err := snapshot.ReadAt(header, 0); err != nil && err != io.EOF {
-		t.Fatal(err)
-	}
-	if got := header[len(header)-1]; got != want {
+	if got := imageOf(t, s)[len(imageMagic)+len(risk.Hash{})+4]; got != want {
 		t.Errorf("a snapshot is in format %d, want %d", got, want)
 	}
 }

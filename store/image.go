@@ -50,13 +50,14 @@ func (i *Image) Position() Position { return i.position }
 func (i *Image) Close() error { return errors.Join(i.File.Close(), os.Remove(i.File.Name())) }
 
 // OpenImage writes an image of the newest state. Commands can be applied meanwhile. After each
-// megabyte it calls wanted, and gives up if that returns an error.
+// megabyte it calls wanted, and gives up if that returns an error. From protocol 8 on, the image is
+// compressed; see imagecompress.go.
 func (s *Store) OpenImage(wanted func() error) (*Image, error) {
-	image, _, err := s.openImage(wanted)
+	image, _, err := s.openImage(wanted, true)
 	return image, err
 }
 
-func (s *Store) openImage(wanted func() error) (image *Image, of *meta, err error) {
+func (s *Store) openImage(wanted func() error, mayCompress bool) (image *Image, of *meta, err error) {
 	if err := errors.Join(s.WaitForChecksums(context.Background()), s.roomForImage()); err != nil {
 		return nil, nil, fmt.Errorf("write an image: %w", err)
 	}
@@ -72,7 +73,11 @@ func (s *Store) openImage(wanted func() error) (image *Image, of *meta, err erro
 	err = s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		image.position, of = m.position, m
 		room := func(bytes uint64) error { return cmp.Or(wanted(), s.opts.Room(bytes)) }
-		return writeImage(&roomy{to: f, room: room}, m, txn)
+		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: room}, m, txn) }
+		if mayCompress && m.format >= metaFormat8 {
+			return writeCompressed(f, write)
+		}
+		return write(f)
 	})
 	// If we crash here, the next start removes the image.
 	fault.Point("store: image written")

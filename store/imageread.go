@@ -26,6 +26,8 @@ type imageHead struct {
 	meta    *meta
 	leaf    []byte
 	before  ledger.Edge
+
+	early *earlyScan // set by load if most listings are already verified
 }
 
 // imageReader reads the parts of an image, and verifies all data. The returned slices belong to the

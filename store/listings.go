@@ -33,14 +33,11 @@ type listingScan struct {
 
 // scanListings begins a scan. It reads the links.
 func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, error) {
-	net, err := risk.LoadNetwork(&reader{meta: m})
-	if err != nil {
-		return nil, damage("its network: %w", err)
+	s := &listingScan{keyed: lthash.NewKeyedHasher()}
+	if err := s.attach(m, txn); err != nil {
+		return nil, err
 	}
-	// After a reset of the network's time, a newer listing and its link may be deleted before an
-	// older listing with the same key.
-	s := &listingScan{txn: txn, strict: net == nil || net.Resets == 0, now: m.lastAt, keyed: lthash.NewKeyedHasher()}
-	err = walkLinks(txn, func(item *badger.Item) error {
+	err := walkLinks(txn, func(item *badger.Item) error {
 		l, err := readLink(item)
 		if err != nil {
 			return err
@@ -57,12 +54,29 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 	return s, nil
 }
 
+// attach sets the state that the scan reads.
+func (s *listingScan) attach(m *meta, txn *badger.Txn) error {
+	net, err := risk.LoadNetwork(&reader{meta: m})
+	if err != nil {
+		return damage("its network: %w", err)
+	}
+	// After a reset of the network's time, a newer listing and its link may be deleted before an
+	// older listing with the same key.
+	s.txn, s.strict, s.now = txn, net == nil || net.Resets == 0, m.lastAt
+	return nil
+}
+
 func (s *listingScan) close() { s.bodies.close() }
 
 // place returns a number for a listing. The numbers have the same order as the keys of the
 // listings. They are unique, because there are less than 2^48 leaves. If a damaged link names a
 // higher one, the sum over the links differs.
 func place(id risk.ListingID) uint64 { return id.Leaf<<16 | uint64(id.Item) }
+
+// idAtPlace is the inverse of place.
+func idAtPlace(place uint64) risk.ListingID {
+	return risk.ListingID{Leaf: place >> 16, Item: uint16(place)}
+}
 
 func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, version uint64) {
 	s.element = binary.BigEndian.AppendUint64(to.AppendTo(append(s.element[:0], key...)), version)

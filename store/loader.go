@@ -28,13 +28,15 @@ type loader struct {
 
 	hasStoredListings bool // see meta.imageHasStoredListings
 
+	early *earlyScan // nil unless hasStoredListings
+
 	extra []pair // derived data that is not written yet, in key order
 
 	ctx     context.Context
 	group   *errgroup.Group
 	workers []census
-	work    chan []pair // closed and nil after the last record with a due time
-	batch   []pair
+	work    chan loadBatch // closed and nil after the last record with a due time
+	batch   loadBatch
 	bytes   int // of the batch
 
 	lanes  Lanes
@@ -43,6 +45,13 @@ type loader struct {
 }
 
 type pair struct{ key, value []byte }
+
+// loadBatch is a piece of work for a worker.
+type loadBatch struct {
+	records []pair
+	bodies  [][]byte   // for each listing among the records; nil if it is stored without one
+	early   *earlyScan // for these listings; nil if there are none, or the loader has no scan
+}
 
 // A batch for a worker ends after this number of parts, or of bytes, because some records are long.
 const (
@@ -54,8 +63,14 @@ const (
 // After an error, the directory is useless.
 func load(dir string, o badger.Options, r *imageReader, head *imageHead) error {
 	l := &loader{to: sst.NewWriter(dir, o, head.meta.version()), hasStoredListings: head.meta.imageHasStoredListings()}
+	if l.hasStoredListings {
+		l.early = newEarlyScan(head.meta)
+	}
 	if err := l.all(r, head); err != nil {
 		return errors.Join(err, l.to.Close())
+	}
+	if l.early != nil && l.early.isComplete() {
+		head.early = l.early
 	}
 	return l.to.Finish()
 }
@@ -80,7 +95,7 @@ func (l *loader) all(r *imageReader, head *imageHead) (err error) {
 
 // begin starts the workers; settle waits for them.
 func (l *loader) begin() {
-	l.workers, l.work = make([]census, runtime.GOMAXPROCS(0)), make(chan []pair, 4)
+	l.workers, l.work = make([]census, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
 	work := l.work
 	for i := range l.workers {
@@ -115,11 +130,14 @@ func (l *loader) part(key, value []byte) error {
 			return err
 		}
 	}
+	if key[0] == prefixLink && l.early != nil {
+		l.early.addLink(key, value)
+	}
 	if key[0] != prefixLink && key[0] != prefixBody {
-		l.batch = append(l.batch, pair{key, record})
+		l.batch.records = append(l.batch.records, pair{key, record})
 		l.bytes += len(key) + len(value)
 	}
-	if len(l.batch) == loadedBatch || l.bytes >= loadedBatchBytes {
+	if len(l.batch.records) == loadedBatch || l.bytes >= loadedBatchBytes {
 		if err := l.hand(); err != nil {
 			return err
 		}
@@ -144,13 +162,20 @@ func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 	if body != nil {
 		l.counts[prefixBody]++
 	}
+	if l.counts[risk.TableListings] == 1 {
+		l.early.endLinks()
+	}
+	if l.batch.early == nil {
+		l.batch.early = l.early.fork()
+	}
+	l.batch.bodies = append(l.batch.bodies, body)
 	return record, part, nil
 }
 
 // hand passes a batch to the workers.
 func (l *loader) hand() error {
 	batch := l.batch
-	l.batch, l.bytes = nil, 0
+	l.batch, l.bytes = loadBatch{records: make([]pair, 0, len(batch.records))}, 0
 	if l.work == nil { // the few records after the due times
 		var w census
 		err := w.batch(batch, lthash.NewHasher())
@@ -193,6 +218,9 @@ func (l *loader) dues() error {
 		w := &l.workers[i]
 		l.lanes.Join(&w.lanes)
 		l.kept += w.kept
+		if l.early != nil {
+			l.early.join(&w.early)
+		}
 		listings, others = append(listings, w.listings), append(others, w.others...)
 		*w = census{}
 	}
@@ -238,7 +266,8 @@ func (l *loader) follow(key []byte) error {
 // census has the results of one worker: the lanes of its records, and their due times.
 type census struct {
 	lanes    Lanes
-	kept     uint64 // see loader
+	kept     uint64    // see loader
+	early    earlyScan // the joined results of the batches
 	listings []shortDue
 	others   [][]byte // index keys of due times, except for listings
 }
@@ -284,7 +313,7 @@ func (d shortDue) group() (key []byte, bit uint64) {
 	return at[:], bit
 }
 
-func (w *census) all(work <-chan []pair) error {
+func (w *census) all(work <-chan loadBatch) error {
 	e := lthash.NewHasher()
 	for batch := range work {
 		if err := w.batch(batch, e); err != nil {
@@ -295,9 +324,16 @@ func (w *census) all(work <-chan []pair) error {
 	return nil
 }
 
-func (w *census) batch(batch []pair, e *lthash.Hasher) error {
-	for _, p := range batch {
+func (w *census) batch(batch loadBatch, e *lthash.Hasher) error {
+	if batch.early != nil {
+		defer w.early.join(batch.early)
+	}
+	for _, p := range batch.records {
 		w.lanes.Add(e, p.key, p.value)
+		if p.key[0] == risk.TableListings && batch.early != nil {
+			batch.early.addListing(risk.ParseListingRecordKey(p.key), p.value, batch.bodies[0])
+			batch.bodies = batch.bodies[1:]
+		}
 		if p.key[0] == risk.TableEarlierVersions && risk.EarlierVersionHasWords(p.value) {
 			w.kept++
 		}

@@ -33,7 +33,7 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	for item, want := range map[uint16]error{0: nil, risk.MaxItems - 1: nil, risk.MaxItems: ErrImage, 1 << 14: ErrImage} {
 		var c census
 		forged := pair{risk.ListingRecordKey(risk.ListingID{Leaf: 7, Item: item}), value}
-		if err := c.batch([]pair{forged}, lthash.NewHasher()); !errors.Is(err, want) {
+		if err := c.batch(loadBatch{records: []pair{forged}}, lthash.NewHasher()); !errors.Is(err, want) {
 			t.Errorf("item %d: %v", item, err)
 		}
 	}

@@ -87,7 +87,7 @@ func (h *imageHead) isAt(want *Position) error {
 }
 
 // openBuilt opens a state that receive has made, verifies it and syncs it to disk.
-func (s *Store) openBuilt(dir string) (m *meta, err error) {
+func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 	gen, err := openGeneration(dir, s.opts)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (s *Store) openBuilt(dir string) (m *meta, err error) {
 	if err := s.checkNetwork(m); err != nil { // first, because a newer program may have written it
 		return nil, err
 	}
-	if err := verify(m); err != nil {
+	if err := verify(m, early); err != nil {
 		return nil, err
 	}
 	// If we crash here, the next start removes the new directory.
@@ -112,20 +112,23 @@ func (s *Store) openBuilt(dir string) (m *meta, err error) {
 	return m, gen.sync(m.position)
 }
 
-// verify reads the new state as checks will. The digest does not cover links and bodies, and if a
-// link were missing, a listed subject would pass.
-func verify(m *meta) error {
+// verify verifies the links and bodies of the new state. The digest does not cover them, and if a
+// link were missing, a listed subject would pass. early may be nil.
+func verify(m *meta, early *earlyScan) error {
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()
-	if err := errors.Join(verifyListings(m, txn), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {
+	if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {
 		return fmt.Errorf("%w: %w", ErrImage, err)
 	}
 	return nil
 }
 
 // verifyListings reads the links, and then the listings in parallel, in one part for each
-// processor.
-func verifyListings(m *meta, txn *badger.Txn) error {
+// processor. If early is not nil, it reads only the listings that early has postponed.
+func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
+	if early != nil {
+		return early.finish(m, txn)
+	}
 	scan, err := scanListings(context.Background(), m, txn)
 	if err != nil {
 		return err

@@ -139,7 +139,18 @@ func replayFrom(t fataler, to, from *Store) {
 	}
 }
 
+// imageOf returns the uncompressed image of a store.
 func imageOf(t fataler, s *Store) []byte {
+	t.Helper()
+	plain, err := io.ReadAll(decompressIfNeeded(bytes.NewReader(sentImageOf(t, s)), func(uint64) error { return nil }))
+	if err != nil {
+		t.Fatalf("decompress the image: %v", err)
+	}
+	return plain
+}
+
+// sentImageOf returns the image as another node receives it.
+func sentImageOf(t fataler, s *Store) []byte {
 	t.Helper()
 	image, err := s.OpenImage(ctx.Err)
 	if err != nil {

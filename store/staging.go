@@ -41,7 +41,7 @@ func (s *Store) Stage() (*Staging, error) {
 	st := &Staging{store: s, dir: dir, in: in, into: roomy{to: in, room: s.opts.Room}}
 	s.leaving.Go(func() {
 		defer close(in.done)
-		st.head, st.err = s.receive(dir, in)
+		st.head, st.err = s.receive(dir, decompressIfNeeded(in, s.opts.Room))
 	})
 	return st, nil
 }
@@ -85,7 +85,7 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.PutNode) err
 	if err := os.Rename(st.dir, dir); err != nil {
 		return fmt.Errorf("install an image: %w", err)
 	}
-	m, err := s.openBuilt(dir)
+	m, err := s.openBuilt(dir, st.head.early)
 	if err == nil {
 		if err = m.acceptable(accept); err != nil {
 			err = errors.Join(err, m.gen.close())

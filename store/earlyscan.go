@@ -1,0 +1,119 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/dgraph-io/badger/v4"
+
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/lthash"
+)
+
+// earlyScan does the work of a [listingScan] while a snapshot is being received, so that most
+// listings need not be read back from disk. A snapshot contains the links (index entries) before
+// the listings. A listing can be verified early if it includes its body and a link points to it.
+// All other listings, including invalid ones, are postponed until the state has been opened.
+type earlyScan struct {
+	scan      listingScan
+	state     *meta    // as the head of the snapshot describes it
+	postponed []uint64 // listings that have not been verified; see place
+}
+
+// maxPostponedShare limits the postponed listings to one in so many. Beyond that, reading all
+// listings in order is cheaper than looking up the postponed ones.
+const maxPostponedShare = 8
+
+func newEarlyScan(state *meta) *earlyScan {
+	return &earlyScan{scan: listingScan{keyed: lthash.NewKeyedHasher()}, state: state}
+}
+
+// addLink records a link. It skips a malformed one, so that isComplete returns false.
+func (e *earlyScan) addLink(key, value []byte) {
+	if len(value) == risk.ItemIDBytes {
+		target := risk.ReadItemID(value)
+		e.scan.linked = append(e.scan.linked, place(target))
+		e.scan.add(&e.scan.links, key, target, e.state.version())
+	}
+}
+
+// endLinks must be called after the last link, and before fork.
+func (e *earlyScan) endLinks() { slices.Sort(e.scan.linked) }
+
+// fork returns a scan for one batch of listings, which another goroutine may use. See join.
+func (e *earlyScan) fork() *earlyScan {
+	return &earlyScan{scan: listingScan{keyed: e.scan.keyed.Clone(), linked: e.scan.linked}, state: e.state}
+}
+
+// addListing verifies a listing, or postpones it. The ids of the calls must increase.
+func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
+	if id.Leaf >= e.state.edge.Size() {
+		return // no ledger entry has this number; isComplete will return false
+	}
+	index, isLinked := 0, len(e.scan.linked) > 0 && e.scan.linked[0] == place(id)
+	if !isLinked {
+		index, isLinked = slices.BinarySearch(e.scan.linked, place(id))
+	}
+	if e.scan.linked = e.scan.linked[index:]; isLinked {
+		e.scan.linked = e.scan.linked[1:]
+		if key, ok := selfContainedKey(id, record, rawBody); ok {
+			e.scan.add(&e.scan.led, linkKey(key), id, e.state.version())
+			return
+		}
+	}
+	e.postponed = append(e.postponed, place(id))
+}
+
+// selfContainedKey returns the key of a listing if rawBody is its valid body and it needs no other.
+func selfContainedKey(id risk.ListingID, record, rawBody []byte) (key risk.ListingKey, ok bool) {
+	if rawBody == nil {
+		return key, false
+	}
+	listing, err := risk.ReadListing(id, record)
+	if err != nil || listing.Rev != id || listing.ContentItem() != (risk.ItemID{}) {
+		return key, false
+	}
+	body, err := risk.ReadBody(rawBody)
+	if err != nil || !listing.MatchesBody(&body) {
+		return key, false
+	}
+	content, err := risk.DecodeListingBody(body.Data)
+	if err != nil {
+		return key, false
+	}
+	return (&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), true
+}
+
+// join adds the results of a scan that fork has returned.
+func (e *earlyScan) join(forked *earlyScan) {
+	e.scan.led.Join(&forked.scan.led)
+	e.postponed = append(e.postponed, forked.postponed...)
+}
+
+// isComplete reports whether finish can replace a scan of the whole state.
+func (e *earlyScan) isComplete() bool {
+	m := e.state
+	return e.scan.links.Count == m.links && e.scan.led.Count+uint64(len(e.postponed)) == m.listings &&
+		uint64(len(e.postponed)) <= m.listings/maxPostponedShare
+}
+
+// finish verifies the postponed listings in the opened state, and then compares the links with all
+// listings.
+func (e *earlyScan) finish(m *meta, txn *badger.Txn) error {
+	if err := e.scan.attach(m, txn); err != nil {
+		return err
+	}
+	e.scan.bodies = cursorAt(txn, []byte{prefixBody})
+	defer e.scan.close()
+	slices.Sort(e.postponed)
+	for _, position := range e.postponed {
+		id := idAtPlace(position)
+		raw, err := get(txn, risk.ListingRecordKey(id))
+		if err == nil {
+			err = e.scan.hold(id, m.version(), raw)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return e.scan.agree()
+}

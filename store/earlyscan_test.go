@@ -1,0 +1,88 @@
+package store
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// openWithManyListings opens a store with enough ordinary listings for an early scan, one revised
+// listing (subject 2) and one with a long body (subject 0). It returns the ledger entry that
+// created the ordinary ones.
+func openWithManyListings(t *testing.T) (source *Store, log *testLog, entry uint64) {
+	t.Helper()
+	log = newTestLog()
+	subjects := make([]int, risk.MaxItems)
+	for first := 1; first < 2*loadedBatch; first += len(subjects) {
+		for i := range subjects {
+			subjects[i] = first + i
+		}
+		log.publish(log.acquirer, "", subjects...)
+	}
+	log.publish(log.acquirer, "revised", 2)
+	log.publish(log.acquirer, strings.Repeat("long ", besideBytes/5), 0)
+	source = openStore(t, t.TempDir(), Options{})
+	t.Cleanup(func() { mustClose(t, source) })
+	mustApply(t, source, log.entries)
+	return source, log, source.Head().Size - 3
+}
+
+func TestEarlyScanPostponesOnlyUnusualListings(t *testing.T) {
+	source, _, _ := openWithManyListings(t)
+	s := openStore(t, t.TempDir(), Options{})
+	defer mustClose(t, s)
+	head, err := s.receive(t.TempDir(), bytes.NewReader(imageOf(t, source)))
+	if err != nil || head.early == nil || len(head.early.postponed) != 2 {
+		t.Fatalf("got %+v and %v, want an early scan with 2 postponed listings", head, err)
+	}
+	if err := install(s, sentImageOf(t, source), source.Position()); err != nil {
+		t.Fatal(err)
+	}
+	verifyAll(t, s)
+	requireSameState(t, "after the snapshot", s, source)
+}
+
+func TestEarlyScanRefusesForgedLinksAndBodies(t *testing.T) {
+	source, log, entry := openWithManyListings(t)
+	snapshot := imageOf(t, source)
+	removeLink := func(image []byte) []byte {
+		from, to := findPart(t, image, log.linkOf(7))
+		return slices.Delete(image, from, to)
+	}
+	flipLastBit := func(key []byte) func([]byte) []byte {
+		return func(image []byte) []byte {
+			_, to := findPart(t, image, key)
+			image[to-1] ^= 1
+			return image
+		}
+	}
+	for name, forge := range map[string]func([]byte) []byte{
+		"missing link": removeLink,
+		"missing link and lower count": func(image []byte) []byte {
+			linkCount := image[len(imageMagic)+32+4+1+6*8:]
+			binary.BigEndian.PutUint64(linkCount, binary.BigEndian.Uint64(linkCount)-1)
+			return removeLink(image)
+		},
+		"link to another listing": flipLastBit(log.linkOf(7)),
+		"swapped links": func(image []byte) []byte {
+			_, a := findPart(t, image, log.linkOf(7))
+			_, b := findPart(t, image, log.linkOf(8))
+			image[a-1], image[b-1] = image[b-1], image[a-1]
+			return image
+		},
+		"changed short body":   flipLastBit(risk.ListingRecordKey(risk.ListingID{Leaf: entry, Item: 5})),
+		"changed revised body": flipLastBit(bodyKey(risk.ItemID{Leaf: entry + 1})),
+		"changed long body":    flipLastBit(bodyKey(risk.ItemID{Leaf: entry + 2})),
+	} {
+		s := openStore(t, t.TempDir(), Options{})
+		if err := install(s, forgeImage(snapshot, forge), source.Position()); !errors.Is(err, ErrImage) {
+			t.Errorf("%s: got %v, want ErrImage", name, err)
+		}
+		mustClose(t, s)
+	}
+}
