@@ -3,6 +3,7 @@ package check
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -81,7 +82,10 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 
 // reset resets the verdict and the working memory for a view.
 func (w *work) reset(view *View, q *Query) {
-	now := w.checker.config.Now()
+	now := q.Now
+	if now.IsZero() {
+		now = w.checker.config.Now()
+	}
 	w.view, w.exceptions, w.now, w.asked = view, view.exceptions, max(now.UnixMilli(), view.Time), 0
 	if q.Foreign != nil {
 		w.exceptions = &noExceptions
@@ -100,7 +104,7 @@ func (w *work) reset(view *View, q *Query) {
 	if q.Payment.Time == 0 && w.phase != risk.PhasePost {
 		w.facts.Payment.Time = w.now // the payment is made now, or soon
 	}
-	age, limit := w.checker.ageAt(now), w.checker.config.MaxAge
+	age, limit := w.ageAt(now), w.checker.config.MaxAge
 	if q.MaxAge > 0 {
 		limit = min(limit, q.MaxAge)
 	}
@@ -116,6 +120,15 @@ func (w *work) reset(view *View, q *Query) {
 	if v.Stale {
 		w.addReason(staleReason(age, limit, w.checker.config.StaleAdvice))
 	}
+}
+
+// ageAt is [Checker.ageAt] with a cache, because the checks of a batch share their time.
+func (w *work) ageAt(now time.Time) time.Duration {
+	//nolint:staticcheck // unlike Equal, == compares both the wall clock and the monotonic clock
+	if completeAt := w.checker.completeAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
+		w.age = cachedAge{now, completeAt, w.checker.ageAt(now)}
+	}
+	return w.age.value
 }
 
 // findListings looks up the listings of every subject. It returns false if the Source has dropped the

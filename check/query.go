@@ -21,6 +21,9 @@ type Query struct {
 	Foreign *ForeignDetails
 	// Institution is the caller's institution. Only its own identity checks count.
 	Institution string
+	// Now is the current time, if the caller has just read the clock. Many checks can share one
+	// reading. If Now is zero, the check calls Config.Now.
+	Now time.Time
 
 	work *work
 }
@@ -67,6 +70,13 @@ func badQuery(field, format string, args ...any) error {
 	return &QueryError{Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
+// cachedAge is the last age of the data that was computed, with its inputs.
+type cachedAge struct {
+	now        time.Time
+	completeAt *time.Time
+	value      time.Duration
+}
+
 // work is the memory for one check, which the next one reuses.
 type work struct {
 	checker    *Checker
@@ -76,6 +86,7 @@ type work struct {
 	subjects   []Subject // of the query
 	now        int64
 	phase      risk.Phase
+	age        cachedAge
 
 	fingerprints []uint64 // fingerprints of the tokens, in the order of the query
 	prefetched   uint64   // so that the compiler does not remove [filter.prefetch]

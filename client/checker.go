@@ -294,9 +294,10 @@ func (run *checkRun) session(ctx context.Context, conn grpc.ClientConnInterface)
 	again := run.left
 	sender.Go(func() { run.send(ctx, stream, again, sent) })
 	run.left = nil
+	var restorer apiv1.AnswerRestorer
 	for b := range sent {
 		if err == nil {
-			err = run.receive(stream, b)
+			err = run.receive(stream, &restorer, b)
 		}
 		if err != nil {
 			cancel() // ends the sender, which closes the queue
@@ -347,13 +348,13 @@ func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStrea
 }
 
 // receive reads the answers of one batch and passes them to Answer.
-func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, b *batch) error {
+func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *apiv1.AnswerRestorer, b *batch) error {
 	if len(b.questions) > 0 {
 		out, err := stream.Recv()
 		if err != nil {
 			return streamEndError(err)
 		}
-		out.RestoreShortAnswers()
+		restorer.Restore(out)
 		if len(out.Checks) != len(b.questions) {
 			return status.Errorf(codes.Internal, "the node has sent %d answers to %d requests; use the same version for client and node", len(out.Checks), len(b.questions))
 		}

@@ -38,12 +38,13 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 type loadAnswer struct {
 	unary                 bool
 	checks, errs, refused int
-	hasRoot               bool // short answers have the root of an earlier answer in the message
+	hasRoot               bool // short answers have the root of an earlier answer on the stream
 }
 
 func (a *loadAnswer) read(data []byte) error {
-	a.checks, a.errs, a.refused, a.hasRoot = 0, 0, 0, false
+	a.checks, a.errs, a.refused = 0, 0, 0
 	if a.unary {
+		a.hasRoot = false
 		return a.one(data)
 	}
 	return eachField(data, func(number protowire.Number, value []byte) error {

@@ -47,8 +47,10 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	if !decoded.hasPayment && len(decoded.subjects) == 0 && !s.historical {
 		return errEmptyRequest
 	}
-	if err := AwaitSize(ctx, s.checker, decoded.minSize, s.config.SizeWait); err != nil {
-		return err
+	if decoded.minSize > s.checker.Load().Head.Size {
+		if err := s.waitForMinSize(ctx, scratch); err != nil {
+			return err
+		}
 	}
 	if s.checker.Load().Head.Size == 0 {
 		return ErrNoState
@@ -180,6 +182,18 @@ func (s *Service) explain(q *check.Query, resp *apiv1.CheckResponse) error {
 		resp.Trace = append(resp.Trace, trace)
 	}
 	return nil
+}
+
+// waitForMinSize waits until the ledger has as many entries as the decoded request demands.
+func (s *Service) waitForMinSize(ctx context.Context, scratch *checkScratch) error {
+	if scratch.heldResponses != nil {
+		if err := scratch.heldResponses.flush(); err != nil {
+			return err
+		}
+	}
+	err := AwaitSize(ctx, s.checker, scratch.decoded.minSize, s.config.SizeWait)
+	scratch.query.Now = s.config.Now() // the wait may have taken seconds
+	return err
 }
 
 // AwaitSize waits until the checker has applied at least size ledger entries. It returns an error

@@ -110,3 +110,15 @@ func shortText(data []byte, field byte) (string, []byte) {
 	end := 2 + int(data[1])
 	return unsafeString(data[2:end]), data[end:]
 }
+
+// shortInteger is like shortText, for a varint field.
+func shortInteger(data []byte, field byte) (uint64, []byte) {
+	if len(data) < 2 || data[0] != field<<3|byte(protowire.VarintType) {
+		return 0, data
+	}
+	value, n := protowire.ConsumeVarint(data[1:])
+	if n < 0 {
+		return 0, data
+	}
+	return value, data[1+n:]
+}

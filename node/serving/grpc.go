@@ -66,14 +66,14 @@ func rawMethod(name, fullName string, handler func(*Service, context.Context, []
 
 // check answers a CheckRequest.
 func (s *Service) check(ctx context.Context, request []byte) (any, error) {
-	started := time.Now()
+	started := s.shedder.clock()
 	scratch := s.takeScratch(s.config.CallerOf(ctx))
 	defer s.releaseScratch(scratch)
 	response := &reply{}
 	if err := s.answer(ctx, scratch, request, response); err != nil {
 		return nil, s.metrics.countError(err)
 	}
-	s.metrics.observeLatency(started, 1)
+	s.metrics.observeLatency(time.Duration(s.shedder.clock()-started), 1)
 	return &response.message, nil
 }
 
@@ -94,17 +94,19 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 // done or if the node cannot answer, for example because its ledger is shorter than a check's
 // min_size.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
-	return s.answerBatch(ctx, request, caller, false, response)
-}
-
-// answerBatch implements Batch. If isShort is true, it writes short answers; see
-// [apiv1.ShortAnswersHeader].
-func (s *Service) answerBatch(ctx context.Context, request []byte, caller identity.Identity, isShort bool, response *wire.RawResponse) (count int, err error) {
-	var shortener answerShortener
-	started := time.Now()
-	response.Data = response.Data[:0]
+	started := s.shedder.clock()
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
+	if count, err = s.answerBatch(ctx, scratch, request, nil, response); err == nil {
+		s.metrics.observeLatency(time.Duration(s.shedder.clock()-started), count)
+	}
+	return count, err
+}
+
+// answerBatch implements Batch. If shortener is not nil, it writes short answers; see
+// [apiv1.ShortAnswersHeader].
+func (s *Service) answerBatch(ctx context.Context, scratch *checkScratch, request []byte, shortener *answerShortener, response *wire.RawResponse) (count int, err error) {
+	response.Data = response.Data[:0]
 	fields := fieldReader{messageName: "CheckBatchRequest", rest: request}
 	for fields.next() {
 		if fields.number != 1 {
@@ -130,7 +132,7 @@ func (s *Service) answerBatch(ctx context.Context, request []byte, caller identi
 			failure := status.Convert(err)
 			scratch.reply.message.Reset()
 			scratch.reply.message.Error, scratch.reply.message.ErrorCode = failure.Message(), uint32(failure.Code())
-		} else if isShort {
+		} else if shortener != nil {
 			shortener.shorten(&scratch.reply)
 		}
 		response.Add(&scratch.reply.message)
@@ -138,7 +140,6 @@ func (s *Service) answerBatch(ctx context.Context, request []byte, caller identi
 	if fields.err != nil {
 		return count, s.metrics.countError(status.Error(codes.InvalidArgument, fields.err.Error()))
 	}
-	s.metrics.observeLatency(started, count)
 	return count, nil
 }
 

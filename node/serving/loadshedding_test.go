@@ -213,11 +213,12 @@ func TestOverloadErrorHasRetryDelay(t *testing.T) {
 	}
 }
 
-// messageStream is a stream whose messages have all arrived before the first answer is sent.
+// messageStream is a stream whose other messages all arrive while the first answer is being sent.
 type messageStream struct {
 	ctx           context.Context
 	messages      [][]byte
 	allRead       chan struct{} // closed once all messages have been read
+	isSending     chan struct{} // closed when the first answer is being sent
 	nextIndex     int
 	onFirstAnswer func() // called when the first answer is sent
 	answers       []*apiv1.CheckBatchResponse
@@ -226,6 +227,9 @@ type messageStream struct {
 func (stream *messageStream) Context() context.Context { return stream.ctx }
 
 func (stream *messageStream) RecvMsg(m any) error {
+	if stream.nextIndex == 1 {
+		<-stream.isSending
+	}
 	if stream.nextIndex == len(stream.messages) {
 		close(stream.allRead)
 		return io.EOF
@@ -241,6 +245,7 @@ func (stream *messageStream) SendMsg(m any) error {
 		return err
 	}
 	if stream.answers = append(stream.answers, answer); len(stream.answers) == 1 {
+		close(stream.isSending)
 		<-stream.allRead
 		stream.onFirstAnswer()
 	}
@@ -254,7 +259,7 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 	now := int64(0)
 	s.shedder = newLoadShedder(checkWait, func() int64 { return now }, s.metrics.refused)
 	const messageCount, checksPerMessage = 100, 2
-	stream := &messageStream{ctx: t.Context(), allRead: make(chan struct{}), onFirstAnswer: func() { now = int64(checkWait) + 1 }}
+	stream := &messageStream{ctx: t.Context(), allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() { now = int64(checkWait) + 1 }}
 	batch := &apiv1.CheckBatchRequest{}
 	for range checksPerMessage {
 		batch.Checks = append(batch.Checks, &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone"}}})

@@ -100,8 +100,8 @@ func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration t
 	}
 }
 
-func (m *Metrics) observeLatency(since time.Time, checks int) {
+func (m *Metrics) observeLatency(elapsed time.Duration, checks int) {
 	if checks > 0 {
-		m.latency.Observe(time.Since(since).Seconds() / float64(checks))
+		m.latency.Observe(elapsed.Seconds() / float64(checks))
 	}
 }

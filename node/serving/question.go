@@ -17,8 +17,9 @@ import (
 // any string that must live longer.
 type decodedRequest struct {
 	requestContent
-	knownCodes    risk.PaymentWords // currency and countries of the last valid payment
-	hasKnownCodes bool              // the current payment matches knownCodes
+	knownCodes    risk.PaymentWords         // currency and countries of the last valid payment
+	hasKnownCodes bool                      // the current payment matches knownCodes
+	layouts       [maxLayouts]subjectLayout // earlier subjects, by position
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -67,13 +68,15 @@ func (q *decodedRequest) decode(data []byte) error {
 		switch fields.number {
 		case 1:
 			payment := fields.bytes()
-			q.hasPayment = q.hasPayment || len(payment) > 0
+			if !q.hasPayment && len(payment) > 0 {
+				q.hasPayment, payment = true, q.readOrderedPayment(payment)
+			}
 			fields.setError(q.readPayment(payment))
 		case 2:
 			if len(q.subjects) >= risk.MaxSubjects {
 				return bilingual.Errorf("主体过多，每次查询最多 %[2]d 个", "subjects: more than %d are given; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 			}
-			if err := q.readSubject(fields.bytes()); err != nil {
+			if err := q.addSubject(fields.bytes()); err != nil {
 				return fmt.Errorf("subjects[%d].%w", len(q.subjects), err)
 			}
 		case 3:
@@ -94,6 +97,24 @@ func (q *decodedRequest) decode(data []byte) error {
 		return fields.err
 	}
 	return q.completePayment()
+}
+
+// readOrderedPayment is a fast path for the leading fields of a payment that are short and in
+// order. It returns the rest of data for readPayment. It clears the fields that it does not find.
+func (q *decodedRequest) readOrderedPayment(data []byte) []byte {
+	p := &q.payment
+	p.TransactionID, data = shortText(data, 1)
+	millis, data := shortInteger(data, 2)
+	amount, data := shortInteger(data, 3)
+	p.Time, p.Amount = int64(millis), int64(amount)
+	p.Currency, data = shortText(data, 4)
+	p.MCC, data = shortText(data, 5)
+	p.Channel, data = shortText(data, 6)
+	p.Scene, data = shortText(data, 7)
+	p.Country, data = shortText(data, 8)
+	p.PayerCountry, data = shortText(data, 9)
+	q.phase, data = shortText(data, 10)
+	return data
 }
 
 func (q *decodedRequest) readPayment(data []byte) error {

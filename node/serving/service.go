@@ -66,6 +66,8 @@ type checkScratch struct {
 	caller    identity.Identity
 	isServed  bool // result of Config.IsServed
 	mayUseRaw bool // Config.MaySendRaw already succeeded
+	// heldResponses is set on a stream. Its finished responses must be sent before a check waits.
+	heldResponses *streamHandler
 
 	decoded       decodedRequest
 	query         check.Query
@@ -83,6 +85,9 @@ type checkScratch struct {
 
 // New returns a service.
 func New(config Config) *Service {
+	if config.Now == nil {
+		config.Now = time.Now
+	}
 	s := &Service{config: config, checker: config.Checker, keys: config.Keys, metrics: config.Metrics,
 		shedder: newLoadShedder(config.CheckWait, newMonotonicClock(), config.Metrics.refused)}
 	s.scratch.New = func() any { return &checkScratch{} }
@@ -93,9 +98,8 @@ func New(config Config) *Service {
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
 	scratch.caller, scratch.isServed, scratch.mayUseRaw = caller, s.historical || s.config.IsServed(caller), false
-	if s.config.Decisions != nil {
-		scratch.recorderState.Begin(s.config.Now())
-	}
+	scratch.query.Now = s.config.Now() // one reading serves all checks of the request
+	scratch.recorderState.Begin(scratch.query.Now)
 	return scratch
 }
 
@@ -110,5 +114,7 @@ func (s *Service) releaseScratch(scratch *checkScratch) {
 	if s.config.Decisions != nil {
 		s.config.Decisions.End(&scratch.recorderState)
 	}
+	scratch.query.Now = time.Time{} // Redis commands share the pool, and do not set it
+	scratch.heldResponses = nil
 	s.scratch.Put(scratch)
 }

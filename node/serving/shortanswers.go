@@ -9,16 +9,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wantsShortAnswers reports whether a caller has sent [apiv1.ShortAnswersHeader].
-func wantsShortAnswers(ctx context.Context) bool {
-	return len(metadata.ValueFromIncomingContext(ctx, apiv1.ShortAnswersHeader)) > 0
-}
-
-// answerShortener omits the hashes from an answer if they equal those of the previous answer in the
-// same message. The ledger's root hash and the hash of the rules make up half of an ordinary
-// answer.
+// answerShortener omits the hashes from an answer if they equal those of the previous answer on the
+// same stream. The ledger's root hash and the hash of the rules make up half of an ordinary answer.
 type answerShortener struct {
 	root, rulesHash risk.Hash // of the last answer that was sent with its hashes
+}
+
+// newAnswerShortener returns nil unless the caller has sent [apiv1.ShortAnswersHeader].
+func newAnswerShortener(ctx context.Context) *answerShortener {
+	if len(metadata.ValueFromIncomingContext(ctx, apiv1.ShortAnswersHeader)) == 0 {
+		return nil
+	}
+	return &answerShortener{}
 }
 
 func (s *answerShortener) shorten(r *reply) {

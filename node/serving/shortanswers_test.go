@@ -31,7 +31,11 @@ func TestShortAnswersAreRestoredExactly(t *testing.T) {
 	if len(withRoot) != 4 {
 		t.Errorf("got %d answers with a root, want 4", len(withRoot))
 	}
-	if short.RestoreShortAnswers(); !proto.Equal(&short, &full) {
+	var restorer apiv1.AnswerRestorer
+	for message := range slices.Chunk(short.Checks, 1) {
+		restorer.Restore(&apiv1.CheckBatchResponse{Checks: message})
+	}
+	if !proto.Equal(&short, &full) {
 		t.Errorf("got %v, want %v", &short, &full)
 	}
 }

@@ -2,8 +2,6 @@ package serving
 
 import (
 	"context"
-	"errors"
-	"io"
 	"sync"
 	"sync/atomic"
 
@@ -85,6 +83,10 @@ func (q *streamQueue) read(stream receiver) {
 				return
 			}
 		}
+		if len(q.messages) < cap(q.messages) { // cannot block, and is cheaper than a select
+			q.messages <- m
+			continue
+		}
 		select {
 		case q.messages <- m:
 		case <-done:
@@ -136,38 +138,4 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
 	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)
-}
-
-// serve answers the messages of a stream in order.
-func (s *Service) serve(stream interface {
-	receiver
-	SendMsg(m any) error
-}) error {
-	caller, response, lastCheckCount := s.config.CallerOf(stream.Context()), &wire.RawResponse{}, 1
-	isShort := wantsShortAnswers(stream.Context())
-	queue := newStreamQueue(stream, s.shedder)
-	defer close(queue.handlerDone)
-	for {
-		m, err := queue.next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		// This message has not been decoded yet, so use the previous message's number of checks as
-		// an estimate.
-		if queue.isTooLate(m, lastCheckCount) {
-			err = s.shedder.refuse(m.Data, response)
-		} else {
-			lastCheckCount, err = s.answerBatch(stream.Context(), m.Data, caller, isShort, response)
-		}
-		m.release()
-		if err != nil {
-			return err
-		}
-		if err := stream.SendMsg(response); err != nil {
-			return err
-		}
-	}
 }

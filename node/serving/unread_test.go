@@ -64,7 +64,7 @@ func (f *fixture) grpcMethods() map[string]func(*apiv1.CheckRequest) (*apiv1.Che
 			return response, response.UnmarshalVT(raw.(*wire.RawResponse).Data)
 		}),
 		"CheckStream": answerAsBatch(func(data []byte) (*apiv1.CheckBatchResponse, error) {
-			stream := &messageStream{ctx: ctx, messages: [][]byte{data}, allRead: make(chan struct{}), onFirstAnswer: func() {}}
+			stream := &messageStream{ctx: ctx, messages: [][]byte{data}, allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() {}}
 			if err := f.serve(stream); err != nil {
 				return nil, err
 			}
@@ -208,7 +208,7 @@ func TestEmptyBatchHasNoAnswers(t *testing.T) {
 	if count, err := s.Batch(t.Context(), nil, nodeCaller, response); err != nil || count != 0 || len(response.Data) != 0 {
 		t.Errorf("got %d checks, data %x, error %v; want none", count, response.Data, err)
 	}
-	stream := &messageStream{ctx: t.Context(), messages: [][]byte{{}}, allRead: make(chan struct{}), onFirstAnswer: func() {}}
+	stream := &messageStream{ctx: t.Context(), messages: [][]byte{{}}, allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() {}}
 	if err := s.serve(stream); err != nil || len(stream.answers) != 1 || len(stream.answers[0].Checks) != 0 {
 		t.Errorf("%v, %v", stream.answers, err)
 	}

@@ -43,6 +43,10 @@ type RawResponse struct{ Data []byte }
 
 // Add appends an answer.
 func (r *RawResponse) Add(m *apiv1.CheckResponse) {
+	if isPlain(m) {
+		r.addPlain(m)
+		return
+	}
 	size := m.SizeVT()
 	r.Data = protowire.AppendTag(r.Data, 1, protowire.BytesType)
 	r.Data = protowire.AppendVarint(r.Data, uint64(size))
@@ -51,7 +55,33 @@ func (r *RawResponse) Add(m *apiv1.CheckResponse) {
 	_, _ = m.MarshalToSizedBufferVT(r.Data[from:]) // the buffer is large enough, so this cannot fail
 }
 
+// addPlain appends a plain answer. It writes the answer first, and then the length before it.
+func (r *RawResponse) addPlain(m *apiv1.CheckResponse) {
+	data := append(r.Data, 1<<3|byte(protowire.BytesType), 0)
+	start := len(data)
+	data = appendPlain(data, m)
+	size := len(data) - start
+	if data[start-1] = byte(size); size >= 0x80 { // the length takes two bytes
+		data[start-1] |= 0x80
+		data = slices.Insert(data, start, byte(size>>7))
+	}
+	r.Data = data
+}
+
+// smallResponse holds a short message and its wrappers in one allocation instead of three.
+type smallResponse struct {
+	buffers [1]mem.Buffer
+	buffer  mem.SliceBuffer
+	data    [136]byte // enough for one plain answer
+}
+
 // copyData returns a copy of the data, because the transport may hold on to it after r is reused.
 func (r *RawResponse) copyData() mem.BufferSlice {
+	if len(r.Data) <= len(smallResponse{}.data) {
+		small := &smallResponse{}
+		small.buffer = small.data[:copy(small.data[:], r.Data)]
+		small.buffers[0] = &small.buffer
+		return small.buffers[:]
+	}
 	return mem.BufferSlice{mem.Copy(r.Data, mem.DefaultBufferPool())}
 }
