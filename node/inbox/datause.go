@@ -12,11 +12,11 @@ import (
 
 // purposesEvents returns an event if the hub has changed the purposes for which this institution may use the shared
 // data.
-func (k *Keeper) purposesEvents(change *risk.SetPurposes, sizes ledgerSizes) []event {
+func (k *Keeper) purposesEvents(change *risk.SetPurposes, cause ledgerRange) []event {
 	if change.Reporter != k.reporterID() {
 		return nil
 	}
-	return []event{sizes.newEvent("purposes", func(e *apiv1.InboxEntry) bool {
+	return []event{cause.newEvent("purposes", func(e *apiv1.InboxEntry) bool {
 		ended := purposeNames(change.From &^ change.To)
 		if e.State != StateDone { // the previous change is still unhandled
 			ended = append(ended, e.EndedPurposes...)
@@ -61,7 +61,8 @@ func (k *Keeper) auditorKeyEvents(view *check.View) (events []event, err error) 
 		if owner == nil || owner.Role != risk.RoleAuditor || owner.Stage != risk.StageLive {
 			continue
 		}
-		events = append(events, ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
+		// The ledger range is empty, because the event is not tied to a command.
+		events = append(events, ledgerRange{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
 			e.What, e.Reporter, e.SinceMs = "auditor_key_new", key.Reporter.String(), key.Since
 			return true
 		}))

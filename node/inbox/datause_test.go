@@ -15,7 +15,7 @@ func TestEndedPurposesAccumulateUntilEntryIsDone(t *testing.T) {
 	changePurposes := func(member int, from, to risk.Purpose, want string) {
 		t.Helper()
 		inbox.Apply(inbox.Hub, &risk.SetPurposes{Reporter: inbox.Members[member].ID, From: from, To: to}, nil, nil)
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		if e := inbox.Get("purposes"); fmt.Sprint(e.GetPurposes(), e.GetEndedPurposes()) != want {
 			t.Errorf("got %v, want %s", e, want)
 		}
@@ -33,7 +33,7 @@ func TestNewAuditorKeyIsAnnouncedOnce(t *testing.T) {
 	auditor := ledgertest.Author{ID: risk.ID{'c'}, Keys: []ed25519.PrivateKey{ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}}
 	inbox.Apply(inbox.Hub, &risk.Admit{Reporter: auditor.ID, Role: risk.RoleAuditor, Keys: []risk.PublicKey{auditor.Public(0)}}, nil, nil)
 	countNew := func() int {
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 		return len(entries)
 	}

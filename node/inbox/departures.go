@@ -22,7 +22,7 @@ import (
 const (
 	statusTimeout = 5 * time.Second
 	// firstStatusRetry is the initial delay before polling unreachable or lagging nodes again. The
-	// delay doubles up to fillInterval.
+	// delay doubles with each retry, up to the interval of the inbox's regular updates.
 	firstStatusRetry = 200 * time.Millisecond
 )
 
@@ -57,13 +57,13 @@ func (k *Keeper) watchDepartures(ctx context.Context) {
 			k.Log.Warn("cannot find out which partners are suspended; the node tries again", "error", err)
 		}
 		if len(search.pendingNodes) == 0 {
-			delay = fillInterval
+			delay = updateInterval
 		}
 		select {
 		case <-k.membersSignal:
 			delay = firstStatusRetry
 		case <-time.After(delay):
-			delay = min(2*delay, fillInterval)
+			delay = min(2*delay, updateInterval)
 		case <-ctx.Done():
 			return
 		}
@@ -110,7 +110,8 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 	}
 	var events []event
 	for name, stage := range stages {
-		events = append(events, ledgerSizes{search.ledgerSize, search.ledgerSize}.newDepartureEvent(name, stage))
+		// The ledger range is empty, because the event is not tied to a command.
+		events = append(events, ledgerRange{search.ledgerSize, search.ledgerSize}.newDepartureEvent(name, stage))
 	}
 	if err := k.putEvents(events...); err != nil {
 		return err
@@ -139,7 +140,7 @@ func membershipFingerprint(institutions []*risk.Institution, nodes []*risk.PutNo
 // newDepartureEvent returns an event that updates a partner's entry. An empty stage means that the
 // partner has not departed. If a suspension is lifted before anyone acts on the entry, the event
 // closes the entry.
-func (s ledgerSizes) newDepartureEvent(partner, stage string) event {
+func (s ledgerRange) newDepartureEvent(partner, stage string) event {
 	return s.newEvent(PartnerEntryID(partner), func(e *apiv1.InboxEntry) bool {
 		previousStage := DepartureOf(e)
 		switch {

@@ -31,7 +31,8 @@ func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.PutNode) (
 	return statuses
 }
 
-// catchUp makes an institution's node report an up-to-date ledger and the given departure.
+// catchUp makes an institution's node report an up-to-date ledger. The node also reports the
+// institution's departure, which is "suspended", "exited" or empty.
 func (p *fakePartners) catchUp(institution, departure string) {
 	p.statuses[institution] = &apiv1.NodeStatusResponse{Size: p.inbox.Store.Head().Size, Departure: departure}
 }
@@ -40,8 +41,8 @@ func (p *fakePartners) setWalletStage(to risk.Stage) {
 	p.inbox.Apply(p.inbox.Hub, &risk.Advance{Reporter: p.inbox.Members[0].ID, To: to}, nil, nil)
 }
 
-// wantEntry continues the search, then verifies the wallet's inbox entry and the number of
-// requests.
+// wantEntry polls the partners' nodes to find out which partners are suspended or have left. It
+// then verifies the wallet's inbox entry and the number of status requests.
 func (p *fakePartners) wantEntry(wantState string, requests int) {
 	t := p.inbox.t
 	t.Helper()

@@ -16,10 +16,10 @@ type knownImport struct {
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
 	// endedFrom caches the progress of hasImportEnded: the import's listings from this leaf on are
-	// not in force. It is valid only while endedInFill equals Keeper.fillCount, because the hub can
-	// resume suspended listings at any time.
-	endedFrom   uint64
-	endedInFill int
+	// not in force. The hub can resume suspended listings at any time. So endedFrom is valid for
+	// only one update of the inbox, while cachedInUpdate equals Keeper.updateCount.
+	endedFrom      uint64
+	cachedInUpdate int
 	// subjects holds the institution's customers that are listed by this import and no other. It is
 	// nil until they are counted.
 	subjects map[store.Key]bool
@@ -83,6 +83,8 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 		if err != nil {
 			return err
 		}
+		// An import can end with commands that lift (remove) listings. These may follow after a
+		// longer pause than other commands.
 		if summary == nil || summary.At-imp.End > importrun.MaxLiftPause {
 			imp.isComplete = true
 			return nil
@@ -91,7 +93,7 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 			continue
 		}
 		if imp.Add(imp.nextLeaf, summary) {
-			imp.endedInFill = 0
+			imp.cachedInUpdate = 0
 			k.imports[imp.nextLeaf] = imp
 		} else if len(summary.ReportedListings) > 0 { // this command begins another import
 			imp.isComplete = true
@@ -104,8 +106,8 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 // hasImportEnded reports whether no listing of an import is in force. Suspended listings do not
 // count as in force.
 func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error) {
-	if imp.endedInFill != k.fillCount {
-		imp.endedFrom, imp.endedInFill = imp.To, k.fillCount
+	if imp.cachedInUpdate != k.updateCount {
+		imp.endedFrom, imp.cachedInUpdate = imp.To, k.updateCount
 	}
 	now, reader := max(k.Now().UnixMilli(), view.Time), k.state.Reader()
 	for ; imp.endedFrom > imp.From; imp.endedFrom-- {
@@ -126,10 +128,10 @@ func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error
 	return true, nil
 }
 
-// prepareImports runs at the start of fill. It invalidates the results of hasImportEnded, and
-// clears the import cache if it is too large.
+// prepareImports runs at the start of each update of the inbox. It invalidates the results of
+// hasImportEnded, and clears the import cache if it is too large.
 func (k *Keeper) prepareImports() {
-	k.fillCount++
+	k.updateCount++
 	if len(k.imports) > maxImportLeaves {
 		clear(k.imports)
 	}

@@ -16,8 +16,8 @@ func phoneTokens(from, count int) (tokens []risk.Token) {
 	return tokens
 }
 
-// reportMany blacklists count phones in one command. It first advances the clock by a minute, so
-// that each call is a separate import.
+// reportMany blacklists count phones in one command, at risk level 2. It first advances the clock
+// by a minute, so that each call is a separate import.
 func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (ids []risk.ListingID) {
 	inbox.t.Helper()
 	inbox.At = inbox.At.Add(time.Minute)
@@ -28,7 +28,7 @@ func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (i
 	return ids
 }
 
-// applyHubOp makes the hub apply op (suspend or resume) to the listings, and fills the inbox.
+// applyHubOp makes the hub apply op (suspend or resume) to the listings, and updates the inbox.
 func (inbox *testInbox) applyHubOp(op risk.ItemOp, ids ...risk.ListingID) {
 	inbox.t.Helper()
 	var items []risk.Item
@@ -38,7 +38,7 @@ func (inbox *testInbox) applyHubOp(op risk.ItemOp, ids ...risk.ListingID) {
 		items, bodies = append(items, risk.Item{Op: op, Target: id, Commitment: body.Commit()}), append(bodies, body)
 	}
 	inbox.Apply(inbox.Hub, &risk.Listings{}, items, bodies)
-	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
+	requireNoError(inbox.t, inbox.updateEntries(inbox.t.Context()))
 }
 
 // The hub suspends the first and third of three imports. Each suspended import must get an entry
@@ -95,7 +95,7 @@ func TestUndoOfRevisionExcludesOlderImport(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	olderListings := inbox.reportMany(inbox.Members[0], 0, 30)
 	inbox.At = inbox.At.Add(time.Minute)
-	inbox.Report(inbox.Members[0], 1, phoneTokens(0, 30)...)
+	inbox.Report(inbox.Members[0], 1, phoneTokens(0, 30)...) // changes the risk level from 2 to 1
 	revision := inbox.Store.Head().Size - 1
 	inbox.applyHubOp(risk.ItemSuspend, olderListings...)
 	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})

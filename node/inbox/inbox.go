@@ -6,7 +6,7 @@
 // - ledger.go: finds commands in the ledger that concern the institution
 // - imports.go: finds the commands that belong to one import
 // - passedpayments.go: entries for payments whose payee was listed after the payment
-// - payees.go: keeps a single payments entry for a payee with several listings
+// - payees.go: one entry for the payments to a payee, even if several institutions blacklist it
 // - releasedpayments.go: one entry for all stopped payments that may proceed after a rule change
 // - undo.go: closes or reopens entries when reports are undone
 // - weight.go: the entry for a drop in the credibility (weight) of the institution's reports
@@ -22,8 +22,9 @@
 // change assigns the entry a new cursor, which is higher than all earlier cursors. A reader
 // therefore misses no change if it resumes after the highest cursor it has seen.
 //
-// Package shared replicates the entries to all nodes of the institution. Only the cursors differ
-// between nodes. Entries that result from ledger commands are derived by each node independently.
+// The entries are replicated to all nodes of the institution through a [shared.Set]. Only the
+// cursors differ between nodes. Entries that result from ledger commands are derived by each node
+// independently.
 package inbox
 
 import (
@@ -148,9 +149,9 @@ type event struct {
 	// isDerived is true if every node of the institution computes this event independently. A
 	// person's change at another node takes precedence over a derived event.
 	isDerived bool
-	// ledgerSizes is zero if the event does not come from the ledger. Otherwise the event is
-	// skipped if its entry already reflects this ledger position.
-	ledgerSizes
+	// ledgerRange is the part of the ledger that caused the event. It is zero if the event does not
+	// come from the ledger. The event is skipped if its entry already reflects that part.
+	ledgerRange
 	payments uint32 // number of payments that this event adds to the entry
 }
 
@@ -188,7 +189,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	for i := range events {
 		event := &events[i]
 		previousEntry := b.entries[event.id]
-		if previousEntry != nil && event.ledgerSizes != (ledgerSizes{}) && previousEntry.ledgerSize > event.sizeBefore {
+		if previousEntry != nil && event.ledgerRange != (ledgerRange{}) && previousEntry.ledgerSize > event.sizeBefore {
 			continue
 		}
 		previousEntry = cmp.Or(updatedEntries[event.id], previousEntry)
@@ -213,7 +214,8 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	}
 	for _, event := range firstEvents {
 		stored, entryPayments := updatedEntries[event.id], newPayments[event.id]
-		stored.earlierPayments = b.countPayments(event.id) + entryPayments - stored.entry.Payments
+		// The nodes' counts only grow, but an event can reset the count that the entry shows.
+		stored.paymentsBeforeReset = b.countPayments(event.id) + entryPayments - stored.entry.Payments
 		r := b.entryRecord(stored)
 		r.IsDerived = event.isDerived
 		if entryPayments > 0 {

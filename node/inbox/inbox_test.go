@@ -38,7 +38,7 @@ func (b *testBox) reopen() {
 	b.Box = box
 }
 
-// recordsPath returns the path of the file in which package shared stores the entries.
+// recordsPath returns the path of the file that contains the entries.
 func (b *testBox) recordsPath() string { return filepath.Join(filepath.Dir(b.path), "shared", "inbox") }
 
 func (b *testBox) putEntry(id, entryKind string) {
@@ -195,8 +195,10 @@ func TestHandleRequestDetectsConflicts(t *testing.T) {
 }
 
 // An earlier release stored entries in the file that now holds only read positions. Migrated
-// entries must keep their cursors, so that readers can resume. An untouched entry must not
-// overwrite another node's copy, which a person may have changed.
+// entries must keep their cursors, so that readers can resume.
+//
+// Each node of an institution has a copy of every entry, and a person may have changed the copy at
+// another node. So a migrated entry that is still new must not overwrite other copies.
 func TestMigratedEntriesKeepCursors(t *testing.T) {
 	b := openTestBox(t)
 	nowMillis := b.now.UnixMilli()
@@ -229,11 +231,11 @@ func TestMigratedEntriesKeepCursors(t *testing.T) {
 		b.wantEntries(0, "p payments_passed new", "m1 subject_listed takenLi")
 		b.wantEntries(5, "m1 subject_listed takenLi")
 		if size, alert := b.ReadPosition(); size != 9 || alert != 2 || b.Get("p").Payments != 7 || b.Get("p").Cursor != 5 {
-			t.Errorf("read up to %d and %d; %v", size, alert, b.Get("p"))
+			t.Errorf("got ledger position %d, alert position %d and entry %v; want 9, 2 and 7 payments at cursor 5", size, alert, b.Get("p"))
 		}
 	}
 	if r, _ := b.shared.Get("p"); r.ChangedAt != 1 {
-		t.Errorf("untouched entry: got ChangedAt %d, want 1 so that any person's change wins", r.ChangedAt)
+		t.Errorf("entry in state new: got ChangedAt %d, want 1 so that any person's change wins", r.ChangedAt)
 	}
 	b.putEntry("m2", "subject_listed")
 	b.wantEntries(6, "m2 subject_listed new")

@@ -42,9 +42,9 @@ type Alerts interface {
 	MoreAlerts() <-chan struct{}
 }
 
-// Keeper fills the institution's inbox. It creates entries from ledger commands, alerts, and
-// listings of watched subjects. Watched subjects are the institution's merchants and other
-// customers.
+// Keeper keeps the institution's inbox up to date. It creates entries from ledger commands and from
+// alerts. It also creates an entry when a watched subject is blacklisted. Watched subjects are the
+// institution's merchants and other customers.
 type Keeper struct {
 	apiv1.UnimplementedInboxServer
 	*env.Env
@@ -53,25 +53,25 @@ type Keeper struct {
 	checker    *check.Checker
 	alerts     Alerts
 	reporterID func() risk.ID // the institution's reporter id; zero if not known yet
-	wakeSignal chan struct{}  // makes Run fill the inbox now; has capacity 1
+	wakeSignal chan struct{}  // makes Run update the inbox now; has capacity 1
 	// membersSignal notifies watchDepartures that institutions or nodes have changed. It has
 	// capacity 1.
 	membersSignal chan struct{}
 
-	watchedSet      *shared.Set // the subjects that all nodes of the institution watch
-	mu              sync.Mutex
-	watched         map[store.Key]watchedSubject
-	watchLists      map[risk.Kind]watchList
-	changedSubjects map[store.Key]struct{} // watched subjects whose listings have changed
-	absorbedSize    uint64                 // size of the ledger at the last call of Absorb
+	watchedSet         *shared.Set // the subjects that all nodes of the institution watch
+	mu                 sync.Mutex
+	watched            map[store.Key]watchedSubject
+	watchLists         map[risk.Kind]watchList
+	changedSubjects    map[store.Key]struct{} // watched subjects whose listings have changed
+	notifiedLedgerSize uint64                 // size of the ledger at the last call of Absorb
 
-	// undoneReports holds undone reports until updateWatched has processed their subjects. Only Run
-	// uses this field.
+	// undoneReports holds the listings that an undo command has reverted. They stay here until
+	// updateWatched has processed their subjects. Only Run uses this field.
 	undoneReports map[risk.ListingID]undoneReport
-	// imports maps the ledger index of a command to its import. fillCount counts the calls to fill.
-	// Only Run uses these two fields.
-	imports   map[uint64]*knownImport
-	fillCount int
+	// imports maps the ledger index of a command to its import. updateCount counts the calls to
+	// updateEntries. Only Run uses these two fields.
+	imports     map[uint64]*knownImport
+	updateCount int
 	// exceptionsCountedAt is the time of the last count in unneededExceptionEvents, in Unix
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
@@ -101,7 +101,7 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 		return // the node is still opening its state
 	}
 	k.mu.Lock()
-	k.absorbedSize = transaction.Head.Size
+	k.notifiedLedgerSize = transaction.Head.Size
 	if len(k.watched) > 0 {
 		for _, tokenChanges := range [][]store.TokenChange{transaction.Linked, transaction.Unlinked} {
 			for i := range tokenChanges {
@@ -122,10 +122,10 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 }
 
 const (
-	// fillInterval is the maximum time between calls to fill. It is short because fill also
-	// monitors deadlines.
-	fillInterval  = time.Minute
-	alertsPerRead = 256
+	// updateInterval is the maximum time between calls to updateEntries. It is short because
+	// updateEntries also monitors deadlines.
+	updateInterval = time.Minute
+	alertsPerRead  = 256
 	// eventsPerWrite is the batch size for events. Each write waits for the disk.
 	eventsPerWrite = 1_000
 )
@@ -136,11 +136,11 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var departures sync.WaitGroup
 	departures.Go(func() { k.watchDepartures(ctx) }) // runs separately because it waits for other nodes
 	defer departures.Wait()
-	ticker := time.NewTicker(fillInterval)
+	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
 	for {
 		moreAlerts := k.alerts.MoreAlerts()
-		if err := k.fill(ctx); err != nil && ctx.Err() == nil {
+		if err := k.updateEntries(ctx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("cannot add new events to the inbox; the node tries again", "error", err)
 		}
 		select {
@@ -154,21 +154,21 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// fill updates the inbox with everything that happened since the last call.
-func (k *Keeper) fill(ctx context.Context) error {
+// updateEntries updates the inbox with everything that happened since the last call.
+func (k *Keeper) updateEntries(ctx context.Context) error {
 	k.prepareImports()
 	size, alertCursor := k.ReadPosition()
 	changes := k.takeChangedSubjects()
 	size, view, err := k.readLedger(ctx, size)
 	errs := []error{err, k.updateWatched(view, changes)}
-	weightEvents, err := k.weightEvents(view)
-	errs = append(errs, err, k.putEvents(weightEvents...))
+	credibilityEvents, err := k.credibilityEvents(view)
+	errs = append(errs, err, k.putEvents(credibilityEvents...))
 	keyEvents, err := k.auditorKeyEvents(view)
 	errs = append(errs, err, k.putEvents(keyEvents...))
 	exceptionEvents, err := k.unneededExceptionEvents(view)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)
-	errs = append(errs, err, k.remind(ledgerSizes{size, size}), k.SaveReadPosition(size, alertCursor))
+	errs = append(errs, err, k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty
 	return errors.Join(errs...)
 }
 
@@ -187,7 +187,8 @@ func (k *Keeper) readLedger(ctx context.Context, size uint64) (uint64, *check.Vi
 		events, err := k.readLeaf(size)
 		if errors.Is(err, store.ErrNotHeld) { // this node does not have these commands
 			size = view.Head.Size - 1
-			events, err = k.openComplaintEvents(ctx, ledgerSizes{size + 1, size + 1})
+			// The causing commands are unknown, so use an empty range at the end of the ledger.
+			events, err = k.openComplaintEvents(ctx, ledgerRange{size + 1, size + 1})
 		}
 		if err == nil {
 			err = k.putEvents(events...)
@@ -218,7 +219,7 @@ var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_as
 // remind flags entries again as their deadline approaches, unless someone is already working on
 // them. It also reloads complaints whose deadline has passed, because a missed deadline changes a
 // complaint's state.
-func (k *Keeper) remind(sizes ledgerSizes) error {
+func (k *Keeper) remind(cause ledgerRange) error {
 	entries, _ := k.After(0, MaxEntries, nil)
 	now := k.Now().UnixMilli()
 	var events []event
@@ -228,7 +229,7 @@ func (k *Keeper) remind(sizes ledgerSizes) error {
 			if err != nil {
 				return err
 			}
-			complaintEvents, err := k.complaintEvents(id, sizes)
+			complaintEvents, err := k.complaintEvents(id, cause)
 			if err != nil {
 				return err
 			}

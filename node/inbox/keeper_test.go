@@ -26,7 +26,7 @@ func TestNewNodeReadsOnlyLast24Hours(t *testing.T) {
 		requireNoError(t, keeper.Close())
 		requireNoError(t, records.Close())
 	})
-	requireNoError(t, keeper.fill(t.Context()))
+	requireNoError(t, keeper.updateEntries(t.Context()))
 	if entries, _ := keeper.After(0, MaxEntries, nil); len(entries) != 1 || entries[0].Listing != recentIDs[0].String() {
 		t.Errorf("got %v, want the listing that was suspended within the last day", entries)
 	}

@@ -28,12 +28,12 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 	if err != nil {
 		return nil, err
 	}
-	sizes, isAccepted := ledgerSizes{index, index + 1}, func(i int) bool { return i < len(leaf.Outcomes) && leaf.Outcomes[i].Status != risk.Refused }
+	cause, isAccepted := ledgerRange{index, index + 1}, func(i int) bool { return i < len(leaf.Outcomes) && leaf.Outcomes[i].Status != risk.Refused }
 	var complaints []risk.ID
 	switch params := command.Params.(type) {
 	case *risk.Listings:
 		if ownID := k.reporterID(); command.Author != ownID && !ownID.IsZero() {
-			return k.ownReportEvents(leaf.Outcomes, ownID, leaf.At, sizes)
+			return k.ownListingEvents(leaf.Outcomes, ownID, leaf.At, cause)
 		}
 	case *risk.Complain:
 		for i, filing := range params.Filings {
@@ -48,46 +48,48 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 			}
 		}
 	case *risk.Undo:
-		return k.undoEvents(command.Author, params, leaf.Outcomes, sizes)
+		return k.undoEvents(command.Author, params, leaf.Outcomes, cause)
 	case *risk.SetPurposes:
-		return k.purposesEvents(params, sizes), nil
+		return k.purposesEvents(params, cause), nil
 	case *risk.Permits:
-		return k.productEvents(params.Changes, sizes), nil
+		return k.productEvents(params.Changes, cause), nil
 	case *risk.StageRules:
 		if params.Stage != risk.RulesEverywhere && !slices.Contains(params.Institutions, k.Institution()) {
 			return nil, nil // the staged rules do not apply to this institution
 		}
-		return []event{sizes.newRulesEvent(params.Version)}, nil
+		return []event{cause.newRulesEvent(params.Version)}, nil
 	case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule:
 		head, err := k.state.RulesHead()
-		return []event{sizes.newRulesEvent(head.Active)}, err
+		return []event{cause.newRulesEvent(head.Active)}, err
 	}
-	return k.complaintBatchEvents(complaints, sizes)
+	return k.complaintBatchEvents(complaints, cause)
 }
 
-func (s ledgerSizes) newRulesEvent(version uint32) event {
+func (s ledgerRange) newRulesEvent(version uint32) event {
 	return s.newEvent("rules", func(e *apiv1.InboxEntry) bool {
 		e.What, e.RulesVersion = "rules_changed", version
 		return true
 	})
 }
 
-// ledgerSizes holds the size of the ledger before and after an event. The sizes are equal if no
-// command caused the event, as with a missed deadline, or if this node lacks the command.
-type ledgerSizes struct{ sizeBefore, sizeAfter uint64 }
+// ledgerRange is the part of the ledger that caused an event. It is given as the size of the ledger
+// before and after the command. The range is empty if the event is not tied to a command, as with a
+// missed deadline, or if this node lacks the command.
+type ledgerRange struct{ sizeBefore, sizeAfter uint64 }
 
 // newEvent returns an event that every node of the institution derives independently.
-func (s ledgerSizes) newEvent(id string, change func(*apiv1.InboxEntry) bool) event {
-	return event{id: id, change: change, isDerived: true, ledgerSizes: s}
+func (s ledgerRange) newEvent(id string, change func(*apiv1.InboxEntry) bool) event {
+	return event{id: id, change: change, isDerived: true, ledgerRange: s}
 }
 
 // If one command or import changes at most maxSeparateEntries listings, each listing gets a separate entry. Otherwise
 // the listings share one entry.
 const maxSeparateEntries = 20
 
-// ownReportEvents returns the events for a command in which another institution lifted, suspended
-// or resumed this institution's listings. ownID is this institution's reporter id.
-func (k *Keeper) ownReportEvents(outcomes []risk.Outcome, ownID risk.ID, commandTime int64, sizes ledgerSizes) (events []event, err error) {
+// ownListingEvents returns the events for a command in which another institution lifted, suspended
+// or resumed this institution's listings. ownID is this institution's reporter id. The names of the
+// entry kinds say "report" for a listing.
+func (k *Keeper) ownListingEvents(outcomes []risk.Outcome, ownID risk.ID, commandTime int64, cause ledgerRange) (events []event, err error) {
 	entryKindByStatus := map[risk.Status]string{risk.Lifted: "report_lifted", risk.Erased: "report_lifted", risk.WasSuspended: "report_suspended", risk.WasResumed: "report_resumed"}
 	changedIDs := map[string][]risk.ListingID{}
 	for _, outcome := range outcomes {
@@ -116,13 +118,13 @@ func (k *Keeper) ownReportEvents(outcomes []risk.Outcome, ownID risk.ID, command
 				separateIDs = append(separateIDs, ids...)
 				continue
 			}
-			importEvent, err := k.importReportsEvent(entryKind, ids, imp, commandTime, sizes)
+			importEvent, err := k.importReportsEvent(entryKind, ids, imp, commandTime, cause)
 			if err != nil {
 				return nil, err
 			}
 			events = append(events, importEvent)
 		}
-		events = append(events, separateListingEvents(entryKind, separateIDs, commandTime, sizes)...)
+		events = append(events, separateListingEvents(entryKind, separateIDs, commandTime, cause)...)
 	}
 	return events, nil
 }
@@ -153,8 +155,10 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 func importReportsEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
 
 // importReportsEvent returns an event that adds the listings in ids to the import's shared entry.
-// The entry offers to undo the whole import only if none of its listings is still in force.
-func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, sizes ledgerSizes) (event, error) {
+// Once the hub has suspended all remaining listings of the import, the entry suggests undoing the
+// import. It does not suggest that earlier, because the undo would also end listings that are still
+// in force.
+func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, cause ledgerRange) (event, error) {
 	canUndo := false
 	if entryKind == "report_suspended" {
 		var err error
@@ -163,7 +167,7 @@ func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp 
 		}
 	}
 	from, to := imp.From, imp.To
-	return sizes.newEvent(importReportsEntryID(imp), func(e *apiv1.InboxEntry) bool {
+	return cause.newEvent(importReportsEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		if e.What != entryKind || commandTime-e.SinceMs > importrun.MaxLiftPause {
 			e.What, e.Count, e.Listing = entryKind, 0, ids[0].String()
 		}
@@ -178,10 +182,10 @@ func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp 
 
 // separateListingEvents returns one event per listing. If there are more than maxSeparateEntries
 // listings, it adds them all to a single daily entry instead.
-func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime int64, sizes ledgerSizes) (events []event) {
+func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime int64, cause ledgerRange) (events []event) {
 	if len(ids) > maxSeparateEntries {
 		day := time.UnixMilli(commandTime).UTC().Format(time.DateOnly)
-		return []event{sizes.newEvent("reports-"+day, func(e *apiv1.InboxEntry) bool {
+		return []event{cause.newEvent("reports-"+day, func(e *apiv1.InboxEntry) bool {
 			if e.What != entryKind {
 				e.What, e.Count, e.Listing = entryKind, 0, ids[0].String()
 			}
@@ -191,7 +195,7 @@ func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime i
 		})}
 	}
 	for _, id := range ids {
-		events = append(events, sizes.newEvent("report-"+id.String(), func(e *apiv1.InboxEntry) bool {
+		events = append(events, cause.newEvent("report-"+id.String(), func(e *apiv1.InboxEntry) bool {
 			clearUndone(e)
 			e.What, e.Listing = entryKind, id.String()
 			return true
@@ -202,7 +206,7 @@ func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime i
 
 // openComplaintEvents returns the events of all open complaints. It is called if this node lacks
 // some commands, and so cannot know which complaints they have changed.
-func (k *Keeper) openComplaintEvents(ctx context.Context, sizes ledgerSizes) ([]event, error) {
+func (k *Keeper) openComplaintEvents(ctx context.Context, cause ledgerRange) ([]event, error) {
 	var openIDs []risk.ID
 	if err := k.state.Complaints(ctx, func(c *risk.Complaint) {
 		if !c.State.Closed() {
@@ -211,12 +215,12 @@ func (k *Keeper) openComplaintEvents(ctx context.Context, sizes ledgerSizes) ([]
 	}); err != nil {
 		return nil, err
 	}
-	return k.complaintBatchEvents(openIDs, sizes)
+	return k.complaintBatchEvents(openIDs, cause)
 }
 
-func (k *Keeper) complaintBatchEvents(ids []risk.ID, sizes ledgerSizes) (events []event, err error) {
+func (k *Keeper) complaintBatchEvents(ids []risk.ID, cause ledgerRange) (events []event, err error) {
 	for _, id := range ids {
-		batch, err := k.complaintEvents(id, sizes)
+		batch, err := k.complaintEvents(id, cause)
 		if err != nil {
 			return nil, err
 		}
@@ -258,11 +262,11 @@ func (k *Keeper) RecordProductRequest(product, acquirer string) error {
 
 // productEvents returns the events for the hub's decisions about products. It considers only
 // products recorded by RecordProductRequest.
-func (k *Keeper) productEvents(changes []risk.PermitChange, sizes ledgerSizes) (events []event) {
+func (k *Keeper) productEvents(changes []risk.PermitChange, cause ledgerRange) (events []event) {
 	outcomes := map[risk.PermitAct]risk.PermitState{risk.GrantPermit: risk.PermitGranted, risk.RefusePermit: risk.PermitRefused, risk.RevokePermit: risk.PermitRevoked}
 	for _, c := range changes {
 		if id := productEntryID(c.Product, c.Acquirer); k.Get(id) != nil {
-			events = append(events, sizes.newEvent(id, func(e *apiv1.InboxEntry) bool {
+			events = append(events, cause.newEvent(id, func(e *apiv1.InboxEntry) bool {
 				e.What, e.Outcome = "product_decided", outcomes[c.Act].String()
 				return true
 			}))
@@ -293,7 +297,7 @@ func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListing
 
 // complaintEvents returns an event that updates a complaint's entry. A complaint gets an entry if
 // this institution reported the listing, filed the complaint, or must act next.
-func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error) {
+func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error) {
 	ownID := k.reporterID()
 	complaint, _, err := k.state.Complaint(id)
 	if err != nil || complaint == nil || ownID.IsZero() {
@@ -310,16 +314,18 @@ func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error)
 	if responsible != ownID && complaint.Reporter != ownID && complaint.Filer != ownID && !hasEntry {
 		return nil, nil
 	}
-	return []event{sizes.newEvent("complaint-"+id.String(), func(e *apiv1.InboxEntry) bool {
+	return []event{cause.newEvent("complaint-"+id.String(), func(e *apiv1.InboxEntry) bool {
 		before := [...]any{e.What, e.Outcome, e.DueMs}
 		responsible := responsible
-		if e.Passed && state == risk.MorePapers { // the hub filed it on this institution's behalf
+		if e.Passed && state == risk.MorePapers { // this institution forwarded the complaint, and must send more documents
 			responsible = ownID
 		}
 		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), complaint.Listing.String(), complaint.Due(now), ""
 		isLate := e.DueMs != 0 && now >= e.DueMs
 		if isLate {
-			e.DueMs = complaint.Ends // zero if the hub is late
+			// The next deadline is the time at which the listing ends for lack of an answer. There
+			// is no such deadline if the complaint waits for the hub.
+			e.DueMs = complaint.Ends
 		}
 		switch {
 		case responsible == ownID && isLate:
@@ -335,7 +341,8 @@ func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error)
 		if changed {
 			e.HoursLeft = 0
 		}
-		if sizes.sizeBefore == sizes.sizeAfter { // only time has passed
+		if cause.sizeBefore == cause.sizeAfter { // only time has passed
+			// Do not flag a late complaint again if a person is already working on it.
 			return changed && (e.What != "complaint_late" || e.State != StateTaken)
 		}
 		return true

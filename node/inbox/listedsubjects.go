@@ -21,7 +21,8 @@ func importSubjectsEntryID(imp *knownImport) string {
 	return fmt.Sprint("subjects-", imp.From)
 }
 
-// isSharedByImport reports whether e is an import's shared entry.
+// isSharedByImport reports whether e is an import's shared entry. Such an entry offers to undo the
+// import, so UndoFrom and UndoTo hold the import's range in the ledger.
 func isSharedByImport(e *apiv1.InboxEntry) bool {
 	return e.UndoTo > 0 && (e.What == "subject_listed" || e.What == "subject_suspended" || e.What == "subject_cleared")
 }
@@ -178,7 +179,8 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 		kind = "" // the subjects are of several kinds
 	}
 	from, to, count := imp.From, imp.To, uint32(len(imp.subjects))
-	return ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imp), func(e *apiv1.InboxEntry) bool {
+	// The ledger range is empty, because the event is not tied to a command.
+	return ledgerRange{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		previousAdvice, _ := risk.ParseAdvice(e.Advice)
 		hasMoreSubjects := count > e.Count && e.State != StateTaken
 		mustAct := e.What != entryKind || hasMoreSubjects || subjects.advice > previousAdvice
@@ -228,7 +230,7 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 				undone = &report
 			}
 		}
-		events = append(events, ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
+		events = append(events, ledgerRange{view.Head.Size, view.Head.Size}.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			settlement{}.writeTo(e)
 			if e.What, e.Advice = "subject_cleared", ""; undone == nil {
 				return true
@@ -264,7 +266,7 @@ func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (b
 }
 
 // hasOpenListings reports whether any listing of an import is in force or suspended. It also
-// returns true if this node lacks the import's commands.
+// returns true if this node cannot tell, because it lacks the import's part of the ledger.
 func (k *Keeper) hasOpenListings(view *check.View, imp *knownImport) (bool, error) {
 	if hasEnded, err := k.hasImportEnded(view, imp); err != nil || !hasEnded {
 		return true, err

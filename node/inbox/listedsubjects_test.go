@@ -38,9 +38,9 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(900)
 	inbox.reportMany(inbox.Members[0], 850, 1)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	ids := inbox.reportMany(inbox.Members[0], 0, 10)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	if got := inbox.openEntries(); len(got) != 11 {
 		t.Fatalf("%d entries after the first command", len(got))
 	}
@@ -50,7 +50,7 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 		for i := range 395 {
 			ids = append(ids, itemID(firstID, i))
 		}
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
 	inbox.addStoppedPayments()
 	inbox.wantOpenEntries("after the import", "subject_listed new 0", "subject_listed taken 0", "subject_listed new 800", "payments_stopped new 0")
@@ -61,7 +61,7 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 		t.Fatalf("the entry of the import: %v", e)
 	}
 	inbox.Report(inbox.Members[1], 2, phoneToken(5)) // another institution lists one of the phones, too
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	if got := inbox.entryState(phoneEntryID(5)); got != "subject_listed new" {
 		t.Errorf("a subject that two institutions have listed: %q", got)
 	}
@@ -96,7 +96,7 @@ func TestImportEntryIsClosedByUndo(t *testing.T) {
 			inbox := newTestInbox(t, acquirerID)
 			inbox.watchPhones(30)
 			ids := inbox.reportMany(inbox.Members[0], 0, 30)
-			requireNoError(t, inbox.fill(t.Context()))
+			requireNoError(t, inbox.updateEntries(t.Context()))
 			id := fmt.Sprint("subjects-", ids[0].Leaf)
 			c.handle(inbox, id, ids)
 			inbox.undo(inbox.Members[0], ids[0].Leaf, ids[0].Leaf+1, false, ids...)
@@ -116,7 +116,7 @@ func TestImportEntryTracksListingState(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(30)
 	ids := inbox.reportMany(inbox.Members[0], 0, 30)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.wantOpenEntries("after the import", "subject_listed new 30")
 	inbox.applyHubOp(risk.ItemSuspend, ids[:10]...)
 	inbox.wantOpenEntries("with 10 of 30 listings suspended", "subject_listed new 30")
@@ -125,7 +125,7 @@ func TestImportEntryTracksListingState(t *testing.T) {
 	inbox.applyHubOp(risk.ItemResume, ids...)
 	inbox.wantOpenEntries("with all listings resumed", "subject_listed new 30")
 	inbox.At = inbox.At.Add(48 * time.Hour)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.wantOpenEntries("after all listings have expired", "subject_cleared new 30")
 }
 
@@ -134,13 +134,13 @@ func TestImportEntrySurvivesRestart(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(60)
 	ids := inbox.reportMany(inbox.Members[0], 0, 30)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	clear(inbox.imports) // as after a restart
 	first := inbox.Report(inbox.Members[0], 2, phoneTokens(30, 25)...)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.wantOpenEntries("after the second command", "subject_listed new 55")
 	clear(inbox.imports)
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.wantOpenEntries("after another restart", "subject_listed new 55")
 	for i := range 25 {
 		ids = append(ids, itemID(first, i))

@@ -13,6 +13,9 @@ import (
 // A passed payment is a payment that passed a check before its payee was blacklisted (listed).
 // Normally each payee has one inbox entry for these payments. If one import lists many payees,
 // their payments share an entry instead, so that they do not flood the inbox.
+//
+// A shared entry offers to undo the import. Its fields UndoFrom and UndoTo hold the import's range
+// in the ledger. In a payee's entry, both are zero.
 
 type passedPayment struct {
 	*store.Alert
@@ -192,22 +195,23 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 // isHandled reports whether someone has taken on or closed an entry, or has acted because of it.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew }
 
-// newEvent returns an event that adds payments to an entry's payment count. The argument is zero if
-// the entry already counts p. inImportEntry distinguishes an import's shared entry from a payee's
-// entry.
-func (p passedPayment) newEvent(id string, payments uint32, inImportEntry bool) event {
-	return event{id: id, payments: payments, change: func(e *apiv1.InboxEntry) bool {
-		if e.State == StateDone && payments > 0 {
+// newEvent returns an event that adds paymentCount to an entry's number of payments. paymentCount
+// is zero if the entry already counts p. inImportEntry distinguishes an import's shared entry from
+// a payee's entry.
+func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bool) event {
+	return event{id: id, payments: paymentCount, change: func(e *apiv1.InboxEntry) bool {
+		if e.State == StateDone && paymentCount > 0 {
 			e.Payments = 0
 		}
 		if e.What == "payments_cleared" { // the payee was listed again after an undo
 			e.Payments, e.UndoFrom, e.UndoTo, e.Listings, e.Acted = 0, 0, 0, nil, e.Acted && e.State == StateNew
 		}
 		clearUndone(e)
+		// p.Now is the advice that the listing gives now.
 		if strictest, _ := risk.ParseAdvice(e.Advice); inImportEntry || p.Now >= strictest || e.Listing == p.Listing.String() {
 			e.Listing, e.Code, e.Advice = p.Listing.String(), uint32(p.Code), p.Now.String()
 		}
-		e.What, e.Kind, e.TransactionId, e.Payments = "payments_passed", p.Kind.String(), p.Transaction, e.Payments+payments
+		e.What, e.Kind, e.TransactionId, e.Payments = "payments_passed", p.Kind.String(), p.Transaction, e.Payments+paymentCount
 		if !inImportEntry && p.token != (risk.Token{}) {
 			e.Token = &apiv1.AskedToken{Epoch: uint32(p.epoch), Token: p.token[:]}
 			if !slices.Contains(e.Listings, p.Listing.String()) {

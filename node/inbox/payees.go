@@ -84,28 +84,29 @@ func (k *Keeper) paymentEntriesByListing() map[string]string {
 }
 
 // undonePaymentsEvent returns an event that updates a payee's entry after one of its listings was
-// undone. The entry is cleared only if no other listing remains.
-func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, listing risk.ListingID, undone undoneReport, sizes ledgerSizes) (event, error) {
+// undone. The entry is cleared only if no other listing remains. cause is the position of the undo
+// command in the ledger.
+func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, listing risk.ListingID, undone undoneReport, cause ledgerRange) (event, error) {
 	otherListings, err := k.currentListings(view, slices.DeleteFunc(slices.Clone(entry.Listings), func(id string) bool { return id == listing.String() }))
 	if err != nil || len(otherListings) == 0 {
-		return sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
+		return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if e.What == "payments_cleared" {
 				return false
 			}
 			e.What, e.Advice = "payments_cleared", ""
 			undone.writeTo(e)
-			return closeUnlessActed(e, undone.hasMeasure())
+			return closeUnlessActed(e, undone.needsReversal())
 		}), err
 	}
 	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.ListingDetail) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
 	advice := view.StrictestAdvice(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
-	return sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
+	return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 		if !slices.Contains(e.Listings, listing.String()) { // the undo was repeated
 			return false
 		}
 		e.Listings = slices.DeleteFunc(e.Listings, func(id string) bool { return id == listing.String() })
 		e.Listing, e.Code, e.Advice = mostSevere.Listing.ID.String(), uint32(mostSevere.Listing.Item.Code), advice.String()
-		return changeAfterUndo(e, undone, false)
+		return updateAfterUndo(e, undone, false)
 	}), nil
 }
 
@@ -138,6 +139,8 @@ func (index *alertIndex) add(alerts []store.Alert) {
 // hasEarlierAlert reports whether any of the listings raised an earlier alert for the same payment.
 func (index *alertIndex) hasEarlierAlert(a *store.Alert, listings []string) bool {
 	return slices.ContainsFunc(listings, func(listing string) bool {
+		// A Risen alert says that a listing has become stricter, so it is never about a new
+		// payment.
 		if listing == a.Listing.String() && a.What != store.Risen && a.Transaction == "" {
 			return false // without an id, this could be a different payment
 		}

@@ -10,13 +10,14 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// addPaymentAlerts adds one alert per payment and fills the inbox.
+// addPaymentAlerts adds one alert per payment and updates the inbox. An alert's field Now is the
+// current advice.
 func (inbox *testInbox) addPaymentAlerts(change store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
 	inbox.t.Helper()
 	for _, payment := range payments {
 		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: change, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
 	}
-	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
+	requireNoError(inbox.t, inbox.updateEntries(inbox.t.Context()))
 }
 
 // onlyPaymentsEntry returns the payments entry. It fails the test unless there is exactly one.
@@ -30,6 +31,8 @@ func (inbox *testInbox) onlyPaymentsEntry() *apiv1.InboxEntry {
 	return entries[0]
 }
 
+// wantPaymentsEntry compares the payments entry with want. want ends with the id of the entry's
+// main listing and the ids of all its listings. Listing ids look like 3.0 and 4.0.
 func (inbox *testInbox) wantPaymentsEntry(want string) {
 	inbox.t.Helper()
 	e := inbox.onlyPaymentsEntry()
@@ -61,15 +64,15 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 }
 
 func TestPayeeEntryIsClearedWithLastListing(t *testing.T) {
-	for _, isTaken := range []bool{false, true} {
-		t.Run(fmt.Sprint("taken ", isTaken), func(t *testing.T) {
+	for _, isAssignedToStaff := range []bool{false, true} {
+		t.Run(fmt.Sprint("assigned ", isAssignedToStaff), func(t *testing.T) {
 			inbox := newTestInbox(t, acquirerID)
 			first, second := inbox.Report(inbox.Members[0], 2, phoneToken(0)), inbox.Report(inbox.Hub, 2, phoneToken(0))
 			inbox.addPaymentAlerts(store.Listed, first, risk.Deny, "T-1")
 			inbox.addPaymentAlerts(store.Listed, second, risk.StepUp, "T-1")
 			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
 			wantAfterFirstUndo, wantAfterSecondUndo := "payments_passed new", "payments_cleared done undone"
-			if isTaken {
+			if isAssignedToStaff {
 				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateTaken, "Li", "")
 				requireNoError(t, err)
 				wantAfterFirstUndo, wantAfterSecondUndo = "payments_passed new undone", "payments_cleared new undone"
@@ -79,7 +82,7 @@ func TestPayeeEntryIsClearedWithLastListing(t *testing.T) {
 				inbox.wantPaymentsEntry(wantAfterFirstUndo + ", 1 payments, 4.0 of [4.0]")
 			}
 			inbox.Apply(inbox.Hub, &risk.Undo{Reporter: inbox.Hub.ID, From: second.Leaf, To: second.Leaf + 1, Listings: []risk.ListingID{second}}, nil, nil)
-			requireNoError(t, inbox.fill(t.Context()))
+			requireNoError(t, inbox.updateEntries(t.Context()))
 			inbox.wantPaymentsEntry(wantAfterSecondUndo + ", 1 payments, 4.0 of [4.0]")
 		})
 	}

@@ -15,9 +15,9 @@ import (
 type storedEntry struct {
 	entry      *apiv1.InboxEntry // immutable; replaced on change
 	ledgerSize uint64            // ledger position that the entry reflects
-	// earlierPayments is the total payment count at the time entry.Payments was last reset to zero.
-	earlierPayments uint32
-	expiresAt       int64
+	// paymentsBeforeReset is the total payment count at the time entry.Payments was last reset to zero.
+	paymentsBeforeReset uint32
+	expiresAt           int64
 }
 
 // Each node keeps its payment count for an entry in a separate record. The record's id joins the
@@ -56,7 +56,7 @@ func (b *Box) applyRecord(r *shared.Record) {
 func (b *Box) replaceEntry(stored storedEntry, cursor uint64) {
 	stored.entry = proto.CloneOf(stored.entry)
 	total := b.countPayments(stored.entry.Id) // may lack the counts of other nodes
-	stored.entry.Cursor, stored.entry.Payments = max(stored.entry.Cursor, cursor), total-min(total, stored.earlierPayments)
+	stored.entry.Cursor, stored.entry.Payments = max(stored.entry.Cursor, cursor), total-min(total, stored.paymentsBeforeReset)
 	b.entries[stored.entry.Id] = &stored
 }
 
@@ -69,7 +69,7 @@ func (b *Box) countPayments(id string) (sum uint32) {
 }
 
 func (b *Box) entryRecord(stored *storedEntry) shared.Record {
-	return shared.Record{ID: stored.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: stored.entry, Size: stored.ledgerSize, Payments: stored.earlierPayments}), EndsAt: b.now().UnixMilli() + retentionMillis(stored.entry)}
+	return shared.Record{ID: stored.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: stored.entry, Size: stored.ledgerSize, Payments: stored.paymentsBeforeReset}), EndsAt: b.now().UnixMilli() + retentionMillis(stored.entry)}
 }
 
 func retentionMillis(e *apiv1.InboxEntry) int64 {
@@ -102,7 +102,9 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 		if r.EndsAt <= b.now().UnixMilli() {
 			continue
 		}
-		if e.State == StateNew { // a derived record cannot overwrite a person's change at another node
+		if e.State == StateNew {
+			// Nobody has handled the entry here, but a person may have done so at another node.
+			// With IsDerived set, this record cannot overwrite that person's change.
 			r.IsDerived = true
 		} else {
 			r.ChangedAt = e.AtMs

@@ -16,7 +16,7 @@ func TestReleasedPaymentsShareEntryPerRuleChange(t *testing.T) {
 			inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: store.PaymentCanGoOn, Cause: store.Cause(cause), RulesChange: change, RulesVersion: 7,
 				Transaction: "T-1", Then: risk.Deny, Now: risk.Allow})
 		}
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
 	addAlerts("rules-7-ab", "rule_off", 30)
 	addAlerts("rules-7-ab", "rule_off", 1)

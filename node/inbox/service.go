@@ -96,6 +96,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 			"id: only a decision closes this entry; decide with risknet link, or in the console"))
 	}
 	e, err := k.HandleRequest(req)
+	// A ColleagueError means that another person has already taken or closed the entry.
 	if _, isConflict := errors.AsType[*ColleagueError](err); isConflict {
 		return nil, status.Error(codes.AlreadyExists, err.Error())
 	}
@@ -125,6 +126,8 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 	return nil
 }
 
+// WatchSubjects registers the institution's merchants or other customers, given as tokens. The
+// inbox gets an entry when one of them is blacklisted.
 func (k *Keeper) WatchSubjects(ctx context.Context, req *apiv1.WatchSubjectsRequest) (*apiv1.WatchSubjectsResponse, error) {
 	kind, err := risk.ParseKind(req.Kind)
 	if err != nil && (req.Kind != "" || len(req.Tokens) > 0) {

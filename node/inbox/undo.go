@@ -39,14 +39,14 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	return report
 }
 
-// hasMeasure reports whether the institution's published feedback on the listing mentions a measure
+// needsReversal reports whether the institution's published feedback on the listing mentions a measure
 // that must be reversed. Merely observing a subject needs no reversal.
-func (undone undoneReport) hasMeasure() bool { return undone.measure > risk.Observe }
+func (undone undoneReport) needsReversal() bool { return undone.measure > risk.Observe }
 
 // writeTo records in e the reporter, the author of the undo, and the measure to reverse.
 func (undone undoneReport) writeTo(e *apiv1.InboxEntry) {
 	e.Reason, e.Reporter, e.UndoneBy = ReasonUndone, undone.reporter, undone.undoneBy
-	if undone.hasMeasure() {
+	if undone.needsReversal() {
 		e.Action = undone.measure.String()
 	}
 }
@@ -61,12 +61,13 @@ func clearUndone(e *apiv1.InboxEntry) {
 
 // undoEvents returns the inbox events for an undo. It does not handle the entries of watched
 // subjects: it records the reports in k.undoneReports, and updateWatched processes them later.
-func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.Outcome, sizes ledgerSizes) (events []event, err error) {
+// cause is the position of the undo command in the ledger.
+func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.Outcome, cause ledgerRange) (events []event, err error) {
 	view, reader, ownID := k.checker.Load(), k.state.Reader(), k.reporterID()
 	var complaints []risk.ID
 	paymentEntries := k.paymentEntriesByListing()
 	changedCount, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(params.Reporter, author)
-	undone.undoLeaf = sizes.sizeBefore
+	undone.undoLeaf = cause.sizeBefore
 	for i, id := range params.Listings {
 		isCreatedInRange := params.From <= id.Leaf && id.Leaf < params.To
 		if i >= len(outcomes) || outcomes[i].Status == risk.Refused || !isCreatedInRange && outcomes[i].Status != risk.StatusRestored {
@@ -97,36 +98,36 @@ func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.O
 				return nil, err
 			}
 			if measure > risk.Observe { // clearImportEntries reopens the entry later
-				events = append(events, sizes.newEvent(sharedEntryID, func(e *apiv1.InboxEntry) bool {
+				events = append(events, cause.newEvent(sharedEntryID, func(e *apiv1.InboxEntry) bool {
 					e.Acted, e.Action = true, stricterAction(e.Action, measure)
 					return false
 				}))
 			}
 		}
-		listingEvents, err := k.closeListingEntries(view, id, paymentEntries[id.String()], undone, sizes)
+		listingEvents, err := k.closeListingEntries(view, id, paymentEntries[id.String()], undone, cause)
 		if err != nil {
 			return nil, err
 		}
 		events = append(events, listingEvents...)
 	}
 	if params.Reporter == ownID && author != ownID && changedCount > 0 {
-		events = append(events, sizes.newEvent(fmt.Sprintf("reports-undone-%d-%d", params.From, params.To), func(e *apiv1.InboxEntry) bool {
+		events = append(events, cause.newEvent(fmt.Sprintf("reports-undone-%d-%d", params.From, params.To), func(e *apiv1.InboxEntry) bool {
 			e.What, e.UndoFrom, e.UndoTo, e.Count = "reports_undone", params.From, params.To, e.Count+changedCount
 			return true
 		}))
 	}
-	closeEvents, err := k.closeUndoSuggestions(params, undone, sizes)
+	closeEvents, err := k.closeUndoSuggestions(params, undone, cause)
 	if err != nil {
 		return nil, err
 	}
 	for imp := range undoneImports {
-		listingEvents, err := k.closeImportEntry(view, imp, undone, sizes)
+		listingEvents, err := k.closeImportEntry(view, imp, undone, cause)
 		if err != nil {
 			return nil, err
 		}
 		closeEvents = append(closeEvents, listingEvents...)
 	}
-	complaintEvents, err := k.complaintBatchEvents(complaints, sizes)
+	complaintEvents, err := k.complaintBatchEvents(complaints, cause)
 	return slices.Concat(events, closeEvents, complaintEvents), err
 }
 
@@ -140,19 +141,19 @@ func stricterAction(action string, measure risk.Advice) string {
 // closeListingEntries returns events for the two entries that an undone listing may have: one for
 // the payments to its subject, and one for the listing itself. paymentsID is the id of the former;
 // if empty, it is derived from the listing id.
-func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
+func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, cause ledgerRange) (events []event, err error) {
 	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
 		if undone.measure, err = k.state.Reader().LatestMeasure(view.Version, id, k.reporterID()); err != nil {
 			return nil, err
 		}
-		paymentsEvent, err := k.undonePaymentsEvent(view, entry, id, undone, sizes)
+		paymentsEvent, err := k.undonePaymentsEvent(view, entry, id, undone, cause)
 		if err != nil {
 			return nil, err
 		}
 		events = append(events, paymentsEvent)
 	}
 	if entryID := "report-" + id.String(); k.Get(entryID) != nil {
-		events = append(events, sizes.newEvent(entryID, func(e *apiv1.InboxEntry) bool {
+		events = append(events, cause.newEvent(entryID, func(e *apiv1.InboxEntry) bool {
 			e.State = StateDone
 			undone.writeTo(e)
 			return false
@@ -161,9 +162,10 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 	return events, nil
 }
 
-// closeImportEntry returns an event that closes the shared entry for one of this institution's
-// imports. It returns nil while any listing of the import is in force.
-func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, sizes ledgerSizes) ([]event, error) {
+// closeImportEntry handles an import that this institution made. If another institution suspended
+// or lifted many of the import's listings, one entry reports them all. closeImportEntry returns an
+// event that closes this entry. It returns nil while any listing of the import is in force.
+func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, cause ledgerRange) ([]event, error) {
 	e := k.Get(importReportsEntryID(imp))
 	if e == nil || e.State == StateDone {
 		return nil, nil
@@ -172,7 +174,7 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 	if err != nil || !hasEnded {
 		return nil, err
 	}
-	return []event{sizes.newEvent(e.Id, func(e *apiv1.InboxEntry) bool {
+	return []event{cause.newEvent(e.Id, func(e *apiv1.InboxEntry) bool {
 		e.State = StateDone
 		undone.writeTo(e)
 		return false
@@ -180,9 +182,9 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 }
 
 // closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, meaning
-// that the entry must be reopened. hasMeasure is true if the institution has published a measure.
-func closeUnlessActed(e *apiv1.InboxEntry, hasMeasure bool) bool {
-	if e.Acted || e.State == StateTaken || e.State == StateDone || hasMeasure {
+// that the entry must be reopened. needsReversal is true if the institution has published a measure.
+func closeUnlessActed(e *apiv1.InboxEntry, needsReversal bool) bool {
+	if e.Acted || e.State == StateTaken || e.State == StateDone || needsReversal {
 		return true
 	}
 	e.State = StateDone
@@ -218,21 +220,21 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 	return report, isUndone, nil
 }
 
-// changeAfterUndo updates the entry of a subject or payee after a report was undone, and reports
-// whether the entry must be reopened. mustAct is true if the entry would be reopened even without
-// the undo.
-func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) bool {
-	hasActed := e.Acted || e.State != StateNew || undone.hasMeasure()
+// updateAfterUndo updates the entry of a subject or payee after a report was undone, and reports
+// whether the entry must be reopened. hasOtherNews is true if some other change already requires
+// that.
+func updateAfterUndo(e *apiv1.InboxEntry, undone undoneReport, hasOtherNews bool) bool {
+	hasActed := e.Acted || e.State != StateNew || undone.needsReversal()
 	if !hasActed && e.What != "subject_cleared" {
-		return mustAct // other institutions have listed the subject, too
+		return hasOtherNews // other institutions have listed the subject, too
 	}
 	undone.writeTo(e)
-	return closeUnlessActed(e, undone.hasMeasure())
+	return closeUnlessActed(e, undone.needsReversal())
 }
 
 // closeUndoSuggestions returns events to close any entries suggesting this undo, such as a warning
 // about a faulty import. If the undo spans several commands, only the last command closes them.
-func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
+func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, cause ledgerRange) (events []event, err error) {
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
 		hasPayments := entry.What == "payments_passed"
@@ -245,7 +247,7 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, si
 		} else if !hasEnded {
 			continue
 		}
-		events = append(events, sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
+		events = append(events, cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if undone.writeTo(e); hasPayments {
 				e.What, e.Advice = "payments_cleared", ""
 				return closeUnlessActed(e, false)
@@ -257,11 +259,12 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, si
 	return events, nil
 }
 
-// haveListingsEnded reports whether the listings of the commands at indexes have ended. It checks
-// only the last listing that each command created. A command that this node lacks counts as ended.
-func (k *Keeper) haveListingsEnded(indexes ...uint64) (bool, error) {
+// haveListingsEnded reports whether the listings created by some commands have ended. Each command
+// is given by its index in the ledger. It checks only the last listing that each command created. A
+// command that this node lacks counts as ended.
+func (k *Keeper) haveListingsEnded(commandIndexes ...uint64) (bool, error) {
 	view := k.checker.Load()
-	for _, index := range indexes {
+	for _, index := range commandIndexes {
 		leaf, _, err := importrun.Read(k.state, index)
 		if err != nil {
 			return false, err

@@ -19,7 +19,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testInbox combines an inbox with a ledger to which the test applies commands.
+// testInbox combines an inbox with a ledger to which the test applies commands. The inbox sees the
+// new commands when the test calls updateEntries.
 type testInbox struct {
 	*ledgertest.Ledger
 	*Keeper
@@ -58,7 +59,7 @@ func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInb
 		requireNoError(t, inbox.Store.Close())
 	})
 	inbox.Found([32]byte{1})
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	return inbox
 }
 
@@ -85,11 +86,11 @@ func (inbox *testInbox) watchPhones(phones int) {
 	requireNoError(inbox.t, err)
 }
 
-// undo applies an undo of listings in a range of leaves, and fills the inbox.
+// undo reverts listings that were made by the ledger commands [from, to), and updates the inbox.
 func (inbox *testInbox) undo(author ledgertest.Author, from, to uint64, isAbuse bool, ids ...risk.ListingID) {
 	inbox.t.Helper()
 	inbox.Apply(author, &risk.Undo{Reporter: inbox.Members[0].ID, From: from, To: to, IsAbuse: isAbuse, Listings: ids}, nil, nil)
-	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
+	requireNoError(inbox.t, inbox.updateEntries(inbox.t.Context()))
 }
 
 // entryState formats What, State and Reason of an entry, separated by spaces.
@@ -120,12 +121,12 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		{"Li has closed the entry, and the listing was revised", func(inbox *testInbox, _ risk.ListingID) {
 			inbox.handleSubject(0, StateDone, "confirmed")
 			inbox.Report(inbox.Members[0], 1, phoneToken(0))
-			requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
+			requireNoError(inbox.t, inbox.updateEntries(inbox.t.Context()))
 		}, reopened},
-		{"the institution has published a measure", func(inbox *testInbox, id risk.ListingID) {
+		{"the institution has published that it held funds", func(inbox *testInbox, id risk.ListingID) {
 			inbox.Apply(inbox.Members[1], &risk.Feedback{Acts: []risk.Act{{Target: id, Action: risk.HoldFunds}}}, nil, nil)
 		}, reopened},
-		{"the institution has published that it took no measure", func(inbox *testInbox, id risk.ListingID) {
+		{"the institution has published that it took no action", func(inbox *testInbox, id risk.ListingID) {
 			inbox.Apply(inbox.Members[1], &risk.Feedback{Acts: []risk.Act{{Target: id, Action: risk.Allow}}}, nil, nil)
 		}, closed},
 	}
@@ -135,7 +136,7 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 				inbox := newTestInbox(t, acquirerID)
 				inbox.watchPhones(1)
 				id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-				requireNoError(t, inbox.fill(t.Context()))
+				requireNoError(t, inbox.updateEntries(t.Context()))
 				if got := inbox.entryState(phoneEntryID(0)); got != "subject_listed new" {
 					t.Fatalf("got %q", got)
 				}
@@ -160,7 +161,7 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 				}
 				inbox.wantUndoneBy(phoneEntryID(0), inbox.Members[0], author)
 				inbox.Report(inbox.Members[1], 2, phoneToken(0))
-				requireNoError(t, inbox.fill(t.Context()))
+				requireNoError(t, inbox.updateEntries(t.Context()))
 				if got := inbox.entryState(phoneEntryID(0)); got != "subject_listed new" || inbox.Get(phoneEntryID(0)).UndoneBy != "" {
 					t.Errorf("after another institution has listed the phone: %q", got)
 				}
@@ -191,12 +192,12 @@ func (inbox *testInbox) handleSubject(i int, state, result string) {
 // Li, a member of staff, freezes money because of a false listing, which is then undone. Before Li
 // releases the money, the listing is made and undone a second time. Each undo must reopen the entry
 // until Li closes it.
-func TestUndoReopensEntryUntilMeasureIsReversed(t *testing.T) {
+func TestUndoReopensEntryUntilActionIsReversed(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
 	for i := range 2 {
 		id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		if i == 0 {
 			inbox.handleSubject(0, StateDone, "confirmed")
 		}
@@ -207,10 +208,10 @@ func TestUndoReopensEntryUntilMeasureIsReversed(t *testing.T) {
 	}
 	inbox.handleSubject(0, StateDone, "") // Li has released the money
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id)
 	if got := inbox.entryState(phoneEntryID(0)); got != "subject_cleared done undone" {
-		t.Errorf("after the measure was reversed: %q", got)
+		t.Errorf("after the money was released: %q", got)
 	}
 }
 
@@ -222,7 +223,7 @@ func TestSubjectListedByOthersStaysListedAfterUndo(t *testing.T) {
 		inbox.watchPhones(1)
 		inbox.Report(inbox.Hub, 3, phoneToken(0))
 		id := inbox.Report(inbox.Members[0], 1, phoneToken(0))
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		want := "subject_listed new"
 		if hasActed {
 			inbox.handleSubject(0, StateDone, "")
@@ -242,7 +243,7 @@ func TestUndoClosesPaymentEntries(t *testing.T) {
 	for i := range 2 {
 		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(i + 1), Kind: risk.KindPhone, Listing: itemID(id, i), Now: risk.Deny})
 	}
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	_, err := inbox.Handle("payments-"+id.String(), StateTaken, "Li", "")
 	requireNoError(t, err)
 	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id, itemID(id, 1))
@@ -253,7 +254,7 @@ func TestUndoClosesPaymentEntries(t *testing.T) {
 		t.Errorf("not taken: %q", got)
 	}
 	inbox.alerts = append(inbox.alerts, store.Alert{Cursor: 3, Kind: risk.KindPhone, Listing: itemID(id, 1), Now: risk.Deny})
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	if got := inbox.entryState("payments-" + itemID(id, 1).String()); got != "payments_cleared done undone" {
 		t.Errorf("after a late alert: %q", got)
 	}
@@ -278,7 +279,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 		t.Errorf("the entry of a suspended listing: %q", got)
 	}
 	entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
-	if len(entries) != 2 { // the second entry reports the loss of weight
+	if len(entries) != 2 { // the second entry says that the institution lost credibility
 		t.Errorf("open entries: %v", entries)
 	}
 	e := inbox.Get(fmt.Sprintf("reports-undone-%d-%d", from, to))
@@ -302,7 +303,8 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 	}
 }
 
-// An undone import reduces the weight of the institution's reports once, not once per listing.
+// An undone import lowers the institution's credibility, so its reports count less in checks. The
+// entry "word_lost_weight" announces this once, not once per listing.
 func TestUndoneImportMakesOneWeightEntry(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	first := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
@@ -328,7 +330,7 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 	for i := range imports {
 		ids = append(ids, inbox.reportMany(inbox.Members[0], i*phonesPerImport, phonesPerImport)...)
 	}
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew}); len(openEntries) != len(ids) {
 		t.Fatalf("%d entries", len(openEntries))
 	}
@@ -359,10 +361,10 @@ func TestUndoneRevisionReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		inbox := newTestInbox(t, acquirerID)
 		inbox.watchPhones(1)
 		id := inbox.reportWithTier(1)
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		earlierAdvice := inbox.Get(phoneEntryID(0)).Advice
 		revision := inbox.reportWithTier(3)
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		revisedAdvice := inbox.Get(phoneEntryID(0)).Advice
 		want := "subject_listed new"
 		if hasActed {
@@ -394,7 +396,7 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 			}
 			inbox.Apply(inbox.Hub, &risk.Listings{}, items, bodies)
 		}
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		entries, _ := inbox.After(0, MaxEntries, []string{StateNew})
 		if entryKind := map[risk.ItemOp]string{risk.ItemSuspend: "report_suspended", risk.ItemResume: "report_resumed"}[op]; len(entries) != 1 || entries[0].What != entryKind || entries[0].Count != uint32(len(phones)) {
 			t.Errorf("%s: %v", entryKind, entries)
@@ -424,7 +426,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 		for _, id := range ids {
 			inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), Kind: risk.KindPhone, Listing: id, Now: risk.Deny})
 		}
-		requireNoError(t, inbox.fill(t.Context()))
+		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
 	addAlerts(correctListing, itemID(first, 0), itemID(first, 1))
 	_, err := inbox.Handle("payments-"+first.String(), StateTaken, "Li", "")
@@ -453,13 +455,14 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 }
 
-func TestUndoDuringFillRecordsAuthor(t *testing.T) {
+func TestUndoDuringUpdateRecordsAuthor(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 
-	// Run the steps of fill by hand, and apply the undo between takeChangedSubjects and readLedger.
+	// Run the steps of updateEntries by hand, and apply the undo between takeChangedSubjects and
+	// readLedger.
 	size, alertCursor := inbox.ReadPosition()
 	changes := inbox.takeChangedSubjects()
 	inbox.Apply(inbox.Members[0], &risk.Undo{Reporter: inbox.Members[0].ID, From: id.Leaf, To: id.Leaf + 1, Listings: []risk.ListingID{id}}, nil, nil)
@@ -468,7 +471,7 @@ func TestUndoDuringFillRecordsAuthor(t *testing.T) {
 	requireNoError(t, inbox.updateWatched(view, changes))
 	requireNoError(t, inbox.SaveReadPosition(size, alertCursor))
 
-	requireNoError(t, inbox.fill(t.Context()))
+	requireNoError(t, inbox.updateEntries(t.Context()))
 	if entry := inbox.Get(phoneEntryID(0)); entry.What != "subject_cleared" || entry.UndoneBy != "reporter" {
 		t.Errorf("the entry is %s, undone by %q; want subject_cleared, undone by the reporter", entry.What, entry.UndoneBy)
 	}

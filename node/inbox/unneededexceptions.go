@@ -17,7 +17,7 @@ const exceptionsEntryID = "exceptions-unneeded"
 // minute.
 func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	now := max(k.Now().UnixMilli(), view.Time)
-	if elapsed := now - k.exceptionsCountedAt; 0 <= elapsed && elapsed < fillInterval.Milliseconds() {
+	if elapsed := now - k.exceptionsCountedAt; 0 <= elapsed && elapsed < updateInterval.Milliseconds() {
 		return nil, nil
 	}
 	count, err := k.countUnneededExceptions(view, now)
@@ -28,7 +28,8 @@ func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	if k.Get(exceptionsEntryID).GetCount() == count {
 		return nil, nil
 	}
-	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(e *apiv1.InboxEntry) bool {
+	// The ledger range is empty, because the event is not tied to a command.
+	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(e *apiv1.InboxEntry) bool {
 		hasMoreExceptions := count > e.Count
 		if e.What, e.Count = "exceptions_unneeded", count; count == 0 {
 			e.State = StateDone

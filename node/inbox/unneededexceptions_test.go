@@ -20,15 +20,15 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	requireNoError(t, inbox.checker.SetOverrides(exceptions))
 	wantEntry := func(step, want string, wantCount uint32) {
 		t.Helper()
-		inbox.At = inbox.At.Add(fillInterval)
-		requireNoError(t, inbox.fill(t.Context()))
+		inbox.At = inbox.At.Add(updateInterval)
+		requireNoError(t, inbox.updateEntries(t.Context()))
 		if got := inbox.entryState(exceptionsEntryID); got != want || inbox.Get(exceptionsEntryID).GetCount() != wantCount {
 			t.Errorf("%s: %q with %d exceptions, want %q with %d", step, got, inbox.Get(exceptionsEntryID).GetCount(), want, wantCount)
 		}
 	}
 	wantEntry("while all phones are listed", "", 0)
 	inbox.undo(inbox.Members[0], ids[0].Leaf, ids[0].Leaf+1, false, ids[0], ids[3])
-	wantEntry("after one listing was undone", "exceptions_unneeded new", 1)
+	wantEntry("after the listings of an allowed and a denied phone were undone", "exceptions_unneeded new", 1)
 	_, err := inbox.Handle(exceptionsEntryID, StateDone, "Li", "")
 	requireNoError(t, err)
 	wantEntry("after the entry was closed", "exceptions_unneeded done", 1)

@@ -121,8 +121,8 @@ func (k *Keeper) splitSubjects(id recordID, subjects []byte) (records []shared.R
 	return records
 }
 
-// applyWatched adds the subjects in a record to k.watched. If mustCheck is true, the next call to
-// fill looks up their listings. The caller must hold k.mu.
+// applyWatched adds the subjects in a record to k.watched. If mustCheck is true, the next update of
+// the inbox looks up their listings. The caller must hold k.mu.
 func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 	id, err := parseRecordID(r.ID)
 	if err != nil || r.IsRemoved || id.listTime < k.watchLists[id.kind].createdAt {
@@ -217,7 +217,7 @@ func (k *Keeper) nextListTime(old watchList) int64 { return max(k.Now().UnixMill
 
 var errTooManyWatched = status.Errorf(codes.ResourceExhausted, "tokens: at most %d subjects can be watched; send fewer tokens", maxWatched)
 
-// wakeUp makes Run fill the inbox now.
+// wakeUp makes Run update the inbox now.
 func (k *Keeper) wakeUp() {
 	select {
 	case k.wakeSignal <- struct{}{}:
@@ -225,7 +225,7 @@ func (k *Keeper) wakeUp() {
 	}
 }
 
-// scheduleListedSubjects makes the next fill recheck all listed subjects, because listings can
+// scheduleListedSubjects makes the next update recheck all listed subjects, because listings can
 // expire without any command.
 func (k *Keeper) scheduleListedSubjects() {
 	entries, _ := k.After(0, MaxEntries, nil)
@@ -261,15 +261,15 @@ func (k *Keeper) takeChangedSubjects() subjectChanges {
 		}
 	}
 	k.changedSubjects = map[store.Key]struct{}{}
-	return subjectChanges{epochs, k.absorbedSize}
+	return subjectChanges{epochs, k.notifiedLedgerSize}
 }
 
-// updateWatched updates the entries of watched subjects whose listings have changed. It must be called
-// after readLedger, which finds the undone reports.
+// updateWatched updates the entries of watched subjects whose listings have changed. It must be
+// called after readLedger, which finds the reports that an undo command has reverted.
 func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	now := max(k.Now().UnixMilli(), view.Time)
 	reader, changedSubjects := k.state.Reader(), changes.epochs
-	retryLater := func(err error) error { // the next fill retries all these subjects
+	retryLater := func(err error) error { // the next update retries all these subjects
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		for key := range changedSubjects {
@@ -344,7 +344,8 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			return nil, err
 		}
 	}
-	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
+	// The ledger range is empty, because the event is not tied to a command.
+	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
 		before := subjectState{e.What, e.Listing}
 		previousNewest, _ := risk.ParseItemID(cmp.Or(e.NewestListing, e.Listing)) // zero for a new entry
 		previousAdvice, _ := risk.ParseAdvice(e.Advice)
@@ -370,9 +371,9 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Action = measure.String()
 		}
 		if before.entryKind == "subject_cleared" {
-			e.Acted = e.Acted && e.State == StateNew // nobody has reversed the measure yet
+			e.Acted = e.Acted && e.State == StateNew // e.g. frozen money has not been released yet
 		} else if isUndone && previous.Listing == before.listing {
-			return changeAfterUndo(e, undone, mustAct)
+			return updateAfterUndo(e, undone, mustAct)
 		}
 		return mustAct
 	})}, nil

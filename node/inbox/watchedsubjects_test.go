@@ -17,7 +17,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testWatcher is a keeper that has only watched subjects, and no inbox.
+// testWatcher wraps the part of a [Keeper] that stores the institution's list of customers, called
+// watched subjects. It has no inbox.
 type testWatcher struct {
 	*Keeper
 	*testing.T
@@ -52,6 +53,7 @@ func newTokens(from, count int) (tokens []*apiv1.AskedToken) {
 	return tokens
 }
 
+// A request with Anew set replaces the list of one kind. Other requests add to the list.
 func TestReplacingOneKindKeepsOtherKindsWatched(t *testing.T) {
 	watcher := newTestWatcher(t)
 	for _, step := range []struct {

@@ -7,16 +7,16 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// An institution's weight determines how much its reports count in checks. It drops when reports
-// turn out to be wrong.
+// An institution's weight is its credibility. It determines how much the institution's reports
+// count in checks. It drops when reports turn out to be wrong.
 
 // maxLossAge is the age beyond which a drop in weight produces no inbox entry. It keeps a new node
 // from announcing old losses.
 const maxLossAge = 30 * 24 * time.Hour
 
-// weightEvents returns an event if the institution's weight has dropped. Further losses on the same
+// credibilityEvents returns an event if the institution's weight has dropped. Further losses on the same
 // day and for the same reason do not reopen the entry.
-func (k *Keeper) weightEvents(view *check.View) ([]event, error) {
+func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 	ownID, policy := k.reporterID(), view.Policy()
 	if ownID.IsZero() || policy == nil {
 		return nil, nil
@@ -29,8 +29,10 @@ func (k *Keeper) weightEvents(view *check.View) ([]event, error) {
 	if !hasLost || view.Time-reputation.Loss.At > maxLossAge.Milliseconds() {
 		return nil, nil
 	}
-	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
+	// The ledger range is empty, because the event is not tied to a command.
+	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
 		isSameLoss := e.SinceMs == reputation.Loss.At && e.Reason == reputation.Loss.Reason.String()
+		// In the entry kind, "word" means the institution's statements, as in "take its word".
 		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.Loss.At, reputation.Loss.Reason.String()
 		e.Share, e.UsualShare = toHundredthsOfPercent(weightNow), toHundredthsOfPercent(weightBefore)
 		return !isSameLoss

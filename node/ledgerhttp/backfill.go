@@ -71,7 +71,7 @@ func (s *Server) Backfill(ctx context.Context) error {
 
 // fetchChunk tries each peer in turn, starting with the peer that supplied the previous chunk.
 func (s *Server) fetchChunk(ctx context.Context, before uint64) error {
-	if err := s.Hold(); err != nil {
+	if err := s.Hold(); err != nil { // fails while nothing may be written, e.g. on a full disk
 		return err
 	}
 	peers, err := s.OtherNodes()

@@ -13,6 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An acquirer is asked whether one of its merchants belongs to a reported fraud case. The question
+// and its answer are stored as a link. The hub stores the answers that it receives as links too.
+// Only those copies have Institution set, to the acquirer that answered.
+
 const (
 	// deliveryInterval is the time between two calls to the hub while answers are pending.
 	deliveryInterval = 3 * time.Second
@@ -126,7 +130,7 @@ func (k *Keeper) saveResults(results *apiv1.LinkList) error {
 			continue
 		}
 		link.IsDelivered = true
-		if err := k.save(link, byEachNode); err != nil {
+		if err := k.save(link, computedByEveryNode); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,8 @@
-// Package links finds merchants that have moved to this institution from another acquirer. Such a merchant has a new
-// merchant number, but the same credit code (its company registration number). If a reported case contains the credit
-// code but not the number, the institution is asked whether the number belongs to the case. A "yes" goes to the hub,
-// which enters the link into the ledger; see [risk.LinkOrigin].
+// Package links finds merchants that have moved to this institution from another acquirer. Such a
+// merchant has a new merchant number, but the same credit code (its company registration number). A
+// reported case may contain the credit code but not the new merchant number. The institution is
+// then asked whether that merchant number belongs to the case. A "yes" goes to the hub, which
+// enters the link into the ledger; see [risk.LinkOrigin].
 //
 //   - keeper.go: the Keeper and its background work
 //   - merchants.go: the institution's merchants with their credit codes
@@ -106,6 +107,8 @@ func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
 	}
 	isCompany := func(t store.TokenChange) bool { return t.Kind == risk.KindCompany }
 	isRelevant := func(t store.TokenChange) bool { return isCompany(t) || t.Kind == risk.KindMerchant }
+	// Linked and Unlinked have nothing to do with this package's links. They are the tokens that
+	// have gained or lost a listing.
 	if slices.ContainsFunc(transaction.Linked, isCompany) {
 		k.mustSearch.Store(true)
 	}

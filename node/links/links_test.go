@@ -19,6 +19,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
+// A case is a fraud report that lists several identifiers of a merchant. One of them is the credit
+// code, which is the company's registration number. An acquirer is asked whether one of its
+// merchant numbers belongs to the case. It sends its answer to the hub. The hub stores a "yes" as a
+// request to link that merchant number to the case.
+
 type fakeInbox map[string]*apiv1.InboxEntry
 
 func (i fakeInbox) Get(id string) *apiv1.InboxEntry { return i[id] }
@@ -59,6 +64,7 @@ func newTestHub(t *testing.T) *testHub {
 	now := func() time.Time { return ledger.At }
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
+	// The store calls OnCut after each transaction.
 	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
 	requireNoError(t, err)
 	view, err := serving.WholeState(ledger.Store)
@@ -108,7 +114,7 @@ func (h *testHub) sendAnswer(answer string, number byte, acquirer string, source
 	return results.Links[0].State + results.Links[0].Reason
 }
 
-func TestHubVerifiesRequests(t *testing.T) {
+func TestHubVerifiesAnswers(t *testing.T) {
 	h := newTestHub(t)
 	for name, test := range map[string]struct{ got, want string }{
 		"own code":                    {h.sendAnswer("yes", 2, "0203", h.source, 1), "yes"},
@@ -145,7 +151,7 @@ func TestNewRequestKeepsReasonOfEndedLink(t *testing.T) {
 	h.sendAnswer("yes", 2, "0203", h.source, 1)
 	endedLink := h.selectLinks(nil)[0]
 	endedLink.State, endedLink.Reason = stateEnded, "link_ended"
-	requireNoError(t, h.save(endedLink, byThisNode))
+	requireNoError(t, h.save(endedLink, madeAtThisNode))
 	for i, answer := range []string{"yes", "no", "yes"} {
 		h.sendAnswer(answer, 2, "0203", h.source, int64(2+i))
 		requireNoError(t, h.update())

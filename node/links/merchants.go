@@ -118,7 +118,9 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	var m merchant
 	m.setAcquirer(serving.AcquirerAsWritten(q, number))
 	for _, code := range q.Subjects[company].Asked {
-		numbers := q.Subjects[number].Asked // each epoch's first token is the form used in listings
+		numbers := q.Subjects[number].Asked
+		// Find the merchant number's token under the same hash key (epoch). If there are several,
+		// take the first, because listings use that token.
 		i := slices.IndexFunc(numbers, func(a risk.TokenLookup) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
 		if i < 0 || code.Kind != risk.KindCompany {
 			continue
@@ -148,7 +150,9 @@ func onlySubject(q *check.Query, kind risk.Kind) int {
 	return index
 }
 
-// saveOnboarded saves the queued merchants, and creates questions about them. The caller must hold k.mu.
+// saveOnboarded saves the queued merchants, and compares them with the reported fraud cases. If a
+// merchant may belong to a case, it creates a question for the institution's staff. The caller must
+// hold k.mu.
 func (k *Keeper) saveOnboarded() error {
 	if n := k.dropped.Swap(0); n > 0 {
 		k.Log.Warn("onboarding checks arrived too quickly, so some merchants were not compared with reported cases; add them with risknet inbox watch", "merchants", n)

@@ -14,6 +14,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
+// A case is a fraud report that lists several identifiers of a merchant. One of them is the credit
+// code, which is the company's registration number. If a merchant of this institution has the same
+// credit code, the staff get a question: does this merchant belong to the case? The question is
+// stored as a link between the merchant number and the case.
+
 // maxOpenQuestions limits the questions that wait for an answer, so that a faulty import cannot
 // fill the inbox. Further questions are created by a later search.
 const maxOpenQuestions = 1_000
@@ -63,7 +68,6 @@ func (l listingSnapshot) findMerchantListing(number []byte, source *risk.Listing
 }
 
 // isSuspectCreditCode reports whether detail blacklists a suspect's credit code as part of a case.
-// A case is a report with several identifiers.
 func isSuspectCreditCode(detail *risk.ListingDetail) bool {
 	return detail.Listing.Item.Kind == risk.KindCompany && detail.Listing.Case != nil && len(detail.Listing.Case.Members) > 1 &&
 		detail.Body.Part != risk.PartVictim && detail.Body.Category != risk.CategoryName
@@ -152,7 +156,7 @@ func (k *Keeper) saveQuestions(questions []*apiv1.MerchantLink) error {
 			k.Log.Warn("too many open questions about merchants that have changed acquirer, so new questions are postponed; see risknet link list", "open", maxOpenQuestions)
 			return nil
 		}
-		if err := k.save(question, byEachNode); err != nil {
+		if err := k.save(question, computedByEveryNode); err != nil {
 			return err
 		}
 	}
@@ -191,8 +195,8 @@ func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
 	before := proto.CloneOf(link)
 	switch enteredID, _ := risk.ParseItemID(link.Listing); { // zero if there is none
 	case linkListing != nil:
-		link.State, link.Listing, link.Reason = stateEntered, linkListing.Listing.ID.String(), ""
-	case link.State == stateEntered && enteredID.Leaf < snapshot.view.Head.Size:
+		link.State, link.Listing, link.Reason = stateInLedger, linkListing.Listing.ID.String(), ""
+	case link.State == stateInLedger && enteredID.Leaf < snapshot.view.Head.Size:
 		link.State, link.Reason = stateEnded, "link_ended"
 	case isReported && (link.State == stateAsked || link.State == stateYes):
 		return k.remove(link, "already_listed")
@@ -200,5 +204,5 @@ func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
 	if proto.Equal(before, link) {
 		return k.repairEntry(link)
 	}
-	return k.save(link, byEachNode)
+	return k.save(link, computedByEveryNode)
 }

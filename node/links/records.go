@@ -21,17 +21,18 @@ import (
 
 // The states of a question or request.
 const (
-	stateAsked   = "asked"
-	stateNo      = "no"
-	stateYes     = "yes"
-	stateEntered = "entered"
-	stateRefused = "refused"
-	stateEnded   = "ended"
+	stateAsked    = "asked"   // waits for the acquirer's answer
+	stateNo       = "no"      // the acquirer has answered no
+	stateYes      = "yes"     // the acquirer has answered yes; the hub has yet to decide
+	stateInLedger = "entered" // the hub has listed the merchant number in the ledger
+	stateRefused  = "refused" // the hub has refused the request
+	stateEnded    = "ended"   // the listing has ended, or the link is no longer needed
 )
 
-// entryKinds maps the state of a question to the kind of its inbox entry.
+// entryKinds maps the state of a question to the kind of its inbox entry. "link_passed" means that
+// the answer is passed on to the hub.
 var entryKinds = map[string]string{stateAsked: "link_asked", stateNo: "link_asked", stateYes: "link_passed",
-	stateEntered: "link_entered", stateRefused: "link_refused", stateEnded: "link_ended"}
+	stateInLedger: "link_entered", stateRefused: "link_refused", stateEnded: "link_ended"}
 
 const (
 	maxLinks    = 20_000
@@ -79,7 +80,7 @@ func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (links []*a
 // single node. A derived change never overwrites a later change made at a single node.
 type changeOrigin bool
 
-const byEachNode, byThisNode changeOrigin = true, false
+const computedByEveryNode, madeAtThisNode changeOrigin = true, false
 
 // save saves a link, and updates its entry. After a crash between these steps, [Keeper.repairEntry] updates the
 // entry.
@@ -107,7 +108,7 @@ func needsAttention(link *apiv1.MerchantLink) bool {
 // because the case may have been a false report. The entry is reopened only if this institution
 // answered yes.
 func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
-	mustNotify := link.Institution == "" && (link.State == stateYes || link.State == stateEntered)
+	mustNotify := link.Institution == "" && (link.State == stateYes || link.State == stateInLedger)
 	if k.inbox.Get(entryPrefix+link.Id) != nil || mustNotify {
 		endedLink := &apiv1.MerchantLink{Id: link.Id, State: stateEnded, Reason: reason, Acquirer: link.Acquirer, CaseListing: link.CaseListing,
 			Code: link.Code, Institution: link.Institution, Version: link.Version + 1}

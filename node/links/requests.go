@@ -12,8 +12,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// For each institution, the hub stores at most maxRequests requests, of which maxWaitingRequests may be undecided.
-// Answers over the limit stay at the institution's nodes, which retry them.
+// An acquirer is asked whether one of its merchants belongs to a reported fraud case. It sends its
+// answer to the hub. The hub stores a "yes" as a request to link the merchant to the case. The
+// request stays in stateYes until the hub decides about it.
+
+// For each institution, the hub stores at most maxRequests requests, of which maxWaitingRequests
+// may be undecided. The hub ignores a "yes" that would exceed a limit. The institution's nodes send
+// it again later.
 const maxWaitingRequests, maxRequests = 200, 2_000
 
 var errNotHub = status.Error(codes.FailedPrecondition, "this node does not belong to the hub")
@@ -48,7 +53,7 @@ func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.Link
 			}
 		}
 		if isNew {
-			if err := k.save(request, byThisNode); err != nil {
+			if err := k.save(request, madeAtThisNode); err != nil {
 				return nil, err
 			}
 		}
@@ -80,7 +85,7 @@ func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (r
 	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
 	previous := k.get(id)
 	switch {
-	case previous != nil && (previous.AnsweredMs >= answer.AnsweredMs || previous.State == stateEntered):
+	case previous != nil && (previous.AnsweredMs >= answer.AnsweredMs || previous.State == stateInLedger):
 		return previous, false, nil
 	case answer.State == stateNo && previous == nil:
 		return answer, false, nil

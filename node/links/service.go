@@ -15,6 +15,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A merchant's credit code is its company registration number. If that code appears in a reported
+// fraud case, the acquirer's staff get a question: does this merchant belong to the case? A "yes"
+// goes to the hub, where it becomes a request to blacklist the merchant. The API calls both
+// questions and requests links.
+
 const maxMerchantsPerCall = 20_000
 
 var errNoLink = wire.Refuse(codes.NotFound, bilingual.Errorf("没有该编号的待确认商户，其案件可能已结束；请用 risknet link list 查看",
@@ -25,17 +30,17 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 	if len(req.Merchants) > maxMerchantsPerCall {
 		return nil, status.Errorf(codes.InvalidArgument, "merchants: %d are given; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
 	}
-	merchants, numbers := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
+	merchants, isRequestedMerchant := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
 	for i, pair := range req.Merchants {
 		if len(pair.Merchant) != len(risk.Token{}) || len(pair.Company) != len(risk.Token{}) {
 			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: needs the tokens of number and credit code, with 16 bytes each", i)
 		}
 		merchants[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
 		merchants[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
-		numbers[merchants[i].number] = true
+		isRequestedMerchant[merchants[i].number] = true
 	}
 	k.merchants.Refresh(ctx)
-	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 {
+	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 { // Anew replaces the earlier list
 		return &apiv1.LinkList{}, err
 	}
 	k.links.Refresh(ctx)
@@ -50,7 +55,7 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 		return nil, err
 	}
 	return &apiv1.LinkList{Links: k.selectLinks(func(link *apiv1.MerchantLink) bool {
-		return link.State == stateAsked && numbers[risk.Token(link.Merchant.Token)]
+		return link.State == stateAsked && isRequestedMerchant[risk.Token(link.Merchant.Token)]
 	})}, nil
 }
 
@@ -89,9 +94,9 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 		switch {
 		case link.Institution != "":
 			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: this is a request from an acquirer; use risknet link enter or risknet link refuse"))
-		case link.State == req.Answer, link.State == stateEntered && req.Answer == stateYes:
+		case link.State == req.Answer, link.State == stateInLedger && req.Answer == stateYes:
 			return false, nil
-		case link.State == stateEntered:
+		case link.State == stateInLedger:
 			return false, refuse(bilingual.Errorf("清算机构已登记该关联（名单记录 %s）；如有误，请用 risknet complaint open 提出申诉",
 				"id: the hub has entered the link as listing %s; if it is wrong, use risknet complaint open", link.Listing))
 		case req.Answer == stateYes && net != nil && net.Protocol < risk.LinkProtocol:
@@ -138,7 +143,7 @@ func (k *Keeper) editLink(ctx context.Context, id string, edit func(*apiv1.Merch
 	}
 	hasChanged, err := edit(link)
 	if err == nil && hasChanged {
-		err = k.save(link, byThisNode)
+		err = k.save(link, madeAtThisNode)
 	}
 	if err != nil {
 		return nil, err

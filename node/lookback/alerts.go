@@ -87,7 +87,7 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 
 func alertMessage(alert *store.Alert) *apiv1.Alert {
 	msg := &apiv1.Alert{Cursor: alert.Cursor, AtMs: alert.At, What: string(alert.What), TransactionId: alert.Transaction, CheckedAtMs: alert.CheckedAt,
-		Amount: alert.Amount, Currency: alert.Currency, AdviceThen: alert.Then.String(), AdviceNow: alert.Now.String(), Size: alert.Size,
+		Amount: alert.Amount, Currency: alert.Currency, AdviceThen: alert.Then.String(), AdviceNow: alert.Now.String(), Size: alert.Size, // size of the ledger with the change
 		Cause: string(alert.Cause)}
 	if alert.What == store.PaymentCanGoOn {
 		msg.DecisionId, msg.Rules, msg.RulesVersion, msg.RulesChange = alert.Decision, strings.Fields(alert.Rules), alert.RulesVersion, alert.RulesChange

@@ -70,6 +70,8 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	if settings.Keep == 0 || settings.Bytes == 0 {
 		return nil, nil
 	}
+	// First is the number of a new journal's first alert. Using the time makes it higher than all
+	// numbers in a journal that was lost.
 	journal, err := store.OpenJournal(filepath.Join(e.Config.Data, "journal"), store.JournalOptions{
 		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes, Alerts: maxAlerts, First: uint64(e.Now().UnixMicro())})
 	if err != nil {
@@ -112,6 +114,9 @@ func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 // fillNote copies data from a check into a note. The note shares no memory with the check.
 func fillNote(note *store.Note, q *check.Query, v *risk.Verdict) {
 	p := &q.Payment
+	// Asked holds the tokens that the check looked up, and each subject records how many of them
+	// are its own. Told holds the listings in the answer. Size is the size of the ledger at the
+	// check.
 	*note = store.Note{Transaction: strings.Clone(p.TransactionID[:min(len(p.TransactionID), maxTransactionIDBytes)]), Amount: p.Amount, Currency: strings.Clone(p.Currency),
 		Phase: p.Phase, Purpose: p.Purpose, Advice: v.Advice, Size: v.Head.Size,
 		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0]}
@@ -213,7 +218,7 @@ func (k *Keeper) Flush() error {
 // If a listing changed while a note was queued, the search for that change has missed the note. So
 // write examines every note whose check ran on an older ledger. In case we crash before that,
 // Journal.Write first rewinds the cursor to the oldest such ledger size. The next start then
-// examines all notes.
+// examines every note in the journal.
 func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))
@@ -233,7 +238,7 @@ func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 	size := k.checker.Load().Head.Size
 	var outdatedIDs []uint64
 	for _, note := range batch {
-		if note.Since < size {
+		if note.Since < size { // Since is the oldest ledger size that the note's lookups used
 			outdatedIDs = append(outdatedIDs, note.ID)
 		}
 	}

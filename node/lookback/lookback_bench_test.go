@@ -64,7 +64,7 @@ func BenchmarkLookAtANote(b *testing.B) {
 	d.writeNotes()
 	d.keeper.backlog.add(0, true)
 	b.ResetTimer()
-	d.searchOnce()
+	d.searchListingChanges()
 }
 
 // BenchmarkFromAChangeToItsAlert measures the time from a command that lists or lifts until the alert is on disk, so
@@ -81,7 +81,7 @@ func BenchmarkFromAChangeToItsAlert(b *testing.B) {
 				d.checkPayment("member", fmt.Sprint("T-", i), fmt.Sprintf("138%08d", i))
 				d.writeNotes()
 			}
-			d.searchOnce()
+			d.searchListingChanges()
 			ctx, stop := context.WithCancel(context.Background())
 			done := make(chan struct{})
 			go func() { d.keeper.searchChanges(ctx); close(done) }()

@@ -36,10 +36,10 @@ func TestLaterListingCreatesOneAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", otherPhone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(0)
 	id := node.reportPhones(node.Members[0], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
 	alert := node.alerts(0)[0]
 	if alert.Kind != "phone" || alert.Listing != id.String() || alert.Code != 12 || alert.Level != 1 || alert.List != "black" || alert.Amount != 9900 ||
@@ -47,7 +47,7 @@ func TestLaterListingCreatesOneAlert(t *testing.T) {
 		t.Errorf("got unexpected alert %v", alert)
 	}
 	node.keeper.backlog.add(0, true)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
@@ -56,18 +56,18 @@ func TestLiftCreatesAlertAndExpiryDoesNot(t *testing.T) {
 	id := node.reportPhones(node.Members[0], 1, phone)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(0)
 	node.lift(node.Members[0], id)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "lifted T-1 step_up allow", "lifted T-2 step_up allow")
 
 	node.reportPhones(node.Members[0], 1, otherPhone)
 	node.checkPayment("member", "T-3", otherPhone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.At = node.At.Add(25 * time.Hour) // past the listing's expiry
 	node.keeper.backlog.add(0, true)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
@@ -89,9 +89,9 @@ func TestAlertReportsCauseOfLift(t *testing.T) {
 		}
 		id := node.reportPhones(reporter, 1, number)
 		node.checkPayment("member", c.cause, number)
-		node.searchOnce()
+		node.searchListingChanges()
 		c.endListing(id)
-		node.searchOnce()
+		node.searchListingChanges()
 		alerts := node.alerts(0)
 		alert := alerts[len(alerts)-1]
 		if alert.TransactionId != c.cause || alert.What != "lifted" || alert.AdviceNow != "allow" || alert.Cause != c.cause || alert.Token.GetEpoch() == 0 || len(alert.Token.GetToken()) != len(risk.Token{}) {
@@ -104,18 +104,19 @@ func TestStricterListingCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.reportPhones(node.Members[0], 2, phone)
 	node.checkPayment("member", "T-1", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
+	// "risen" means that the listing has become more severe. Here only its risk level has changed.
 	cursor := node.wantAlerts(0, "risen T-1 step_up step_up")
 	node.reportPhones(node.Members[1], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor, "risen T-1 step_up deny", "listed T-1 step_up deny")
 }
 
 func TestListingWhileNoteIsQueuedCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.checkPayment("member", "T-1", phone) // its note is still in the queue
 	node.reportPhones(node.Members[0], 1, phone)
 	if keys, _, _ := node.keeper.backlog.take(); len(keys) != 1 {
@@ -141,9 +142,9 @@ func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", otherPhone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
 	node.reportPhones(node.Members[0], 1, otherPhone)
 
@@ -154,7 +155,7 @@ func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 	}
 	node.keeper.Resume(node.Store.Head().Size)
 	node.wantAlerts(0, "listed T-1 allow step_up")
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor = node.wantAlerts(cursor, "listed T-2 allow step_up")
 
 	node.close()
@@ -163,7 +164,7 @@ func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 		t.Error("want no full search after a clean restart")
 	}
 	node.keeper.backlog.add(0, true)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
@@ -182,7 +183,7 @@ func TestNoteIsExaminedAfterCrash(t *testing.T) {
 	}
 	node.close()
 	node.open()
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
@@ -191,9 +192,9 @@ func TestNoteIsExaminedAfterCrash(t *testing.T) {
 func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
 
 	if err := node.Store.Close(); err != nil {
@@ -207,7 +208,7 @@ func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 	}
 	node.open()
 	node.keeper.backlog.add(0, true)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
@@ -222,7 +223,7 @@ func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 		"rules changed":       {store.TransactionChanges{RulesChanged: true}, false},
 	} {
 		node.keeper.backlog.take()
-		node.keeper.Absorb(&c.tx)
+		node.keeper.Absorb(&c.tx) // adds the changes to the backlog
 		if _, searchAll, _ := node.keeper.backlog.take(); searchAll != c.searchAll {
 			t.Errorf("%s: got searchAll = %v, want the opposite", name, searchAll)
 		}
@@ -232,7 +233,7 @@ func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
 	changes := make([]store.TokenChange, maxBacklog+1)
 	for i := range changes {
@@ -242,7 +243,7 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 	if node.keeper.backlog.keys != nil {
 		t.Errorf("got %d tokens in the backlog, want none", len(node.keeper.backlog.keys))
 	}
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
@@ -257,7 +258,7 @@ func TestFullQueueDropsAndCountsNotes(t *testing.T) {
 	if dropped := node.keeper.Dropped(); dropped != 7 {
 		t.Errorf("%d notes were dropped, want 7", dropped)
 	}
-	node.searchOnce()
+	node.searchListingChanges()
 	if notes := node.keeper.Stats().Notes; notes != 3 {
 		t.Errorf("%d notes are kept, want 3", notes)
 	}
@@ -278,7 +279,7 @@ func TestChecksOfOtherInstitutionsAreNotRecorded(t *testing.T) {
 	node.checkPayment("guest", "T-1", phone)
 	node.checkPayment("member", "T-2", phone)
 	node.checkWithTokens("member", "T-3", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	if notes := node.keeper.Stats().Notes; notes != 2 {
 		t.Errorf("got %d notes, want 2 (T-2 and T-3)", notes)
 	}
@@ -287,7 +288,7 @@ func TestChecksOfOtherInstitutionsAreNotRecorded(t *testing.T) {
 func TestJournalOmitsRawIdentifiers(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1-in-clear", phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.close()
 	var content []byte
 	err := filepath.WalkDir(filepath.Join(node.env.Config.Data, "journal"), func(path string, entry os.DirEntry, err error) error {
@@ -329,7 +330,7 @@ func TestSearchWaitsForOtherNodes(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", "13800000001")
 	node.writeNotes()
-	node.searchOnce()
+	node.searchListingChanges()
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { node.keeper.searchChanges(ctx); close(done) }()
@@ -401,6 +402,7 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 	} {
 		e := node.keeper.newExaminer()
 		e.current = []store.NotifiedListing{{Listing: id, Advice: c.current}}
+		// Told holds the listings that the institution already knows from an answer or an alert.
 		note := &store.Note{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.NotifiedListing{{Listing: id, Advice: c.previous}}}
 		if alerts := e.compare(note, 0); len(alerts) != c.alerts {
 			t.Errorf("%s: got unexpected number of alerts: %d", name, len(alerts))
@@ -419,9 +421,9 @@ func TestPaymentWithUnreadableSubjectCreatesAlert(t *testing.T) {
 	if _, err := node.service.Answer(t.Context(), q, identity.Identity{Institution: "member"}); err != nil {
 		t.Fatal(err)
 	}
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[1], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	if alerts := node.alerts(0); len(alerts) != 1 || alerts[0].TransactionId != "T-1" || alerts[0].AdviceThen != "step_up" {
 		t.Errorf("got alerts %v, want one for T-1", alerts)
 	}

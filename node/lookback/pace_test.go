@@ -13,7 +13,7 @@ import (
 
 // A full search reaches the newest payment last. If that payment's payee is blacklisted meanwhile,
 // the alert must come after one search step, not at the end.
-func TestSingleReportDoesNotWaitForTheWholeSearch(t *testing.T) {
+func TestAlertForNewListingDoesNotWaitForFullSearch(t *testing.T) {
 	node := newTestNode(t)
 	for i := range 3 * notesPerStep {
 		node.checkPayment("member", fmt.Sprint("O-", i), fmt.Sprint(13900000000+i))

@@ -8,8 +8,13 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// checkInPhase checks a payment to the phone number payee, and returns the advice.
-func (node *testNode) checkInPhase(phase, transaction, payee string, extraSubjects ...*apiv1.Subject) string {
+// Each check of a payment leaves a note in the node's journal. The note records the payment, its
+// subjects and the listings in the answer. When a listing changes, the node's keeper searches the
+// journal and creates alerts.
+
+// checkWithPhase checks a payment and returns the advice. phase is "pre" or "in", for a check
+// before or during the payment. payee is a phone number.
+func (node *testNode) checkWithPhase(phase, transaction, payee string, extraSubjects ...*apiv1.Subject) string {
 	node.t.Helper()
 	return node.checkSubjects("member", &apiv1.Payment{TransactionId: transaction, Phase: phase}, append([]*apiv1.Subject{{Kind: "phone", Role: "payee", Value: payee}}, extraSubjects...)...).Advice
 }
@@ -19,23 +24,23 @@ const thirdPhone = "13700137000"
 // Expected alerts have the format CHANGE TRANSACTION EARLIER-ADVICE CURRENT-ADVICE.
 func TestPaymentWithSeveralChecksGetsOneAlert(t *testing.T) {
 	node := newTestNode(t)
-	node.checkInPhase("pre", "T-1", phone, &apiv1.Subject{Kind: "phone", Role: "payer", Value: thirdPhone})
-	node.checkInPhase("pre", "T-2", phone)
-	node.searchOnce()
+	node.checkWithPhase("pre", "T-1", phone, &apiv1.Subject{Kind: "phone", Role: "payer", Value: thirdPhone})
+	node.checkWithPhase("pre", "T-2", phone)
+	node.searchListingChanges()
 	node.close() // deduplication must survive a restart
 	node.open()
 	for range 2 { // the client retries
-		node.checkInPhase("in", "T-1", phone)
+		node.checkWithPhase("in", "T-1", phone)
 	}
-	node.searchOnce()
+	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "listed T-2 allow step_up", "listed T-1 allow step_up")
 	node.reportPhones(node.Members[0], 1, thirdPhone) // appears only in the first check
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor = node.wantAlerts(cursor, "listed T-1 allow step_up")
 	node.keeper.backlog.add(0, true)
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
@@ -43,38 +48,38 @@ func TestPaymentWithSeveralChecksGetsOneAlert(t *testing.T) {
 // from an alert raised while the check was in flight.
 func TestNoAlertForListingAlreadyInAnswer(t *testing.T) {
 	node := newTestNode(t)
-	node.checkInPhase("pre", "T-1", phone)
-	node.checkInPhase("pre", "T-2", otherPhone)
-	node.searchOnce()
+	node.checkWithPhase("pre", "T-1", phone)
+	node.checkWithPhase("pre", "T-2", otherPhone)
+	node.searchListingChanges()
 	id := node.reportPhones(node.Members[0], 1, phone)
-	if got := node.checkInPhase("in", "T-1", phone); got != "step_up" {
+	if got := node.checkWithPhase("in", "T-1", phone); got != "step_up" {
 		t.Fatalf("got %s, want step_up", got)
 	}
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(0)
 	node.lift(node.Members[0], id)
-	node.searchOnce()
+	node.searchListingChanges()
 	cursor := node.wantAlerts(0, "lifted T-1 step_up allow")
 
-	node.checkInPhase("in", "T-2", otherPhone) // still queued, not yet in the journal
+	node.checkWithPhase("in", "T-2", otherPhone) // still queued, not yet in the journal
 	node.reportPhones(node.Members[0], 1, otherPhone)
 	keys, searchAll, size := node.keeper.backlog.take()
 	if err := node.keeper.search(t.Context(), keys, searchAll, size, node.keeper.newExaminer().examine); err != nil {
 		t.Fatal(err)
 	}
 	cursor = node.wantAlerts(cursor, "listed T-2 allow step_up")
-	node.searchOnce()
+	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
 
 // A payment is checked twice. In between, a subject that appears only in the first check is listed.
 func TestSubjectsOfFirstCheckStayWatched(t *testing.T) {
 	node := newTestNode(t)
-	node.checkInPhase("pre", "T-1", phone, &apiv1.Subject{Kind: "phone", Role: "payer", Value: thirdPhone})
+	node.checkWithPhase("pre", "T-1", phone, &apiv1.Subject{Kind: "phone", Role: "payer", Value: thirdPhone})
 	node.reportPhones(node.Members[0], 1, thirdPhone)
 	node.keeper.backlog.take() // as if the search ran before the check was recorded
-	node.checkInPhase("in", "T-1", phone)
-	node.searchOnce()
+	node.checkWithPhase("in", "T-1", phone)
+	node.searchListingChanges()
 	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
@@ -99,6 +104,7 @@ func TestCaseSeenByTwoChecksCreatesOneAlert(t *testing.T) {
 	} {
 		e := &examiner{verdict: risk.Verdict{Reasons: c.reasons}}
 		e.current = appendListings(nil, &e.verdict)
+		// Told holds the listings that the institution already knows from an answer or an alert.
 		alerts := e.compare(&store.Note{Advice: risk.StepUp, Subjects: []store.NoteSubject{{Kind: risk.KindMerchant}}, Told: c.recorded}, 0)
 		got := make([]store.Change, len(alerts))
 		for i := range alerts {

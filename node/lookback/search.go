@@ -25,7 +25,7 @@ type backlog struct {
 	ledgerSize uint64        // size of the ledger after the last change in the backlog
 	wake       chan struct{} // capacity 1; wakes searchChanges
 
-	urgent       map[store.Key]struct{} // tokens of small transactions; see pace.go
+	urgent       map[store.Key]struct{} // tokens changed outside of bulk imports; searched first
 	lastImportAt time.Time              // time of the last import transaction
 }
 
@@ -176,7 +176,7 @@ func (e *examiner) examine(note *store.Note) ([]store.Alert, bool) {
 		return nil, false
 	}
 	e.current = appendListings(e.current[:0], &e.verdict)
-	if slices.Equal(e.current, note.Told) {
+	if slices.Equal(e.current, note.Told) { // Told holds the listings that the institution knows
 		return nil, false
 	}
 	now := max(e.keeper.Now().UnixMilli(), e.keeper.checker.Load().Time)
@@ -192,6 +192,8 @@ func (e *examiner) buildQuery(note *store.Note) {
 	q := &e.query
 	q.Payment = risk.Payment{Phase: note.Phase, Purpose: note.Purpose}
 	q.Subjects = q.Subjects[:0]
+	// note.Asked holds the tokens of all subjects, one subject after another. s.Asked is the number
+	// of tokens that belong to s.
 	tokens := note.Asked
 	for _, s := range note.Subjects {
 		q.Subjects = append(q.Subjects, check.Subject{Kind: s.Kind, Role: s.Role, Asked: tokens[:s.Asked]})

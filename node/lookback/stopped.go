@@ -19,6 +19,9 @@ import (
 
 // StoppedPayments re-evaluates stopped payments after the rules change, and creates an alert for
 // each payment that may now proceed.
+//
+// It uses two sources. The recorded answers hold the inputs of the rules. The journal holds the
+// alerts, and a short record of each recent payment, called a note.
 type StoppedPayments struct {
 	*Keeper
 	answers  Answers
@@ -61,8 +64,8 @@ func NewStoppedPayments(k *Keeper, answers Answers, reviewer PaymentReviewer) *S
 const (
 	// pollInterval is how often Run checks for rule changes. See nextPollDelay.
 	pollInterval, initialPollInterval = 5 * time.Second, 200 * time.Millisecond
-	// maxPaymentAge limits how far back payments are re-evaluated. The journal's retention may
-	// limit it further.
+	// maxPaymentAge limits how far back payments are re-evaluated. If the journal keeps its notes
+	// for a shorter time, that time is the limit.
 	maxPaymentAge = 7 * 24 * time.Hour
 	// maxAnswers and maxAlertsPerChange bound the work and the alerts after one change. The newest payments come first.
 	maxAnswers, maxAlertsPerChange = 1 << 19, maxAlerts / 2

@@ -72,7 +72,7 @@ func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Dec
 // change.
 func (node *rulesNode) pollRules() {
 	node.t.Helper()
-	node.searchOnce()
+	node.searchListingChanges()
 	for range 2 {
 		if err := node.stopped.searchAfterChange(node.t.Context()); err != nil {
 			node.t.Fatal(err)
@@ -123,7 +123,7 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 		"an earlier listing": {prepare: func(node *rulesNode) { node.reportPhones(node.Members[0], 1, phone) }},
 		"a listing that was made later": {change: func(node *rulesNode) { node.reportPhones(node.Members[0], 1, phone) },
 			want: []string{"listed T-1 deny step_up"}},
-		"a rule about a listing that was made later": {rules: []string{"black deny payee.black"}, change: func(node *rulesNode) { node.reportPhones(node.Members[0], 1, phone) },
+		"a rule denies listed payees, and the payee is listed later": {rules: []string{"black deny payee.black"}, change: func(node *rulesNode) { node.reportPhones(node.Members[0], 1, phone) },
 			want: []string{"listed T-1 deny step_up"}},
 		"a suspended listing": {prepare: func(node *rulesNode) { node.reportPhones(node.Members[0], 1, phone) },
 			change: func(node *rulesNode) {
@@ -158,7 +158,7 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 			if got := node.checkPayment("member", "T-1", phone).Advice; got != "deny" {
 				t.Fatalf("got %s, want deny", got)
 			}
-			node.searchOnce()
+			node.searchListingChanges()
 			if c.change != nil {
 				c.change(node)
 			}
@@ -175,15 +175,15 @@ func TestStoppedPaymentGetsOneAlert(t *testing.T) {
 	node := newRulesNode(t)
 	node.activateRules(refuseAll, "look observe payment.amount >= 100")
 	node.pollRules()
-	node.checkInPhase("pre", "T-1", phone)
-	node.checkInPhase("in", "T-1", phone)
-	node.checkInPhase("in", "T-1", phone)
+	node.checkWithPhase("pre", "T-1", phone)
+	node.checkWithPhase("in", "T-1", phone)
+	node.checkWithPhase("in", "T-1", phone)
 	node.checkPayment("member", "T-2", otherPhone)
 	node.checkPayment("member", "", otherPhone)
 	node.checkPayment("other", "T-3", otherPhone)
 	node.turnOffRule("refuse-all")
-	node.searchOnce()
-	node.close() // before the search
+	node.searchListingChanges()
+	node.close() // before the node has re-evaluated the stopped payments
 	node.open()
 	node.start()
 	node.pollRules()
@@ -258,7 +258,7 @@ func TestStaleNodeSearchesAgain(t *testing.T) {
 	node.pollRules()
 	node.checkPayment("member", "T-1", phone)
 	node.turnOffRule("refuse-all")
-	node.searchOnce()
+	node.searchListingChanges()
 	node.At = node.At.Add(time.Minute)
 	if err := node.stopped.searchAfterChange(t.Context()); err != nil {
 		t.Fatal(err)

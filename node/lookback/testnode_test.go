@@ -22,9 +22,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testNode answers checks for the institution "member". Each check queues a note, which the keeper
-// writes to its journal. Tests apply other institutions' blacklist entries (listings) directly to
-// the node's state.
+// testNode answers checks for the institution "member". Each check queues a note, which is a record
+// of the payment and its answer. The node's [Keeper] writes the notes to a journal, and searches
+// them when a listing changes. Tests apply other institutions' blacklist entries (listings)
+// directly to the node's state.
 type testNode struct {
 	*ledgertest.Ledger
 	keeper  *Keeper
@@ -48,7 +49,7 @@ func newTestNode(t testing.TB) *testNode {
 		Now: node.now, Closing: make(chan struct{})}
 	node.open()
 	t.Cleanup(node.close)
-	node.Found(secret.Secret)
+	node.Found(secret.Secret) // founds the network
 	return node
 }
 
@@ -61,8 +62,10 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
+	// Nobody recognizes values that identify no one, such as placeholders.
 	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: check.NewVelocityCounters(100)})
 	must(err)
+	// The store calls OnCut after each transaction.
 	node.Store, err = store.Open(filepath.Join(node.env.Config.Data, "state"), store.Options{Logger: node.env.Log, OnCut: node.absorb})
 	must(err)
 	node.keeper, err = Open(node.env, node.Store, node.checker, func() error { return node.diskErr })
@@ -167,8 +170,8 @@ func (node *testNode) checkSubjects(institution string, payment *apiv1.Payment, 
 
 func (node *testNode) now() time.Time { return node.At }
 
-// searchOnce performs one round of Run: it writes the queued notes and searches for changes.
-func (node *testNode) searchOnce() {
+// searchListingChanges performs one round of Run: it writes the queued notes and searches for changes.
+func (node *testNode) searchListingChanges() {
 	node.t.Helper()
 	node.writeNotes()
 	keys, searchAll, size := node.keeper.backlog.take()

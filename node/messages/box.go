@@ -76,8 +76,10 @@ type storedMessage struct {
 
 // Open reads the file at path, creating it if necessary. incarnation is a number that increases
 // each time the node's data is rebuilt. If it differs from the number in the file, the node's data
-// was old or damaged, and Open deletes all acceptances. An acceptance approves a partner's holds
-// automatically, and such data may lack the message that withdrew it.
+// was old or damaged, and Open deletes all acceptances.
+//
+// An acceptance approves a partner's holds automatically. Old or damaged data may contain an
+// acceptance but lack its later withdrawal.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
@@ -115,7 +117,8 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	return b, nil
 }
 
-// applyRecord applies a record of the file.
+// applyRecord applies a record of the file. r.Life is the incarnation; see [Open]. r.Moved is the
+// id of a thread whose state changed because time passed.
 func (b *Box) applyRecord(r *apiv1.MessageRecord) error {
 	b.cursor, b.incarnation = max(b.cursor, r.Cursor), max(b.incarnation, r.Life)
 	if t := b.threads[r.Moved]; t != nil {

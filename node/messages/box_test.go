@@ -301,7 +301,9 @@ func TestEndedThreadsAreNotCopied(t *testing.T) {
 	}
 }
 
-// If the data is replaced by an older copy, acceptances that were withdrawn since must not take effect again.
+// An acceptance approves a partner's holds automatically. An older copy of the node's data may
+// contain an acceptance that was later withdrawn. So a node whose data was replaced must drop all
+// acceptances.
 func TestNewIncarnationDropsAcceptances(t *testing.T) {
 	box := newTestBox(t)
 	acceptanceData, err := (&apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept, Partner: acquirer, Currency: "CNY", Amount: 500, Hours: 24}).MarshalVT()

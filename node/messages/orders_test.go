@@ -11,7 +11,7 @@ import (
 
 // A client can request holds (payout stops) for thousands of purchase orders. The cost of a request
 // must not grow with the number of earlier requests.
-func TestLookupByOrderReadsNoOtherThreads(t *testing.T) {
+func TestLookupByOrderReadsNoOtherRequests(t *testing.T) {
 	box, count := newTestBox(t), 500
 	for i := range count {
 		box.put(box.message(i+1, wallet, acquirer, partner.Ask))

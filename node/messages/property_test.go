@@ -12,6 +12,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
+// A hold stops the payout for a purchase order. The messages about one hold form a thread.
+
 // reader simulates a client that resumes from its last cursor and remembers the state of each hold.
 type reader struct {
 	cursor uint64

@@ -15,7 +15,7 @@ import (
 // purchase order. An acceptance approves a partner's hold requests in advance, up to a limit.
 type Thread struct {
 	About    string
-	Cursor   uint64
+	Cursor   uint64 // sequence number of the thread's last change
 	Messages []partner.Message
 	// Waiting is true if the partner has not yet signed a receipt for this institution's last
 	// message.
@@ -241,5 +241,6 @@ func (b *Box) WaitingSince(institution string) (asked, undelivered int64) {
 // WasDamaged reports whether the file was damaged when it was opened, so that messages may be lost.
 func (b *Box) WasDamaged() bool { return b.isDamaged }
 
-// HasDroppedAcceptances reports whether [Open] has deleted acceptances because the node's data was old or damaged.
+// HasDroppedAcceptances reports whether [Open] has deleted acceptances. Open does so if the node's
+// data was old or damaged, because such data may lack the withdrawal of an acceptance.
 func (b *Box) HasDroppedAcceptances() bool { return b.hasDeletedAcceptances }

@@ -8,16 +8,16 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// byAcceptance is the author recorded when the node permits a hold automatically. A hold stops the
-// payout for a purchase order, and normally needs a person's permission. With an acceptance, the
-// institution permits a partner's holds in advance, up to a limit.
-const byAcceptance = "acceptance"
+// A hold stops the payout for a purchase order, and normally needs a person's permission. With an
+// acceptance, the institution permits a partner's holds in advance, up to a limit. The node then
+// gives the permission itself, and records automaticApprover in place of a person's name.
+const automaticApprover = "acceptance"
 
 // prepareAutomaticPermission prepares the permission for a newly requested hold that an acceptance covers.
 // The permission is stored together with the request, so nobody sees the request without the
 // permission.
 func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded []byte) error {
-	if m.What != partner.Ask || len(d.box.Thread(m.About, d.Institution()).Messages) > 0 {
+	if m.What != partner.Ask || len(d.messageStore.Thread(m.About, d.Institution()).Messages) > 0 {
 		return nil
 	}
 	isOrderSeen := d.orders[m.Orders[0]]
@@ -34,14 +34,14 @@ func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded [
 	if err != nil {
 		return tryLaterError{err}
 	}
-	d.permissions = append(d.permissions, &apiv1.KeptMessage{Signed: signed})
+	d.automaticApprovals = append(d.automaticApprovals, &apiv1.KeptMessage{Signed: signed})
 	return nil
 }
 
-// permitCoveredHolds permits each of the given stored holds if an acceptance covers it.
-func (s *Service) permitCoveredHolds(threadIDs []string) error {
+// permitHoldsWithinLimits permits each of the given stored holds if an acceptance covers it.
+func (s *Service) permitHoldsWithinLimits(threadIDs []string) error {
 	for _, id := range threadIDs {
-		if m := s.automaticPermission(s.box.Thread(id, s.Institution()).Messages); m != nil {
+		if m := s.automaticPermission(s.messageStore.Thread(id, s.Institution()).Messages); m != nil {
 			if err := s.signAndStore(m); err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ func (s *Service) automaticPermission(thread []partner.Message) *apiv1.PartnerMe
 	if !partner.Accepts(acceptance, h) || s.hasEarlierHold(h) {
 		return nil
 	}
-	m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: s.Institution(), What: partner.Allow, By: byAcceptance, Hours: acceptance.Hours}
+	m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: s.Institution(), What: partner.Allow, By: automaticApprover, Hours: acceptance.Hours}
 	s.setTime(m, thread)
 	return m
 }
@@ -79,7 +79,7 @@ func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {
 // without a person's permission. This can happen if two nodes each permitted a different request
 // about the order.
 func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
-	if hold.AllowedBy == byAcceptance && hold.State == partner.Asked && slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
+	if hold.AllowedBy == automaticApprover && hold.State == partner.Asked && slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && other.Held > 0
 	}) {
 		return bilingual.Errorf("该订单已为另一请求自动止付，本请求须由人工批准",

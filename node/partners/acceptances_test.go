@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// setAcceptance sets the amount up to which a partner's hold requests are allowed automatically.
-func (member *testMember) setAcceptance(partnerName string, amount int64) {
+// setAutomaticHoldLimit sets the amount up to which a partner's hold requests are allowed automatically.
+func (member *testMember) setAutomaticHoldLimit(partnerName string, amount int64) {
 	member.t.Helper()
 	if _, err := member.SetAcceptance(withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: "Li"}), &apiv1.SetAcceptanceRequest{Partner: partnerName, Currency: "CNY", Amount: amount, Hours: 24}); err != nil {
 		member.t.Fatal(err)
@@ -24,7 +24,7 @@ func (member *testMember) setAcceptance(partnerName string, amount int64) {
 func (member *testMember) nextTasks(requests ...*apiv1.PartnerMessage) (tasks []string) {
 	member.t.Helper()
 	for _, m := range requests {
-		h, err := member.findHold(m.About)
+		h, err := member.findHold(m.About) // About is the id of the hold
 		if err != nil {
 			member.t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func (member *testMember) nextTasks(requests ...*apiv1.PartnerMessage) (tasks []
 // once for each order, however often the partner asks.
 func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 	member := newTestMember(t)
-	member.setAcceptance("acquirer", 500)
+	member.setAutomaticHoldLimit("acquirer", 500)
 	var requests []*apiv1.PartnerMessage
 	var signed []*apiv1.SignedMessage
 	for i := range 3 {
@@ -52,11 +52,11 @@ func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 		t.Errorf("got unexpected tasks %q", got)
 	}
 	heldRequest := &apiv1.AnswerHoldRequest{Id: requests[0].About, Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.now.UnixMilli() + 72*3_600_000}
-	if _, err := member.answerHoldAsLi(heldRequest); err == nil {
+	if _, err := member.answerHoldAsEmployee(heldRequest); err == nil {
 		t.Error("money is held for 72 hours without a person; want an error above 24 hours")
 	}
 	heldRequest.UntilMs = 0
-	h, err := member.answerHoldAsLi(heldRequest)
+	h, err := member.answerHoldAsEmployee(heldRequest)
 	if err != nil || h.HeldUntilMs > member.now.Add(25*time.Hour).UnixMilli() {
 		t.Fatalf("held until %d (%v)", h.GetHeldUntilMs(), err)
 	}
@@ -73,12 +73,12 @@ func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 // again, the inbox entry must still be created.
 func TestRedeliveryCreatesMissingInboxEntry(t *testing.T) {
 	member := newTestMember(t)
-	member.setAcceptance("acquirer", 100)
+	member.setAutomaticHoldLimit("acquirer", 100)
 	large, small := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "acquirer", partner.Ask)
 	small.Amount = 100
 	signed := []*apiv1.SignedMessage{member.signAs("acquirer", large), member.signAs("acquirer", small)}
 	for _, message := range signed {
-		if _, err := member.box.Put(&apiv1.KeptMessage{Signed: message}); err != nil {
+		if _, err := member.messageStore.Put(&apiv1.KeptMessage{Signed: message}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -106,7 +106,7 @@ func TestOrderIsHeldOnceAndInOneCurrency(t *testing.T) {
 	}
 	answer := func(i int, req *apiv1.AnswerHoldRequest) error {
 		req.Id = requests[i].About
-		_, err := member.answerHoldAsLi(req)
+		_, err := member.answerHoldAsEmployee(req)
 		return err
 	}
 	for i := range requests {
@@ -138,7 +138,7 @@ func TestCopiedOldHoldCreatesNoEntry(t *testing.T) {
 		holdRequest.From, holdRequest.To, holdRequest.AtMs = "member", "acquirer", member.now.AddDate(0, 0, -days).UnixMilli()
 		refusal := member.newMessage(i, "acquirer", partner.Refused)
 		refusal.AtMs, refusal.Reason = holdRequest.AtMs+1, "no_balance"
-		changedThreads, err := member.box.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", refusal)})
+		changedThreads, err := member.messageStore.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", refusal)})
 		if err == nil {
 			err = member.updateEntries(changedThreads)
 		}

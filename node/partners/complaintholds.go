@@ -15,32 +15,35 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A hold stops the payout for a purchase order. A complaint is a merchant's objection to being
+// blacklisted.
+
 // Complaints reads complaints from the replicated state. The store implements it.
 type Complaints interface {
 	Head() risk.Head
-	Complaint(risk.ID) (c *risk.Complaint, words [][]byte, err error)
+	Complaint(risk.ID) (c *risk.Complaint, texts [][]byte, err error)
 	Complaints(context.Context, func(*risk.Complaint)) error
 }
 
-// complaintWindow is how long the holds (payout stops) affected by a complaint can be found after
-// it ends. The search needs the listing's token, which is destroyed after this time if the listing
-// was false.
+// complaintWindow starts when a complaint ends. The holds that the complaint affects can be found
+// only within this window. The search needs the listing's token, which is destroyed after this time
+// if the listing was false.
 const complaintWindow = risk.TokenDays * 24 * time.Hour
 
 // complaintHolds contains this institution's hold requests that are affected by a complaint against
 // a merchant's listing. It includes only the requests that were open when the complaint ended the
 // listing.
 type complaintHolds struct {
-	merchant  *apiv1.AskedToken
-	code      uint32        // risk code of the listing
-	conceded  []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost the complaint
-	kept      []*apiv1.Hold // not withdrawn, because of a police or court order
-	unmatched []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
-	doubted   []*apiv1.Hold // same merchant, but this institution did not lose the complaint
+	merchant        *apiv1.AskedToken
+	code            uint32        // risk code of the listing
+	conceded        []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost the complaint
+	kept            []*apiv1.Hold // not withdrawn, because of a police or court order
+	merchantUnknown []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
+	toReview        []*apiv1.Hold // same merchant, but this institution did not lose the complaint
 }
 
 // hasRecentlyEndedListing reports whether c ended the listing that it disputed, no more than
-// complaintWindow ago.
+// complaintWindow ago. For a closed complaint, c.Since returns the time at which it closed.
 func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.Since() < complaintWindow.Milliseconds()
 }
@@ -77,7 +80,7 @@ func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.Lis
 func (s *Service) requestsOpenAt(ctx context.Context, atMillis int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string
-	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= atMillis
 	}) {
 		h := s.viewHold(t)
@@ -125,15 +128,15 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 		isOpen, isSameMerchant := h.EndedAtMs == 0 && !h.Withdrawn, partner.SameMerchant(merchants, h.MerchantTokens)
 		switch {
 		case !isOpen && !h.Withdrawn, hasLost && h.Code != affected.code:
-		case hasLost && isSameMerchant && h.Reference == "" && h.Longer == "":
+		case hasLost && isSameMerchant && h.Reference == "" && h.Longer == "": // no police or court order, and no request for an extension
 			affected.conceded = append(affected.conceded, h)
 		case !isOpen:
 		case hasLost && isSameMerchant:
 			affected.kept = append(affected.kept, h)
 		case hasLost && !partner.ShareEpoch(merchants, h.MerchantTokens):
-			affected.unmatched = append(affected.unmatched, h)
+			affected.merchantUnknown = append(affected.merchantUnknown, h)
 		case isSameMerchant:
-			affected.doubted = append(affected.doubted, h)
+			affected.toReview = append(affected.toReview, h)
 		}
 	}
 	return affected, nil
@@ -166,7 +169,7 @@ func (s *Service) holdIDsOfComplaint(ctx context.Context, id string) (map[string
 		return nil, env.InternalError(err)
 	}
 	ids := map[string]bool{}
-	for _, h := range slices.Concat(affected.conceded, affected.kept, affected.unmatched, affected.doubted) {
+	for _, h := range slices.Concat(affected.conceded, affected.kept, affected.merchantUnknown, affected.toReview) {
 		ids[h.Id] = true
 	}
 	return ids, nil

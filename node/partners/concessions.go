@@ -24,8 +24,9 @@ import (
 // institution's pseudonymous reporter id to the partner.
 
 // turnLength is how long each node of the institution has to withdraw the holds before the next
-// node takes over. The nodes take turns, so that the partner gets each withdrawal only once. The
-// first turn is reserved for the client that conceded the complaint; see WithdrawConcededHolds.
+// node takes over. The nodes take turns, so that the partner gets each withdrawal only once. No
+// node acts during the first turn. This leaves time for the program that conceded the complaint to
+// call WithdrawConcededHolds.
 const turnLength = 3 * time.Second
 
 // complaintScan is the private state of followComplaints.
@@ -45,7 +46,7 @@ type successfulComplaint struct {
 
 // followComplaints handles the complaints that have ended a listing since the last call.
 func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) error {
-	hasOwnHolds, earliestAdded := s.schedule.takeOwnHolds(s.Now().UnixMilli())
+	hasOwnHolds, earliestAdded := s.schedule.pollOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
 	for _, c := range scan.complaints {
 		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // e.g. a request older than the complaint arrived late
@@ -103,12 +104,12 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 	if err != nil {
 		return nil, err
 	}
-	s.copySiblings(ctx)
+	s.copyMessagesFromOwnNodes(ctx)
 	affected, err := s.handleComplaint(ctx, c)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.kept, Unmatched: affected.unmatched}, nil
+	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.kept, Unmatched: affected.merchantUnknown}, nil
 }
 
 // handleComplaint withdraws the holds of a lost complaint, and creates inbox entries for all affected holds.
@@ -123,9 +124,12 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 			return affected, err
 		}
 	}
-	// If we crash here, the next start finds the withdrawn holds again, and creates the entries.
+	// If we crash here, the next start finds the withdrawn holds again, and creates the entries. A
+	// person should look at the holds in toReview, because this institution did not lose the
+	// complaint. The same applies to merchantUnknown, because those holds may concern another
+	// merchant.
 	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.kept),
-		s.putComplaintEntry("holds_unmatched", c, affected, affected.unmatched), s.putComplaintEntry("holds_doubted", c, affected, affected.doubted))
+		s.putComplaintEntry("holds_unmatched", c, affected, affected.merchantUnknown), s.putComplaintEntry("holds_doubted", c, affected, affected.toReview))
 }
 
 // copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
@@ -144,11 +148,11 @@ func (s *Service) withdrawConceded(affected *complaintHolds) error {
 	defer s.addLock.Unlock()
 	var withdrawals []*apiv1.PartnerMessage
 	for _, h := range affected.conceded {
-		thread := s.box.Thread(h.Id, s.Institution()).Messages
+		thread := s.messageStore.Thread(h.Id, s.Institution()).Messages
 		hold := partner.HoldOf(thread, s.Now().UnixMilli())
 		switch {
 		case hold == nil || !hold.IsOpen() || hold.Withdrawn:
-		case hold.Longer != "":
+		case hold.Longer != "": // the police or a court have asked to extend the hold
 			affected.kept = append(affected.kept, hold.ViewFor(s.Institution()))
 		default:
 			m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: hold.Holder, What: partner.Withdraw}

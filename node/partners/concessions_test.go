@@ -14,21 +14,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeAnswers maps each order that the institution checked to the tokens of its merchant.
-type fakeAnswers map[string][]*apiv1.AskedToken
+// fakeStoredChecks stands in for the stored answers to payment checks. It maps each checked order to the
+// tokens of its merchant.
+type fakeStoredChecks map[string][]*apiv1.AskedToken
 
-func (a fakeAnswers) answerAbout(order string) *apiv1.Decision {
+func (a fakeStoredChecks) answerAbout(order string) *apiv1.Decision {
 	return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: a[order]}}}
 }
 
-func (a fakeAnswers) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (decisions [][]*apiv1.Decision, err error) {
+func (a fakeStoredChecks) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (decisions [][]*apiv1.Decision, err error) {
 	for _, order := range orders {
 		decisions = append(decisions, []*apiv1.Decision{a.answerAbout(order)})
 	}
 	return decisions, nil
 }
 
-func (a fakeAnswers) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
+func (a fakeStoredChecks) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
 	for order, tokens := range a {
 		if partner.SameMerchant(tokens, subject.Tokens) {
 			decisions = append(decisions, a.answerAbout(order))
@@ -39,18 +40,21 @@ func (a fakeAnswers) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, s
 
 // The member has requested holds with merchant tokens from key epochs 1 and 2. Then a complaint
 // ends the listing of merchant 1, which has risk code 9 and a token from epoch 2.
+//
+// Expected inbox entries have the format KIND HOLD-COUNT TOTAL-AMOUNT. The kind "holds_doubted" is
+// for holds that a person should review, although the member did not lose the complaint.
 func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 	ownID, listedToken := risk.ID{7}, merchantToken(2, 1)
-	bothKeys := []*apiv1.AskedToken{listedToken, merchantToken(1, 1)}
+	tokensOfBothEpochs := []*apiv1.AskedToken{listedToken, merchantToken(1, 1)}
 	for name, c := range map[string]struct {
 		reporter  risk.ID
 		state     risk.ComplaintState
-		answers   fakeAnswers
+		answers   fakeStoredChecks
 		withdrawn []string
 		entries   []string
 	}{
 		"conceded": {ownID, risk.Conceded, nil, []string{"same-1"}, []string{"holds_conceded 1 500", "holds_kept 1 500", "holds_unmatched 2 1000"}},
-		"overturned, with stored answers": {ownID, risk.Overturned, fakeAnswers{"unnamed-5": {listedToken}, "another order": bothKeys},
+		"overturned, with stored answers": {ownID, risk.Overturned, fakeStoredChecks{"unnamed-5": {listedToken}, "another order": tokensOfBothEpochs},
 			[]string{"old-key-6", "same-1", "unnamed-5"}, []string{"holds_conceded 3 1500", "holds_kept 1 500"}},
 		"conceded by another institution": {risk.ID{8}, risk.Conceded, nil, nil, []string{"holds_doubted 3 1500"}},
 		"not answered":                    {ownID, risk.Lapsed, nil, nil, []string{"holds_doubted 3 1500"}},
@@ -89,9 +93,9 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 				}
 			}
 			var withdrawn []string
-			for _, m := range member.box.Undelivered("member")["acquirer"] {
+			for _, m := range member.messageStore.Undelivered("member")["acquirer"] {
 				if m.What == partner.Withdraw {
-					withdrawn = append(withdrawn, member.box.Thread(m.About, "member").Messages[0].Orders[0])
+					withdrawn = append(withdrawn, member.messageStore.Thread(m.About, "member").Messages[0].Orders[0])
 					if plainWithdrawal := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); plainWithdrawal.SizeVT() != len(m.Encoded) || m.AtMs == complaint.Since() {
 						t.Errorf("the automatic withdrawal is distinguishable from a manual one: %v", m.PartnerMessage)
 					}

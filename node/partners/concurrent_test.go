@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// answerLater advances the clock by a second, then answers a hold request.
-func (member *testMember) answerLater(threadID string, req *apiv1.AnswerHoldRequest) {
+// answerAfterSecond advances the clock by a second, then answers a hold request.
+func (member *testMember) answerAfterSecond(threadID string, req *apiv1.AnswerHoldRequest) {
 	member.t.Helper()
 	member.now = member.now.Add(time.Second)
 	req.Id = threadID
-	if _, err := member.answerHoldAsLi(req); err != nil {
+	if _, err := member.answerHoldAsEmployee(req); err != nil {
 		member.t.Fatal(err)
 	}
 }
@@ -26,8 +26,8 @@ func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
-	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
+	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
 	newExtension := func(days int64) *apiv1.PartnerMessage {
 		member.now = member.now.Add(time.Second)
 		m := member.newMessage(1, "acquirer", partner.Extend)
@@ -36,7 +36,7 @@ func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	}
 	member.deliverAs("acquirer", member.signAs("acquirer", newExtension(10)))
 	secondRequest := newExtension(300)
-	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow, Said: 4})
+	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow, Said: 4}) // the person has seen 4 messages, not the second request
 	member.deliverAs("acquirer", member.signAs("acquirer", secondRequest))
 	if h, err := member.findHold(holdRequest.About); err != nil || h.ToDo != "" {
 		t.Errorf("got task %s until %s (%v), want none before a person has seen the request", h.GetToDo(), time.UnixMilli(h.GetWantedUntilMs()), err)
@@ -49,7 +49,7 @@ func TestWrongClockDoesNotEndWaitingHold(t *testing.T) {
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	for _, change := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
 		member.now = member.now.Add(change)
-		changedThreads, err := member.box.Tick(change < 0)
+		changedThreads, err := member.messageStore.Tick(change < 0) // the clock is trusted only once it is correct again
 		if err == nil {
 			err = member.updateEntries(changedThreads)
 		}
@@ -79,7 +79,10 @@ func TestCopyCannotReplaceAnotherHold(t *testing.T) {
 	}
 }
 
-func TestForeignCursorWithSameNodeBitsStartsOver(t *testing.T) {
+// A cursor from another node can look like a cursor of this node. If it lies beyond this node's
+// last change, the list must start from the beginning. Positions start at the current time, so a
+// future time gives such a cursor.
+func TestCursorBeyondLastChangeStartsOver(t *testing.T) {
 	member := newTestMember(t)
 	member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask)))
 	response, err := member.ListHolds(t.Context(), &apiv1.ListHoldsRequest{After: member.cursorFor(uint64(member.now.Add(time.Hour).UnixMilli()))})
@@ -88,8 +91,9 @@ func TestForeignCursorWithSameNodeBitsStartsOver(t *testing.T) {
 	}
 }
 
-// Two colleagues request the same hold at two nodes. Only the first request stays open. If money is held already, nothing is
-// withdrawn, because the nodes may have different messages.
+// Two colleagues request the same hold at two nodes. Only the first request stays open. If the
+// partner already holds money for one request, copying cancels neither request. The node that sent
+// the duplicate cancels it when it replies to its caller.
 func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 	member := newTestMember(t)
 	ownNode, _ := member.findNode(risk.ID{1}.String())
@@ -127,7 +131,7 @@ func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 		t.Fatalf("requests %q are open, want two, and the held one first", openIDs)
 	}
 	// The later requester gets the hold that has frozen money, and the new request is withdrawn.
-	if h, err := member.keepOneRequest(member.box.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != openIDs[0] {
+	if h, err := member.keepOneRequest(member.messageStore.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != openIDs[0] {
 		t.Errorf("the colleague gets the hold %s (%v), want %s", h.GetId(), err, openIDs[0])
 	}
 	if h, err := member.findHold(ownRequest.Id); err != nil || !h.Withdrawn {
@@ -139,8 +143,8 @@ func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 func (member *testMember) holdOrder() (holdRequest *apiv1.PartnerMessage, newExtension func(days int64) *apiv1.PartnerMessage) {
 	holdRequest = member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	member.answerLater(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
-	member.answerLater(holdRequest.About, heldAnswer("acquirer"))
+	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerAfterSecond(holdRequest.About, heldAnswer("acquirer"))
 	return holdRequest, func(days int64) *apiv1.PartnerMessage {
 		member.now = member.now.Add(time.Second)
 		m := member.newMessage(1, "acquirer", partner.Extend)
@@ -164,37 +168,39 @@ func TestAnswerCoversOnlyKnownRequest(t *testing.T) {
 			member := newTestMember(t)
 			holdRequest, newExtension := member.holdOrder()
 			member.deliverAs("acquirer", member.signAs("acquirer", newExtension(10)))
-			member.answerLater(holdRequest.About, answers[0])
+			member.answerAfterSecond(holdRequest.About, answers[0])
 			secondRequest := newExtension(300)
 			for _, req := range answers[1:] {
-				member.answerLater(holdRequest.About, req)
+				member.answerAfterSecond(holdRequest.About, req)
 			}
 			if len(answers) == 1 { // the refusal came after the request was signed
 				secondRequest.AtMs -= 1500
 			}
 			member.deliverAs("acquirer", member.signAs("acquirer", secondRequest))
+			// h.Longer is the state of the request for an extension.
 			if h, err := member.findHold(holdRequest.About); err != nil || h.Longer != partner.Asked || h.ToDo != "" {
 				t.Errorf("the second request is %s, to do: %q (%v)", h.GetLonger(), h.GetToDo(), err)
 			}
 			req := heldAnswer("acquirer")
 			req.Id, req.UntilMs = holdRequest.About, secondRequest.UntilMs
-			if _, err := member.answerHoldAsLi(req); err == nil {
+			if _, err := member.answerHoldAsEmployee(req); err == nil {
 				t.Error("money is held for 300 days without the permission of a person")
 			}
 		})
 	}
 }
 
-// An acceptance allows a hold of 24 hours without a person. A person must decide about a longer hold.
+// An acceptance is a standing approval of a partner's holds, here for up to 24 hours. A person must
+// decide about a longer hold.
 func TestAcceptanceDoesNotExtendHold(t *testing.T) {
 	member := newTestMember(t)
-	member.setAcceptance("acquirer", 500)
+	member.setAutomaticHoldLimit("acquirer", 500)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	member.answerLater(holdRequest.About, heldAnswer("acquirer"))
+	member.answerAfterSecond(holdRequest.About, heldAnswer("acquirer"))
 	longerHold := heldAnswer("acquirer")
 	longerHold.Id, longerHold.UntilMs = holdRequest.About, member.now.Add(70*time.Hour).UnixMilli()
-	if h, err := member.answerHoldAsLi(longerHold); err == nil {
+	if h, err := member.answerHoldAsEmployee(longerHold); err == nil {
 		t.Errorf("money is held until %s without the permission of a person", time.UnixMilli(h.HeldUntilMs))
 	}
 }
@@ -203,7 +209,7 @@ func TestAcceptanceDoesNotExtendHold(t *testing.T) {
 // acceptance.
 func TestRefusalByPersonOverridesAcceptance(t *testing.T) {
 	member := newTestMember(t)
-	member.setAcceptance("acquirer", 500)
+	member.setAutomaticHoldLimit("acquirer", 500)
 	member.now = member.now.Add(time.Second)
 	holdRequest, refusal := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(1, "member", partner.Refused)
 	refusal.To, refusal.AtMs, refusal.Reason = "acquirer", holdRequest.AtMs+1000, "no_balance"
@@ -227,13 +233,13 @@ func TestRefundedMoneyIsNotHeldAgain(t *testing.T) {
 	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "acquirer", partner.Ask)
 	second.Orders = first.Orders
 	member.deliverAs("acquirer", member.signAs("acquirer", first), member.signAs("acquirer", second))
-	member.answerLater(first.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
-	member.answerLater(first.About, heldAnswer("acquirer"))
-	member.answerLater(first.About, &apiv1.AnswerHoldRequest{Answer: partner.Released, Reason: "refunded"})
-	member.answerLater(second.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerAfterSecond(first.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerAfterSecond(first.About, heldAnswer("acquirer"))
+	member.answerAfterSecond(first.About, &apiv1.AnswerHoldRequest{Answer: partner.Released, Reason: "refunded"})
+	member.answerAfterSecond(second.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	secondHold := heldAnswer("acquirer")
 	secondHold.Id = second.About
-	if _, err := member.answerHoldAsLi(secondHold); err == nil {
+	if _, err := member.answerHoldAsEmployee(secondHold); err == nil {
 		t.Error("the whole order is held again")
 	}
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// Institutions exchange messages about holds and warnings. A hold stops the payout for an order,
+// and a warning flags orders that look fraudulent.
+//
 // A node copies new messages from the institution's other nodes every second, and before it adds a
 // request or an answer. This keeps two colleagues at different nodes from answering the same
 // request differently. After each start, a node also asks each partner's nodes for the messages
@@ -29,9 +32,10 @@ type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
 	readToEnd map[risk.ID]bool // nodes that were read to the end
-	// changed contains, by node, the ids of copied holds and warnings that may have duplicates.
-	// They are examined only after all of that node's messages have been read, because a later page
-	// may contain more messages about them.
+	// changed contains, by node, the ids of the holds and warnings that were copied. A colleague
+	// may have requested the same hold at this node, so they must be examined for duplicates. They
+	// are examined only after all of that node's messages have been read, because a later page may
+	// contain more messages about them.
 	changed map[risk.ID][]string
 }
 
@@ -77,7 +81,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 		partnerName = ""
 	}
 	response := &apiv1.CopyMessagesResponse{}
-	response.Messages, response.Next, response.More = s.box.Copy(req.After, maxCopiesPerCall, partnerName, "")
+	response.Messages, response.Next, response.More = s.messageStore.Copy(req.After, maxCopiesPerCall, partnerName, "")
 	for i, k := range response.Messages {
 		if m, err := partner.Read(k.Signed.Message); partnerName != "" && err == nil && m.From == s.Institution() {
 			signed, err := s.currentSignature(k.Signed)
@@ -90,9 +94,9 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 	return response, nil
 }
 
-// copySiblings copies new messages from the institution's other nodes. Nodes that cannot be reached
+// copyMessagesFromOwnNodes copies new messages from the institution's other nodes. Nodes that cannot be reached
 // are read later.
-func (s *Service) copySiblings(ctx context.Context) {
+func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
 	if err := s.copyFrom(ctx, func(node *risk.PutNode) bool { return node.Institution == s.Institution() }); err != nil {
 		s.Log.Debug("holds and warnings of another node are not known yet", "error", err)
 	}
@@ -191,7 +195,7 @@ func (s *Service) resolveCopies(from *risk.PutNode) error {
 	// permitting them automatically.
 	if err == nil && from.Institution != s.Institution() {
 		s.deliveryLock.Lock()
-		err = s.permitCoveredHolds(changed)
+		err = s.permitHoldsWithinLimits(changed)
 		s.deliveryLock.Unlock()
 	}
 	if err != nil {
@@ -204,14 +208,14 @@ func (s *Service) resolveCopies(from *risk.PutNode) error {
 // nodes.
 func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.PutNode) error {
 	if from.Institution != s.Institution() {
-		if _, _, bytes, _ := s.box.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
+		if _, _, bytes, _ := s.messageStore.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
 			return nil
 		}
 		copies = slices.DeleteFunc(copies, func(copied *apiv1.KeptMessage) bool {
-			return s.box.IsStored(copied) || !s.isValidCopy(copied, from.Institution)
+			return s.messageStore.IsStored(copied) || !s.isValidCopy(copied, from.Institution)
 		})
 	}
-	changedThreads, err := s.box.Put(copies...)
+	changedThreads, err := s.messageStore.Put(copies...)
 	if len(changedThreads) > 0 {
 		s.copies.addOrTakeChanged(from.Node, changedThreads...)
 	}
@@ -227,7 +231,7 @@ func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
 		!partner.HaveSameParties(message, &apiv1.PartnerMessage{From: from, To: s.Institution()}) {
 		return false
 	}
-	if thread := s.box.Thread(message.About, s.Institution()).Messages; len(thread) > 0 && !s.box.Has(sha256.Sum256(k.Signed.Message)) {
+	if thread := s.messageStore.Thread(message.About, s.Institution()).Messages; len(thread) > 0 && !s.messageStore.Has(sha256.Sum256(k.Signed.Message)) {
 		if first := thread[0].PartnerMessage; !partner.HaveSameParties(first, message) || partner.IsOpening(first) && partner.IsOpening(message) {
 			return false // it would replace another hold or warning
 		}

@@ -21,7 +21,7 @@ func (s *Service) positionOf(cursor uint64) uint64 {
 		return 0
 	}
 	position := cursor >> cursorNodeBits
-	if position > s.box.LastCursor() { // a cursor of another node with the same low bits
+	if position > s.messageStore.LastCursor() { // a cursor of another node with the same low bits
 		return 0
 	}
 	return position

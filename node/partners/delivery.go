@@ -20,6 +20,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// Institutions exchange messages about holds and warnings. A hold stops the payout for an order,
+// and a warning flags orders that look fraudulent.
+//
 // A message is pending until one of the partner's nodes has signed a receipt for it. The node that
 // signed the message delivers it at once. If there is no receipt after siblingDelay, the
 // institution's other nodes deliver it too, because the signing node may be gone. A node that
@@ -103,9 +106,9 @@ type sentMessages struct {
 // deliverWaiting sends the pending messages to each partner whose next attempt is due. It sends
 // them in the background, so that an unresponsive partner does not delay the others.
 func (s *Service) deliverWaiting(ctx context.Context) error {
-	undelivered, last := s.box.UndeliveredSince(s.Institution(), s.sent.cursor)
+	undelivered, last := s.messageStore.UndeliveredSince(s.Institution(), s.sent.cursor)
 	if time.Since(s.sent.allSentAt) >= tickInterval {
-		undelivered, s.sent.allSentAt = s.box.Undelivered(s.Institution()), time.Now()
+		undelivered, s.sent.allSentAt = s.messageStore.Undelivered(s.Institution()), time.Now()
 	}
 	if len(undelivered) == 0 {
 		return nil
@@ -120,7 +123,7 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 			if !s.failures.isDue(m.About, now) {
 				return true
 			}
-			signed := s.box.Signed(sha256.Sum256(m.Encoded))
+			signed := s.messageStore.Signed(sha256.Sum256(m.Encoded))
 			return signed == nil || signed.Node != s.ID.String() && now.UnixMilli()-m.AtMs < siblingDelay.Milliseconds()
 		})
 		if len(pending) == 0 || !s.failures.isDue(to, now) {
@@ -157,7 +160,7 @@ func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.PutNod
 		lastErr = s.deliverToNode(ctx, node, pending)
 		hasAnswered = hasAnswered || lastErr == nil
 		s.failures.record(node.Node.String(), s.Now(), lastErr)
-		pending = slices.DeleteFunc(pending, func(m partner.Message) bool { return s.box.Receipt(sha256.Sum256(m.Encoded)) != nil })
+		pending = slices.DeleteFunc(pending, func(m partner.Message) bool { return s.messageStore.Receipt(sha256.Sum256(m.Encoded)) != nil })
 		if len(pending) == 0 {
 			break
 		}
@@ -210,7 +213,7 @@ func (s *Service) postpone(pending []partner.Message, kind string, reason error)
 func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.PutNode, pending []partner.Message) (noRoomErr, err error) {
 	req := &apiv1.DeliverMessagesRequest{}
 	for _, m := range pending {
-		signed := s.box.Signed(sha256.Sum256(m.Encoded))
+		signed := s.messageStore.Signed(sha256.Sum256(m.Encoded))
 		if signed == nil {
 			return nil, errors.New("a message was deleted before it was delivered")
 		}
@@ -246,7 +249,7 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 	if postponedCount < len(pending) {
 		noRoomErr = nil
 	}
-	changedThreads, err := s.box.Put(confirmed...)
+	changedThreads, err := s.messageStore.Put(confirmed...)
 	return noRoomErr, errors.Join(err, s.updateEntries(changedThreads))
 }
 

@@ -29,6 +29,7 @@ func (f *fullPartner) DeliverMessages(_ context.Context, req *apiv1.DeliverMessa
 		} else {
 			f.others++
 		}
+		// Later is the reason why the sender must try again later.
 		response.Results = append(response.Results, &apiv1.DeliveredMessage{Later: "2000 holds already wait for an answer"})
 	}
 	return response, nil
@@ -51,7 +52,7 @@ func TestFullPartnerGetsOnlyFirstRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pending := member.box.Undelivered("member")["acquirer"]
+	pending := member.messageStore.Undelivered("member")["acquirer"]
 	for _, node := range nodes {
 		if node.Institution == "acquirer" {
 			if err := member.deliverInBatches(t.Context(), fullNode, node, pending); err != nil {

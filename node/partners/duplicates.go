@@ -18,9 +18,9 @@ import (
 // request, or if someone asks again at another node because the first node has stopped. The nodes
 // find duplicates when they copy messages from each other, and withdraw all but the oldest request.
 //
-// If the partner already holds money for one of the requests, it will hold none for the others, so
-// nothing is withdrawn during copying. In that case, a duplicate is withdrawn only by the node that
-// has just sent it.
+// If the partner already holds money for one of the requests, the duplicates are harmless, because
+// it holds no money for them. Copying then withdraws nothing. But a node that is still handling the
+// call for a duplicate withdraws that duplicate before it replies.
 
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {
@@ -44,7 +44,7 @@ func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (openRequests []*par
 
 // requestsForSameOrder returns the hold requests with the same sender, receiver and order as m.
 func (s *Service) requestsForSameOrder(m *apiv1.PartnerMessage) []messages.Thread {
-	return s.box.ThreadsOfOrder(m.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	return s.messageStore.ThreadsOfOrder(m.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == m.From && first.To == m.To
 	})
 }
@@ -56,6 +56,7 @@ func (s *Service) requestsForSameOrder(m *apiv1.PartnerMessage) []messages.Threa
 func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 	for _, t := range s.requestsForSameOrder(m) {
 		first, h := t.Messages[0], partner.HoldOf(t.Messages, s.Now().UnixMilli())
+		// About is the id of a request. It is empty until the request is sent.
 		isNewer := m.About != "" && cmp.Or(cmp.Compare(first.AtMs, m.AtMs), cmp.Compare(first.About, m.About)) >= 0
 		switch {
 		case !h.IsOpen() || h.Withdrawn || isNewer:
@@ -97,7 +98,7 @@ func (s *Service) withdrawCopiedDuplicates(changedThreads []string) error {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	for _, threadID := range changedThreads {
-		thread := s.box.Thread(threadID, s.Institution()).Messages
+		thread := s.messageStore.Thread(threadID, s.Institution()).Messages
 		if len(thread) == 0 || thread[0].What != partner.Ask || thread[0].From != s.Institution() {
 			continue
 		}
@@ -124,7 +125,7 @@ func (s *Service) withdrawDuplicates(m *apiv1.PartnerMessage) error {
 }
 
 func (s *Service) withdraw(threadID string) error {
-	thread := s.box.Thread(threadID, s.Institution()).Messages
+	thread := s.messageStore.Thread(threadID, s.Institution()).Messages
 	m := &apiv1.PartnerMessage{About: threadID, From: s.Institution(), To: thread[0].To, What: partner.Withdraw}
 	s.setTime(m, thread)
 	return s.signAndStore(m)

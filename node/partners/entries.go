@@ -11,8 +11,11 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxEndedAge is how long after a hold or warning has ended an inbox entry may still be created for
-// it.
+// A hold stops the payout for a purchase order. Holds that were requested together for one merchant
+// form a group, and share their inbox entries.
+
+// maxEndedAge keeps old holds and warnings out of the inbox. If they ended longer ago than this,
+// they get no new entry.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // endedLongAgo reports whether the end of a hold, and any later return of its money, is older than maxEndedAge.
@@ -27,14 +30,16 @@ func (s *Service) updateEntries(changedThreads []string) error {
 	var errs []error
 	groups := map[string]bool{}
 	for _, threadID := range changedThreads {
-		t := s.box.Thread(threadID, s.Institution())
+		t := s.messageStore.Thread(threadID, s.Institution())
 		now := s.Now().UnixMilli()
 		if h := partner.HoldOf(t.Messages, now); h != nil {
 			errs = append(errs, s.updateHoldEntries(t, h))
-			for _, relatedThread := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
+			for _, relatedThread := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
 				other := partner.HoldOf(relatedThread.Messages, now)
 				groups[other.Group] = true
-				if other.Id != h.Id && other.IsOpen() && h.Held > 0 { // money held for h can exclude other from its group; see wasHeldBefore
+				if other.Id != h.Id && other.IsOpen() && h.Held > 0 {
+					// Money of this order was held, so the other request may have left its group;
+					// see wasHeldBefore.
 					errs = append(errs, s.updateHoldEntries(relatedThread, other))
 				}
 			}
@@ -57,7 +62,7 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) err
 	if isInGroupEntry(hold) {
 		return err
 	}
-	return errors.Join(err, s.updateEndingEntry(hold.Id, []*apiv1.Hold{hold}, 0))
+	return errors.Join(err, s.updateExpiryReminder(hold.Id, []*apiv1.Hold{hold}, 0))
 }
 
 // updateOpenEntries permits the holds within the limits for automatic approval, and updates the
@@ -66,7 +71,7 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) err
 func (s *Service) updateOpenEntries() error {
 	var openIDs []string
 	now := s.Now().UnixMilli()
-	for _, t := range s.box.ThreadsAfter(0, s.Institution(), partner.IsOpening) {
+	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), partner.IsOpening) {
 		if h := partner.HoldOf(t.Messages, now); h != nil && h.IsOpen() {
 			openIDs = append(openIDs, t.About)
 		} else if h != nil {
@@ -75,7 +80,7 @@ func (s *Service) updateOpenEntries() error {
 			openIDs = append(openIDs, t.About)
 		}
 	}
-	return errors.Join(s.permitCoveredHolds(openIDs), s.updateEntries(openIDs))
+	return errors.Join(s.permitHoldsWithinLimits(openIDs), s.updateEntries(openIDs))
 }
 
 // holdEntryKind returns the kind of inbox entry that a hold needs, or "" if nobody has to act.
@@ -83,7 +88,7 @@ func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	switch {
 	case hold.Received && hold.State == partner.Asked && waitsForPerson:
 		kind = "hold_asked"
-	case hold.Received && (hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend) && hold.AllowedBy != byAcceptance: // automatically permitted holds need no entry
+	case hold.Received && (hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend) && hold.AllowedBy != automaticApprover: // automatically permitted holds need no entry
 		kind = "hold_allowed"
 	case hold.Received && waitsForPerson:
 		kind = "hold_longer"

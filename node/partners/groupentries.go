@@ -10,8 +10,12 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// isInGroupEntry reports whether a hold is covered by the inbox entries of its group (see
-// formGroups). A hold gets separate entries once the police or a court request an extension.
+// A hold stops the payout for a purchase order. Holds that were requested together for one merchant
+// form a group, and share their inbox entries.
+
+// isInGroupEntry reports whether a hold is covered by the inbox entries of its group. A hold gets
+// separate entries once the police or a court request an extension. h.Longer is the state of that
+// request, and is empty if there is none.
 func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
 
 func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.Hold {
@@ -25,7 +29,7 @@ func (s *Service) updateGroupEntries(group string) error {
 	holds := selectHolds(allHolds, isInGroupEntry)
 	kind, relevantHolds := groupEntryKind(holds)
 	id, now := "holds-"+group, s.Now().UnixMilli()
-	endingErr := s.updateEndingEntry(group, holds, len(allHolds))
+	endingErr := s.updateExpiryReminder(group, holds, len(allHolds))
 	isOld := !slices.ContainsFunc(relevantHolds, func(h *apiv1.Hold) bool { return !endedLongAgo(h, now) })
 	if s.Inbox.Get(id) == nil && (kind == "" || isOld) {
 		return endingErr
@@ -116,9 +120,9 @@ func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupS
 	}
 }
 
-// updateEndingEntry creates the inbox entry that warns of holds ending soon, and closes it when no
+// updateExpiryReminder creates the inbox entry that warns of holds ending soon, and closes it when no
 // such hold is left.
-func (s *Service) updateEndingEntry(holdOrGroupID string, holds []*apiv1.Hold, groupSize int) error {
+func (s *Service) updateExpiryReminder(holdOrGroupID string, holds []*apiv1.Hold, groupSize int) error {
 	id, now := "ending-"+holdOrGroupID, s.Now().UnixMilli()
 	// The holds of a group were placed one after another, so they end at slightly different times.
 	// Once the notice for one hold is due, include all of them, so that the entry is not reopened

@@ -20,13 +20,13 @@ func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*ap
 	if err != nil {
 		return nil, err
 	}
-	s.copySiblings(ctx)
+	s.copyMessagesFromOwnNodes(ctx)
 	s.addStoredMerchants(ctx, requests...)
 	holds, err := s.requestHolds(requests)
 	if err != nil {
 		return nil, err
 	}
-	s.copySiblings(ctx) // a colleague may have asked at the same moment, at another node
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may have asked at the same moment, at another node
 	for i, m := range requests {
 		if holds[i] != nil {
 			continue
@@ -77,7 +77,7 @@ func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (existing []*ap
 		if err := s.validateNoOpenRequest(m); err != nil {
 			return nil, err
 		}
-		m.About = newThreadID()
+		m.About = newThreadID() // About is the id of the hold
 		s.setTime(m, nil)
 		newRequests = append(newRequests, m)
 	}
@@ -106,10 +106,10 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 }
 
 // wasHeldBefore reports whether money of the order was held for another request from the same
-// partner. If so, request is excluded from its group until money is held for it. Without this rule,
+// partner. If so, the given request must be answered separately from its group. Without this rule,
 // one answer to a group could prolong many holds without anyone noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
-	for _, t := range s.box.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About
 	}) {
 		// Do not check which request came first, because the partner chooses the timestamps.
@@ -122,7 +122,7 @@ func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
 
 // holdsOfGroup returns the holds of a group, as this institution sees them.
 func (s *Service) holdsOfGroup(id string) (holds []*apiv1.Hold) {
-	for _, t := range s.box.ThreadsOfGroup(id, s.Institution()) {
+	for _, t := range s.messageStore.ThreadsOfGroup(id, s.Institution()) {
 		if h := s.viewHold(t); h.Group == id {
 			holds = append(holds, h)
 		}
@@ -138,7 +138,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 	if req.Answer != partner.Allow && req.Answer != partner.Refused {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; give other answers for each order", req.Answer))
 	}
-	s.copySiblings(ctx) // a colleague may have answered at another node
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	group := s.holdsOfGroup(req.Group)
@@ -152,7 +152,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 	}
 	answers := make([]*apiv1.PartnerMessage, len(holds))
 	for i, h := range holds {
-		t := s.box.Thread(h.Id, s.Institution())
+		t := s.messageStore.Thread(h.Id, s.Institution())
 		hold, m := partner.HoldOf(t.Messages, s.Now().UnixMilli()), &apiv1.PartnerMessage{What: req.Answer, Reason: req.Reason, Words: req.Words}
 		s.addressMessage(ctx, m, hold)
 		s.setTime(m, t.Messages)
@@ -165,7 +165,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 		return nil, err
 	}
 	for i, h := range holds {
-		holds[i] = s.viewHold(s.box.Thread(h.Id, s.Institution()))
+		holds[i] = s.viewHold(s.messageStore.Thread(h.Id, s.Institution()))
 	}
 	return &apiv1.AnswerHoldGroupResponse{Holds: holds}, nil
 }

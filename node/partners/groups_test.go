@@ -34,7 +34,7 @@ func (member *testMember) receiveGroup(name string, firstID int, orders ...int) 
 // wantEntries runs a tick, then compares the new inbox entries with want, in the form "kind count amount".
 func (member *testMember) wantEntries(want ...string) {
 	member.t.Helper()
-	changed, err := member.box.Tick(true)
+	changed, err := member.messageStore.Tick(true)
 	if err == nil {
 		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.now.UnixMilli())...))
 	}
@@ -71,10 +71,10 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 		}
 	}
 	member.wantEntries("hold_allowed 3 1500")
-	member.answerLater(ids[0], heldAnswer("acquirer"))
-	member.answerLater(ids[1], heldAnswer("acquirer"))
+	member.answerAfterSecond(ids[0], heldAnswer("acquirer"))
+	member.answerAfterSecond(ids[1], heldAnswer("acquirer"))
 	member.wantEntries("hold_allowed 1 500")
-	member.answerLater(moreIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "already_settled"})
+	member.answerAfterSecond(moreIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "already_settled"})
 	member.now = member.now.Add(47 * time.Hour)
 	member.wantEntries()
 
@@ -83,7 +83,7 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 	if first, err := member.findHold(ids[0]); err != nil || member.inbox.Get("ending-"+group).DueMs != first.HeldUntilMs {
 		t.Errorf("the deadline is not the end of the first hold (%v)", err)
 	}
-	member.answerLater(ids[0], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	member.answerAfterSecond(ids[0], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.wantEntries("hold_ending 1 500")
 	member.now = member.now.Add(24 * time.Hour)
 	member.wantEntries()
@@ -91,30 +91,31 @@ func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
 
 func TestGroupDoesNotProlongHolds(t *testing.T) {
 	member := newTestMember(t)
-	member.setAcceptance("acquirer", 500)
+	member.setAutomaticHoldLimit("acquirer", 500)
 	_, first := member.receiveGroup("first", 0, 1, 2)
-	member.answerLater(first[0], heldAnswer("acquirer"))
-	member.answerLater(first[1], heldAnswer("acquirer"))
+	member.answerAfterSecond(first[0], heldAnswer("acquirer"))
+	member.answerAfterSecond(first[1], heldAnswer("acquirer"))
 	member.now = member.now.Add(25 * time.Hour)
 
-	member.setAcceptance("acquirer", 500)
+	member.setAutomaticHoldLimit("acquirer", 500)
 	group, secondIDs := member.receiveGroup("second", 100, 1, 2, 3)
 	member.wantEntries("hold_asked 0 500", "hold_asked 0 500")
 	if n, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow}); n != 1 || err != nil {
 		t.Fatal(n, err)
 	}
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: secondIDs[0], Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}); err == nil {
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: secondIDs[0], Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}); err == nil {
 		t.Error("money is held again without a decision about this order")
 	}
 
 	// The same money is recorded as returned only once.
-	member.answerLater(secondIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Allow})
-	member.answerLater(secondIDs[0], heldAnswer("acquirer"))
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first[0], Answer: partner.Returned}); err == nil || !strings.Contains(err.Error(), secondIDs[0]) {
+	member.answerAfterSecond(secondIDs[0], &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerAfterSecond(secondIDs[0], heldAnswer("acquirer"))
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: first[0], Answer: partner.Returned}); err == nil || !strings.Contains(err.Error(), secondIDs[0]) {
 		t.Errorf("money that is held again is recorded as returned: %v", err)
 	}
-	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
-	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	member.answerAfterSecond(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	member.answerAfterSecond(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	// Right counts the holds whose money went back to the payer.
 	if record := member.partnerRecord("acquirer").Received; record.Right != 1 || record.Expired != 1 {
 		t.Errorf("got record %v, want Right 1 and Expired 1", record)
 	}
@@ -127,7 +128,7 @@ func TestAskHoldsSendsNothingIfOneRequestIsInvalid(t *testing.T) {
 	}
 	for name, invalid := range map[string]*apiv1.AskHoldRequest{"no amount": request("A-2", 0), "the same order": request("A-1", 7), "a short token": request("A-2", 5, &apiv1.AskedToken{Token: []byte{1}})} {
 		_, err := member.AskHolds(t.Context(), &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{request("A-1", 5), invalid}})
-		if sent := member.box.Undelivered("member"); err == nil || len(sent) > 0 {
+		if sent := member.messageStore.Undelivered("member"); err == nil || len(sent) > 0 {
 			t.Errorf("%s: %v, sent %v", name, err, sent)
 		}
 	}

@@ -61,6 +61,7 @@ func (s *Service) AnswerHold(ctx context.Context, req *apiv1.AnswerHoldRequest) 
 	if !slices.Contains([]string{partner.Allow, partner.Held, partner.Refused, partner.Released, partner.Returned}, req.Answer) {
 		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be allow, held, refused, released or returned", req.Answer)
 	}
+	// req.Said is the number of messages about the hold that the caller has seen.
 	return s.addToHold(ctx, req.Id, req.Said, &apiv1.PartnerMessage{What: req.Answer, Amount: req.Amount, PaidBy: req.PaidBy, OrderAmount: req.OrderAmount, UntilMs: req.UntilMs, Reason: req.Reason, Words: req.Words})
 }
 
@@ -68,27 +69,28 @@ func (s *Service) AnswerHold(ctx context.Context, req *apiv1.AnswerHoldRequest) 
 // that the caller has seen. If the hold now has more messages, the caller's view is outdated and
 // addToHold refuses the new message. A seenMessages of zero disables this check.
 func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32, m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
-	s.copySiblings(ctx) // a colleague may have answered at another node
-	if h, err := s.answerHold(ctx, id, seenMessages, m); h != nil || err != nil {
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
+	if h, err := s.addUnlessRepeated(ctx, id, seenMessages, m); h != nil || err != nil {
 		return h, err
 	}
-	s.copySiblings(ctx) // a colleague may also have answered at the same moment
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may also have answered at the same moment
 	encoded, err := m.MarshalVT()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	t := s.box.Thread(id, s.Institution())
+	t := s.messageStore.Thread(id, s.Institution())
 	if err := partner.ValidateEffect(t.Messages, encoded); err != nil {
 		return nil, withStatus(err)
 	}
 	return s.viewHold(t), nil
 }
 
-// answerHold adds a message to a hold. If the message repeats an earlier one, it returns the hold instead.
-func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32, message *apiv1.PartnerMessage) (*apiv1.Hold, error) {
+// addUnlessRepeated adds a message to a hold, and returns nil, nil on success. If the message
+// repeats an earlier one, it adds nothing and returns the hold.
+func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages uint32, message *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
-	t := s.box.Thread(id, s.Institution())
+	t := s.messageStore.Thread(id, s.Institution())
 	hold := partner.HoldOf(t.Messages, s.Now().UnixMilli())
 	if hold == nil {
 		return nil, notFoundError("hold", id)
@@ -121,8 +123,10 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 }
 
 // addressMessage sets the hold id, sender and receiver of a message. For a refusal or permission,
-// it also sets the end time that the answer refers to. A permission is addressed to this
-// institution itself.
+// it also sets the end time that the answer refers to.
+//
+// A permission is a person's approval of the hold. It is an internal note that the partner does not
+// see, so it is addressed to this institution.
 func (s *Service) addressMessage(ctx context.Context, m *apiv1.PartnerMessage, h *partner.HoldState) {
 	m.About, m.From, m.To = h.Id, s.Institution(), h.Holder
 	if h.Holder == s.Institution() {
@@ -201,7 +205,7 @@ func (s *Service) validateLateReturn(h *partner.HoldState) error {
 
 // newerRequest returns the id of a newer open request about the same order, or an empty string.
 func (s *Service) newerRequest(h *partner.HoldState) string {
-	for _, t := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == h.Asker && first.To == h.Holder && first.AtMs > h.AskedAtMs
 	}) {
 		if newer := partner.HoldOf(t.Messages, s.Now().UnixMilli()); newer.IsOpen() {
@@ -243,7 +247,7 @@ func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessag
 
 // otherRequests returns the other holds that partners have asked for about the same order.
 func (s *Service) otherRequests(h *partner.HoldState) (list []*apiv1.Hold) {
-	for _, t := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.To == h.Holder && first.About != h.Id
 	}) {
 		list = append(list, s.viewHold(t))
@@ -281,7 +285,7 @@ func repeatsLast(list []partner.Message, m *apiv1.PartnerMessage) bool {
 }
 
 func (s *Service) findHold(id string) (*apiv1.Hold, error) {
-	t := s.box.Thread(id, s.Institution())
+	t := s.messageStore.Thread(id, s.Institution())
 	if partner.HoldOf(t.Messages, 0) == nil {
 		return nil, notFoundError("hold", id)
 	}
@@ -379,9 +383,9 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[st
 func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
 	position := s.positionOf(cursor)
 	if !newestFirst {
-		return s.box.ThreadsAfter(position, s.Institution(), isWanted)
+		return s.messageStore.ThreadsAfter(position, s.Institution(), isWanted)
 	}
-	list := slices.DeleteFunc(s.box.ThreadsAfter(0, s.Institution(), isWanted), func(t messages.Thread) bool { return position != 0 && t.Cursor >= position })
+	list := slices.DeleteFunc(s.messageStore.ThreadsAfter(0, s.Institution(), isWanted), func(t messages.Thread) bool { return position != 0 && t.Cursor >= position })
 	slices.Reverse(list)
 	return list
 }
@@ -419,7 +423,7 @@ func (s *Service) GetHoldNotice(_ context.Context, req *apiv1.GetHoldNoticeReque
 	if req.Language != "" && req.Language != "en" && req.Language != "zh" {
 		return nil, withInvalidArgument(bilingual.Errorf("语言 %q 有误，只能是 zh 或 en", "language: %q must be zh or en", req.Language))
 	}
-	h := partner.HoldOf(s.box.Thread(req.Id, s.Institution()).Messages, s.Now().UnixMilli())
+	h := partner.HoldOf(s.messageStore.Thread(req.Id, s.Institution()).Messages, s.Now().UnixMilli())
 	if h == nil {
 		return nil, notFoundError("hold", req.Id)
 	}

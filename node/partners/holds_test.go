@@ -10,8 +10,11 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// The payer of an order is a customer of only one institution, so the order's money can be held for only
-// that institution.
+// A hold stops the payout for a purchase order, at the request of the payer's institution. A
+// message's field About is the id of its hold.
+
+// The payer of an order is a customer of only one institution, so only one institution's request to
+// hold the order can be granted.
 func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
 	member := newTestMember(t)
 	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "third", partner.Ask)
@@ -19,36 +22,37 @@ func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
 	member.deliverAs("acquirer", member.signAs("acquirer", first))
 	member.deliverAs("third", member.signAs("third", second))
 	for _, c := range []struct{ about, payer, want string }{{first.About, "acquirer", ""}, {second.About, "third", "paid_by: money of order A-1 is already held for acquirer"}} {
-		if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Allow}); err != nil {
+		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Allow}); err != nil {
 			t.Fatal(err)
 		}
-		_, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Held, Amount: 500, PaidBy: c.payer, OrderAmount: 500})
+		_, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Held, Amount: 500, PaidBy: c.payer, OrderAmount: 500})
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("held for %s: %v, want %q", c.payer, err, c.want)
 		}
 	}
 }
 
-// A person can answer from a page that is out of date, because a colleague has answered or the partner has
-// changed its request.
+// A person can answer from a page that is out of date, because a colleague has answered or the
+// partner has changed its request. So an answer states in Said how many messages about the hold the
+// person has seen.
 func TestStaleAnswerIsRefused(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	for _, req := range []*apiv1.AnswerHoldRequest{{Answer: partner.Allow}, {Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}} {
 		req.Id = holdRequest.About
-		if _, err := member.answerHoldAsLi(req); err != nil {
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
 			t.Fatal(err)
 		}
 	}
 	extension := member.newMessage(1, "acquirer", partner.Extend)
 	extension.AtMs, extension.Reference, extension.UntilMs = extension.AtMs+10, "court 7", extension.AtMs+200*3_600_000
 	member.deliverAs("acquirer", member.signAs("acquirer", extension))
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 3}); err == nil || !strings.Contains(err.Error(), "has just changed the hold") {
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 3}); err == nil || !strings.Contains(err.Error(), "has just changed the hold") {
 		t.Errorf("a person has allowed an extension without having seen it: %v", err)
 	}
 	for range 2 { // a button can be pressed twice
-		if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 4}); err != nil {
+		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Allow, Said: 4}); err != nil {
 			t.Error(err)
 		}
 	}
@@ -63,7 +67,7 @@ func TestPersonCanCorrectRefusal(t *testing.T) {
 	answer := func(want string, req *apiv1.AnswerHoldRequest) *apiv1.Hold {
 		t.Helper()
 		req.Id = holdRequest.About
-		h, err := member.answerHoldAsLi(req)
+		h, err := member.answerHoldAsEmployee(req)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", req.Answer, err, want)
 		}
@@ -96,7 +100,7 @@ func TestRepeatedAnswerKeepsEarlierNote(t *testing.T) {
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	for _, c := range []struct{ words, want string }{{"spent at noon", "spent at noon"}, {"", "spent at noon"}, {"spent at ten", "spent at ten"}} {
-		h, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Refused, Reason: "no_balance", Words: c.words})
+		h, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: partner.Refused, Reason: "no_balance", Words: c.words})
 		if err != nil || h.AnswerWords != c.want {
 			t.Errorf("after %q the answer has the words %q (%v), want %q", c.words, h.GetAnswerWords(), err, c.want)
 		}
@@ -141,7 +145,7 @@ func TestWaitingTimesAreMeasured(t *testing.T) {
 	member.now = member.now.Add(time.Hour)
 	member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(2, "acquirer", partner.Ask)))
 	wantTimes(time.Hour, 0)
-	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first.About, Answer: partner.Refused, Reason: "no_balance"}); err != nil {
+	if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: first.About, Answer: partner.Refused, Reason: "no_balance"}); err != nil {
 		t.Fatal(err)
 	}
 	member.now = member.now.Add(time.Minute)
@@ -163,7 +167,7 @@ func TestEachExtensionRequestGetsEntry(t *testing.T) {
 	answer := func(req *apiv1.AnswerHoldRequest) {
 		t.Helper()
 		req.Id = holdRequest.About
-		if _, err := member.answerHoldAsLi(req); err != nil {
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -192,7 +196,7 @@ func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
 	for _, req := range []*apiv1.AnswerHoldRequest{{Answer: partner.Refused, Reason: "no_balance"}, {Answer: partner.Allow}} {
 		req.Id = holdRequest.About
-		if _, err := member.answerHoldAsLi(req); err != nil {
+		if _, err := member.answerHoldAsEmployee(req); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -204,7 +208,7 @@ func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
 	}
 	wantEntryState("new")
 	member.now = member.now.Add(partner.AnswerWithin)
-	changedThreads, err := member.box.Tick(true)
+	changedThreads, err := member.messageStore.Tick(true)
 	if err == nil {
 		err = member.updateEntries(changedThreads)
 	}

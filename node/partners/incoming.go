@@ -38,11 +38,11 @@ func tryLater(format string, args ...any) error { return tryLaterError{fmt.Error
 type delivery struct {
 	*Service
 	from                          string
-	newThreads                    map[string]bool // ids of the holds and warnings that begin with this call
-	orders                        map[string]bool // purchase orders with a hold request in this call
-	permissions                   []*apiv1.KeptMessage
-	holds, warnings, partnerBytes int // the partner's unanswered holds and warnings, and its stored bytes
-	allBytes                      int // stored bytes of all partners
+	newThreads                    map[string]bool      // ids of the holds and warnings that begin with this call
+	orders                        map[string]bool      // purchase orders with a hold request in this call
+	automaticApprovals            []*apiv1.KeptMessage // for the new holds that need no person's decision
+	holds, warnings, partnerBytes int                  // the partner's unanswered holds and warnings, and its stored bytes
+	allBytes                      int                  // stored bytes of all partners
 }
 
 // DeliverMessages stores messages of another institution, and returns signed receipts.
@@ -51,12 +51,12 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 		return nil, status.Errorf(codes.InvalidArgument, "messages: %d are given; at most %d are allowed at a time", len(req.Messages), maxMessagesPerCall)
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, time.Second)
-	s.copySiblings(copyCtx) // another node may have a newer limit for automatic holds
+	s.copyMessagesFromOwnNodes(copyCtx) // another node may have a newer limit for automatic holds
 	cancel()
 	s.deliveryLock.Lock()
 	defer s.deliveryLock.Unlock()
 	call := &delivery{Service: s, from: s.Caller(ctx).Institution, newThreads: map[string]bool{}, orders: map[string]bool{}}
-	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.box.Usage(call.from, s.Institution())
+	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.messageStore.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
 	var threadIDs []string // includes the threads of repeated messages, in case a crash interrupted their handling
@@ -75,11 +75,11 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 		}
 		response.Results = append(response.Results, result)
 	}
-	_, err := s.box.Put(append(accepted, call.permissions...)...)
+	_, err := s.messageStore.Put(append(accepted, call.automaticApprovals...)...)
 	if err == nil {
 		slices.Sort(threadIDs)
 		threadIDs = slices.Compact(threadIDs)
-		err = errors.Join(s.permitCoveredHolds(threadIDs), s.updateEntries(threadIDs))
+		err = errors.Join(s.permitHoldsWithinLimits(threadIDs), s.updateEntries(threadIDs))
 	}
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -90,7 +90,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 // accept verifies a message, and returns a receipt if the message is accepted.
 func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *apiv1.MessageReceipt, error) {
 	hash := sha256.Sum256(signed.GetMessage())
-	if d.box.Has(hash) {
+	if d.messageStore.Has(hash) {
 		m, err := partner.Read(signed.Message)
 		if err != nil {
 			return nil, nil, err
@@ -117,7 +117,7 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 // only while its messages take up less space than remains free. That way, there is always some
 // space left for other partners.
 func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
-	now, storedMessages := d.Now().UnixMilli(), d.box.Thread(m.About, d.Institution()).Messages
+	now, storedMessages := d.Now().UnixMilli(), d.messageStore.Thread(m.About, d.Institution()).Messages
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
 		return tryLater("the clock of one of the two nodes is wrong: the message is dated %s", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))

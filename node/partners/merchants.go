@@ -15,6 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A hold request asks a partner to stop the payout for an order. The request names the order's
+// merchant if it is known.
+
 // Answers provides the institution's stored answers to checks. Package answers implements it.
 type Answers interface {
 	AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) ([][]*apiv1.Decision, error)

@@ -16,7 +16,7 @@ func (s *Service) isReceivedHold(first *apiv1.PartnerMessage) bool {
 
 // ReceivedHolds returns the holds that partners have requested for an order.
 func (s *Service) ReceivedHolds(order string) (holds []*apiv1.Hold) {
-	for _, t := range s.box.ThreadsOfOrder(order, s.Institution(), s.isReceivedHold) {
+	for _, t := range s.messageStore.ThreadsOfOrder(order, s.Institution(), s.isReceivedHold) {
 		holds = append(holds, s.viewHold(t))
 	}
 	return holds
@@ -25,14 +25,14 @@ func (s *Service) ReceivedHolds(order string) (holds []*apiv1.Hold) {
 // OrdersWithChangedHolds returns the orders whose received holds have changed after a position, and the position for
 // the next call.
 func (s *Service) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
-	if next = s.box.LastCursor(); next == after {
+	if next = s.messageStore.LastCursor(); next == after {
 		return nil, next
 	}
-	for _, t := range s.box.ThreadsAfter(after, s.Institution(), s.isReceivedHold) {
+	for _, t := range s.messageStore.ThreadsAfter(after, s.Institution(), s.isReceivedHold) {
 		orders = append(orders, t.Messages[0].Orders[0])
 	}
 	return orders, next
 }
 
 // RefreshHolds copies new messages from the institution's other nodes.
-func (s *Service) RefreshHolds(ctx context.Context) { s.copySiblings(ctx) }
+func (s *Service) RefreshHolds(ctx context.Context) { s.copyMessagesFromOwnNodes(ctx) }

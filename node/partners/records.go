@@ -16,6 +16,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A hold stops the payout for a purchase order. A warning flags orders that look fraudulent. An
+// acceptance is a limit up to which a partner's holds are permitted automatically.
+
 // ListPartners returns all partners. For each partner, it counts the results of the holds and warnings from and to
 // that partner.
 func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest) (*apiv1.ListPartnersResponse, error) {
@@ -29,9 +32,8 @@ func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest
 	return &apiv1.ListPartnersResponse{Partners: s.partnerRecords(names, "")}, nil
 }
 
-// partnerRecord returns the record of one partner. The record contains the acceptances (limits up
-// to which the partner's holds are permitted automatically), and the results of the holds and
-// warnings exchanged with the partner.
+// partnerRecord returns the record of one partner. The record contains the partner's acceptances,
+// and the results of the holds and warnings exchanged with the partner.
 func (s *Service) partnerRecord(name string) *apiv1.Partner {
 	return s.partnerRecords([]string{name}, name)[0]
 }
@@ -43,7 +45,7 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 	findOrAdd := func(name string) *apiv1.Partner {
 		if byName[name] == nil {
 			byName[name] = &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{}, Sent: &apiv1.PartnerRecord{},
-				Departure: inbox.DepartureOf(s.Inbox.Get(inbox.PartnerEntryID(name)))}
+				Departure: inbox.DepartureOf(s.Inbox.Get(inbox.PartnerEntryID(name)))} // "suspended", "exited" or empty
 		}
 		return byName[name]
 	}
@@ -56,7 +58,7 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 		}
 		return findOrAdd(name).Sent
 	}
-	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return onlyPartner == "" || first.From == onlyPartner || first.To == onlyPartner || first.Partner == onlyPartner
 	}) {
 		switch last := t.Messages[len(t.Messages)-1]; t.Messages[0].What {
@@ -95,10 +97,10 @@ func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceReq
 		m.Hours = partner.MaxHours
 	}
 	m.About = partner.AcceptanceID(m.Partner, m.Currency)
-	s.copySiblings(ctx)
+	s.copyMessagesFromOwnNodes(ctx)
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
-	s.setTime(m, s.box.Thread(m.About, s.Institution()).Messages)
+	s.setTime(m, s.messageStore.Thread(m.About, s.Institution()).Messages)
 	if err := s.signAndStore(m); err != nil {
 		return nil, err
 	}
@@ -107,7 +109,7 @@ func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceReq
 
 // acceptance returns the newest acceptance for a partner and a currency, or nil if there is none.
 func (s *Service) acceptance(partnerName, currency string) *apiv1.PartnerMessage {
-	list := s.box.Thread(partner.AcceptanceID(partnerName, currency), s.Institution()).Messages
+	list := s.messageStore.Thread(partner.AcceptanceID(partnerName, currency), s.Institution()).Messages
 	if len(list) == 0 {
 		return nil
 	}
@@ -119,7 +121,7 @@ func (s *Service) ListMessages(ctx context.Context, req *apiv1.ListMessagesReque
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
 	}
-	list, next, hasMore := s.box.Copy(req.After, maxCopiesPerCall, "", req.About)
+	list, next, hasMore := s.messageStore.Copy(req.After, maxCopiesPerCall, "", req.About)
 	if len(list) == 0 && req.About != "" && req.After == 0 {
 		return nil, status.Errorf(codes.NotFound, "about: there is no hold or warning %q here", req.About)
 	}

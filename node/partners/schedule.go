@@ -15,7 +15,7 @@ type holdSchedule struct {
 	mu         sync.Mutex
 	endNotices map[string]int64 // by hold id: when to announce the hold's end, in Unix ms
 	ownHolds   map[string]int64 // end times of the holds that this institution requested; 0 if open
-	// earliestAdded is the time of the earliest request that was added to ownHolds since takeOwnHolds was called.
+	// earliestAdded is the time of the earliest request that was added to ownHolds since pollOwnHolds was called.
 	// It is zero if none was added.
 	earliestAdded int64
 }
@@ -53,9 +53,9 @@ func (s *holdSchedule) takeDueNotices(now int64) (ids []string) {
 	return ids
 }
 
-// takeOwnHolds reports whether the institution has asked for holds that are open or ended recently. It also returns
-// earliestAdded, and resets it.
-func (s *holdSchedule) takeOwnHolds(now int64) (hasOwnHolds bool, earliestAdded int64) {
+// pollOwnHolds reports whether any of the institution's own hold requests is open or has ended
+// recently. It also returns earliestAdded, and resets it.
+func (s *holdSchedule) pollOwnHolds(now int64) (hasOwnHolds bool, earliestAdded int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.ownHolds, func(_ string, end int64) bool { return end != 0 && now-end > maxEndedAge.Milliseconds() })

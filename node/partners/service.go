@@ -1,7 +1,8 @@
 // Package partners exchanges holds and warnings with other institutions. A hold stops the payout
 // for a purchase order at a partner's request. A warning flags orders that look fraudulent.
 // Messages are signed with the node's log key, because the ledger links that key to the
-// institution's name. Reporting keys are pseudonymous.
+// institution's name. The keys that sign blacklist reports cannot be used, because they must not be
+// linked to a name.
 //
 // - service.go: signs and stores the institution's messages
 // - holds.go, warnings.go: the API for the institution's staff and programs
@@ -97,9 +98,9 @@ type Service struct {
 	*env.Env
 	Dependencies
 
-	box          *messages.Box
+	messageStore *messages.Box
 	addLock      sync.Mutex // held while a request or answer is checked and added
-	deliveryLock sync.Mutex // held to handle deliveries and to allow copied holds
+	deliveryLock sync.Mutex // serializes incoming messages and automatic approvals
 	entryLock    sync.Mutex // held while entries are computed and written
 	schedule     holdSchedule
 	wakeSignal   chan struct{} // signals that there are messages to deliver
@@ -113,18 +114,19 @@ type Service struct {
 	sent              sentMessages
 }
 
-// Open reads the messages in the node's data directory. For incarnation, see [messages.Open]. Partners refuse
-// messages from the future, so e.Now must return the network's time if this node's clock is wrong.
+// Open reads the messages in the node's data directory. incarnation is a number that increases each
+// time the node's data is rebuilt. Partners refuse messages from the future, so e.Now must return
+// the network's time if this node's clock is wrong.
 func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 	s := &Service{Env: e, Dependencies: deps, wakeSignal: make(chan struct{}, 1)}
 	var err error
-	if s.box, err = messages.Open(filepath.Join(e.Config.Data, "messages"), incarnation, e.Now); err != nil {
+	if s.messageStore, err = messages.Open(filepath.Join(e.Config.Data, "messages"), incarnation, e.Now); err != nil {
 		return nil, err
 	}
-	if s.box.WasDamaged() {
+	if s.messageStore.WasDamaged() {
 		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
 	}
-	if s.box.HasDroppedAcceptances() {
+	if s.messageStore.HasDroppedAcceptances() {
 		s.Log.Warn("the data was old or damaged, so a person must decide about each hold. Another node of this institution restores the limits for holds without a person; if there is no other node, set them with risknet partner accept")
 	}
 	return s, nil
@@ -140,7 +142,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	s.deliveries.Go(func() {
 		s.repeat(ctx, nil, func() error {
-			changedThreads, err := s.box.Tick(s.IsClockConfirmed())
+			changedThreads, err := s.messageStore.Tick(s.IsClockConfirmed())
 			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
 			return errors.Join(err, s.updateEntries(changedThreads), s.updateMistakenRequestEntries())
 		})
@@ -270,7 +272,7 @@ func (s *Service) signAndStore(outgoing ...*apiv1.PartnerMessage) error {
 		}
 		signedMessages[i] = &apiv1.KeptMessage{Signed: signed}
 	}
-	changedThreads, err := s.box.Put(signedMessages...)
+	changedThreads, err := s.messageStore.Put(signedMessages...)
 	if err != nil {
 		return env.InternalError(err)
 	}
@@ -363,7 +365,7 @@ func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
 		}
 		return max(0, s.Now().Sub(time.UnixMilli(sinceMillis)))
 	}
-	oldestHold, oldestMessage := s.box.WaitingSince(s.Institution())
+	oldestHold, oldestMessage := s.messageStore.WaitingSince(s.Institution())
 	return age(oldestHold), age(oldestMessage)
 }
 
@@ -372,5 +374,5 @@ func (s *Service) Close() error {
 	if s == nil {
 		return nil
 	}
-	return s.box.Close()
+	return s.messageStore.Close()
 }

@@ -131,6 +131,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 	if got := member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask))); got[0] != "accepted" {
 		t.Fatal(got)
 	}
+	// An acceptance is a limit up to which a partner's holds are approved automatically.
 	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID("acquirer", "CNY"), AtMs: 1, From: "acquirer", To: "member", What: partner.Accept, Partner: "acquirer", Currency: "CNY", Amount: 1 << 40, Hours: 72}
 	withdrawal := member.newMessage(0, "acquirer", partner.Withdraw)
 	withdrawal.About, withdrawal.Amount = acceptance.About, acceptance.Amount
@@ -147,12 +148,12 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		message *apiv1.SignedMessage
 		want    string
 	}{
-		"sent by a node of another institution":     {"third", member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
-		"signed in the name of another institution": {"third", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
-		"signed by a node of another institution":   {"acquirer", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
-		"about a hold between other institutions":   {"third", member.signAs("third", member.newMessage(1, "third", partner.Withdraw)), "id: "},
-		"acceptance set by the partner itself":      {"acquirer", member.signAs("acquirer", acceptance), "to: "},
-		"a withdrawal with the id of an acceptance": {"acquirer", member.signAs("acquirer", withdrawal), "id: "},
+		"sent by a node of another institution":              {"third", member.signAs("acquirer", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
+		"signed in the name of another institution":          {"third", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
+		"signed by a node of another institution":            {"acquirer", member.signAs("third", member.newMessage(9, "acquirer", partner.Ask)), "from: "},
+		"about a hold between other institutions":            {"third", member.signAs("third", member.newMessage(1, "third", partner.Withdraw)), "id: "},
+		"the partner sets its own limit for automatic holds": {"acquirer", member.signAs("acquirer", acceptance), "to: "},
+		"a withdrawal with the id of that limit":             {"acquirer", member.signAs("acquirer", withdrawal), "id: "},
 		"a new hold with a used id": {"acquirer", member.signAs("acquirer", func() *apiv1.PartnerMessage {
 			m := member.newMessage(1, "acquirer", partner.Ask)
 			m.Orders = []string{"A-9"}
@@ -195,7 +196,7 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 	warning := member.newMessage(2_000_000, "acquirer", partner.Warn)
 	warning.Orders, warning.Code = []string{"A-1"}, 12
 	if got := member.deliverAs("acquirer", member.signAs("acquirer", warning)); got[0] != "accepted" {
-		t.Errorf("a warning is not accepted after too many holds: %s", got)
+		t.Errorf("warning from a partner at its limit of holds: got %s, want accepted", got)
 	}
 	if resultCounts["acquirer accepted"] != maxUnanswered || resultCounts["acquirer later"] != 200 || resultCounts["third accepted"] != 1 {
 		t.Errorf("got unexpected result counts %v", resultCounts)
@@ -205,7 +206,7 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 		m.AtMs, m.Reference, m.UntilMs = m.AtMs+int64(i), "court 7", m.AtMs+int64(1000+i)
 		resultCounts[member.deliverAs("acquirer", member.signAs("acquirer", m))[0]]++
 	}
-	if resultCounts["accepted"] != partner.MaxMessages-1 || len(member.box.Thread(fmt.Sprintf("%032x", 1), "member").Messages) != partner.MaxMessages {
+	if resultCounts["accepted"] != partner.MaxMessages-1 || len(member.messageStore.Thread(fmt.Sprintf("%032x", 1), "member").Messages) != partner.MaxMessages {
 		t.Errorf("%d messages about one hold are accepted", resultCounts["accepted"])
 	}
 	if got := member.deliverAs("acquirer", member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Withdraw))); got[0] != "accepted" {
@@ -221,7 +222,7 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 	}
 }
 
-func (member *testMember) answerHoldAsLi(req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
+func (member *testMember) answerHoldAsEmployee(req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
 	return member.AnswerHold(withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: "Li"}), req)
 }
 
@@ -232,10 +233,10 @@ func TestHeldTotalCannotExceedOrderAmount(t *testing.T) {
 	second.Orders, second.Words = first.Orders, "the rest, too"
 	member.deliverAs("acquirer", member.signAs("acquirer", first), member.signAs("acquirer", second))
 	hold := func(m *apiv1.PartnerMessage, amount int64) error {
-		if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: m.About, Answer: partner.Allow}); err != nil {
+		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: m.About, Answer: partner.Allow}); err != nil {
 			t.Fatal(err)
 		}
-		_, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: m.About, Answer: partner.Held, Amount: amount, PaidBy: "acquirer", OrderAmount: 600})
+		_, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: m.About, Answer: partner.Held, Amount: amount, PaidBy: "acquirer", OrderAmount: 600})
 		return err
 	}
 	if err := hold(first, 400); err != nil {
@@ -254,17 +255,17 @@ func TestEachExtensionRequestNeedsAnswer(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
 	member.deliverAs("acquirer", member.signAs("acquirer", holdRequest))
-	answerLater := func(answer string) *apiv1.Hold {
+	answerAfterMinute := func(answer string) *apiv1.Hold {
 		t.Helper()
 		member.now = member.now.Add(time.Minute)
-		h, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: answer, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
+		h, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: holdRequest.About, Answer: answer, Amount: 500, PaidBy: "acquirer", OrderAmount: 500})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return h
 	}
-	answerLater(partner.Allow)
-	answerLater(partner.Held)
+	answerAfterMinute(partner.Allow)
+	answerAfterMinute(partner.Held)
 	for day := 4; day < 7; day++ {
 		member.now = member.now.Add(time.Minute)
 		extension := member.newMessage(1, "acquirer", partner.Extend)
@@ -272,11 +273,11 @@ func TestEachExtensionRequestNeedsAnswer(t *testing.T) {
 		if got := member.deliverAs("acquirer", member.signAs("acquirer", extension)); got[0] != "accepted" {
 			t.Fatal(got)
 		}
-		if h := answerLater(partner.Refused); h.WantedUntilMs != 0 || h.Reference != "" || h.State != partner.Held || h.AllowedBy != "Li" {
+		if h := answerAfterMinute(partner.Refused); h.WantedUntilMs != 0 || h.Reference != "" || h.State != partner.Held || h.AllowedBy != "Li" {
 			t.Errorf("after the extension was refused, the hold is %v", h)
 		}
 	}
-	if n := len(member.box.Thread(holdRequest.About, "member").Messages); n != 9 {
+	if n := len(member.messageStore.Thread(holdRequest.About, "member").Messages); n != 9 {
 		t.Errorf("%d messages are stored, want 9", n)
 	}
 }
@@ -288,7 +289,7 @@ func TestRepeatedExtensionRequestIsIgnored(t *testing.T) {
 	holdRequest := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 1), AtMs: member.now.UnixMilli(), From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72}
 	heldMessage := member.newMessage(1, "acquirer", partner.Held)
 	heldMessage.AtMs, heldMessage.Amount, heldMessage.OrderAmount, heldMessage.PaidBy, heldMessage.UntilMs = holdRequest.AtMs+1, 500, 500, "member", holdRequest.AtMs+1000
-	if _, err := member.box.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", heldMessage)}); err != nil {
+	if _, err := member.messageStore.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", heldMessage)}); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -296,7 +297,7 @@ func TestRepeatedExtensionRequestIsIgnored(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := len(member.box.Thread(holdRequest.About, "member").Messages); n != 3 {
+	if n := len(member.messageStore.Thread(holdRequest.About, "member").Messages); n != 3 {
 		t.Errorf("%d messages are stored, want 3", n)
 	}
 }
@@ -337,8 +338,8 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 	}, sender); err != nil {
 		t.Fatal(err)
 	}
-	list, _, _ := member.box.Copy(0, 10, "", "")
-	if len(list) != 3 || len(member.box.Undelivered("member")["acquirer"]) != 1 {
+	list, _, _ := member.messageStore.Copy(0, 10, "", "")
+	if len(list) != 3 || len(member.messageStore.Undelivered("member")["acquirer"]) != 1 {
 		t.Errorf("got %d stored messages, want 3, one of them undelivered: %v", len(list), list)
 	}
 
@@ -358,7 +359,7 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 func TestRequestGetsEntryAfterCrash(t *testing.T) {
 	member := newTestMember(t)
 	signed := member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask))
-	if _, err := member.box.Put(&apiv1.KeptMessage{Signed: signed}); err != nil {
+	if _, err := member.messageStore.Put(&apiv1.KeptMessage{Signed: signed}); err != nil {
 		t.Fatal(err)
 	}
 	if err := member.updateOpenEntries(); err != nil {

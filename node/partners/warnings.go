@@ -27,11 +27,11 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 		return nil, err
 	}
 	m := &apiv1.PartnerMessage{About: newThreadID(), From: s.Institution(), To: req.Partner, What: partner.Warn, Orders: req.Orders, Code: req.Code, Words: req.Words}
-	s.copySiblings(ctx)
+	s.copyMessagesFromOwnNodes(ctx)
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	maskFreeText(m)
-	for _, t := range s.box.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && first.Words == m.Words && slices.Equal(first.Orders, m.Orders)
 	}) {
 		if w := s.viewWarning(t); w.EndedAtMs == 0 { // a retry by a client that got no response
@@ -42,19 +42,19 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	if err := s.signAndStore(m); err != nil {
 		return nil, err
 	}
-	return s.viewWarning(s.box.Thread(m.About, s.Institution())), nil
+	return s.viewWarning(s.messageStore.Thread(m.About, s.Institution())), nil
 }
 
 func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
 	}
-	s.copySiblings(ctx) // a colleague may have answered at another node
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
 	if err := s.answerWarning(req); err != nil {
 		return nil, err
 	}
-	s.copySiblings(ctx) // a colleague may also have answered at the same moment
-	w := s.viewWarning(s.box.Thread(req.Id, s.Institution()))
+	s.copyMessagesFromOwnNodes(ctx) // a colleague may also have answered at the same moment
+	w := s.viewWarning(s.messageStore.Thread(req.Id, s.Institution()))
 	if req.Answer != partner.Seen && w.State != req.Answer {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事刚刚已将该通知办结（%s）",
 			"id: a colleague has just closed the warning as %s", partner.Word(w.State)))
@@ -65,7 +65,7 @@ func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningReq
 func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
-	t := s.box.Thread(req.Id, s.Institution())
+	t := s.messageStore.Thread(req.Id, s.Institution())
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli())
 	if w == nil {
 		return notFoundError("warning", req.Id)
@@ -86,7 +86,7 @@ func (s *Service) viewWarning(t messages.Thread) *apiv1.OrderWarning {
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	w.Cursor, w.Delivered = s.cursorFor(t.Cursor), !t.Waiting
 	if reason := s.reasonForWaiting(w.Id, w.Partner, t); reason != nil {
-		w.Waits, w.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)
+		w.Waits, w.WaitsInChinese = reason.Error(), bilingual.Chinese(reason) // why the partner has not received it yet
 	}
 	if t.Waiting && !w.Received && w.State == partner.Delivered {
 		w.State = partner.Sent
@@ -139,7 +139,7 @@ func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found
 	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(waitMS)*time.Millisecond, MaxWait))
 	defer cancel()
 	for {
-		changed := s.box.Changed()
+		changed := s.messageStore.Changed()
 		if find() || waitMS == 0 {
 			return nil
 		}

@@ -58,12 +58,12 @@ func (c *Client) Close() { c.HTTP.CloseIdleConnections() }
 
 // Checkpoint fetches and verifies the node's latest checkpoint. nodes supplies the keys for
 // verifying cosignatures.
-func (c *Client) Checkpoint(ctx context.Context, origin string, nodes []*risk.PutNode) (*SignedLedger, error) {
+func (c *Client) Checkpoint(ctx context.Context, ledgerName string, nodes []*risk.PutNode) (*SignedLedger, error) {
 	note, err := c.fetch(ctx, "checkpoint", ledger.MaxCheckpointBytes)
 	if err != nil {
 		return nil, err
 	}
-	signed, err := Open(note, origin, nodes, c.Node)
+	signed, err := Open(note, ledgerName, nodes, c.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -111,8 +111,8 @@ func (l *SignedLedger) IsCosigned() bool { return len(l.Cosigners) > 0 }
 
 // Open verifies node's signature on a checkpoint, and collects the valid cosignatures of other
 // institutions.
-func Open(note []byte, origin string, nodes []*risk.PutNode, node *risk.PutNode) (*SignedLedger, error) {
-	head, err := OpenSigned(note, origin, node)
+func Open(note []byte, ledgerName string, nodes []*risk.PutNode, node *risk.PutNode) (*SignedLedger, error) {
+	head, err := OpenSigned(note, ledgerName, node)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", node.Name, err)
 	}
@@ -121,11 +121,11 @@ func Open(note []byte, origin string, nodes []*risk.PutNode, node *risk.PutNode)
 		if other.Institution == node.Institution || slices.Contains(signed.Cosigners, other.Institution) {
 			continue
 		}
-		verifier, err := ledger.NewCosignatureVerifier(CosignerName(origin, other.Node), other.LogKey.Bytes[:])
+		verifier, err := ledger.NewCosignatureVerifier(CosignerName(ledgerName, other.Node), other.LogKey.Bytes[:])
 		if err != nil {
 			continue // invalid key in the node record
 		}
-		if _, _, err := ledger.OpenCheckpoint(note, origin, verifier); err == nil {
+		if _, _, err := ledger.OpenCheckpoint(note, ledgerName, verifier); err == nil {
 			signed.Cosigners = append(signed.Cosigners, other.Institution)
 		}
 	}
@@ -200,14 +200,14 @@ func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, erro
 }
 
 // OpenSigned parses a checkpoint and verifies node's signature on it.
-func OpenSigned(note []byte, origin string, node *risk.PutNode) (ledger.Checkpoint, error) {
-	verifier, err := ledger.NewVerifier(origin, node.LogKey.Bytes[:])
+func OpenSigned(note []byte, ledgerName string, node *risk.PutNode) (ledger.Checkpoint, error) {
+	verifier, err := ledger.NewVerifier(ledgerName, node.LogKey.Bytes[:])
 	if err != nil {
 		return ledger.Checkpoint{}, err
 	}
-	c, _, err := ledger.OpenCheckpoint(note, origin, verifier)
+	c, _, err := ledger.OpenCheckpoint(note, ledgerName, verifier)
 	return c, err
 }
 
 // CosignerName returns the name of the key with which a node cosigns.
-func CosignerName(origin string, node risk.ID) string { return origin + "/" + node.String() }
+func CosignerName(ledgerName string, node risk.ID) string { return ledgerName + "/" + node.String() }

@@ -39,15 +39,15 @@ type Checks interface {
 type Service struct {
 	apiv1.UnimplementedPermitsServer
 	*env.Env
-	state     State
-	checker   *check.Checker
-	acquirers *serving.Permits
-	checks    Checks
+	state         State
+	checker       *check.Checker
+	acquirerCodes *serving.Permits
+	checks        Checks
 }
 
 // New returns a Service.
-func New(e *env.Env, state State, checker *check.Checker, acquirers *serving.Permits, checks Checks) *Service {
-	return &Service{Env: e, state: state, checker: checker, acquirers: acquirers, checks: checks}
+func New(e *env.Env, state State, checker *check.Checker, acquirerCodes *serving.Permits, checks Checks) *Service {
+	return &Service{Env: e, state: state, checker: checker, acquirerCodes: acquirerCodes, checks: checks}
 }
 
 func (s *Service) currentTime() int64 { return max(s.Now().UnixMilli(), s.checker.Load().Time) }
@@ -70,7 +70,7 @@ func (s *Service) ListPermits(_ context.Context, req *apiv1.ListPermitsRequest) 
 		return nil, unknownProductError(products, req.Product)
 	}
 	code := req.Acquirer
-	if registeredCode, _ := s.acquirers.Acquirer(code); registeredCode != "" {
+	if registeredCode, _ := s.acquirerCodes.Acquirer(code); registeredCode != "" {
 		code = registeredCode
 	}
 	resp, now := &apiv1.ListPermitsResponse{}, s.currentTime()
@@ -111,6 +111,7 @@ func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes,
 // and the merchant's listings must not advise hold_funds or deny.
 func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest) (*apiv1.CheckPermitResponse, error) {
 	subject := req.Subject
+	// A caller sets Unread to say why it could not read the merchant's identifier.
 	if subject == nil || subject.Kind != risk.KindMerchant.String() || subject.Unread != "" {
 		return nil, status.Error(codes.InvalidArgument, "subject: must be one merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
 	}
@@ -149,7 +150,7 @@ var adviceZH = map[risk.Advice]string{risk.HoldFunds: "冻结资金", risk.Deny:
 
 // fillResponse looks up the acquirer's permit and fills in the response.
 func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
-	code, retired := s.acquirers.Acquirer(acquirer)
+	code, retired := s.acquirerCodes.Acquirer(acquirer)
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
 		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",

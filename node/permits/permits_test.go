@@ -36,7 +36,7 @@ func newService(t *testing.T) (*Service, *ledgertest.Ledger) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = chain.Store.Close() })
-	chain.Found([32]byte{1})
+	chain.Found([32]byte{1}) // founds the network
 	for i, code := range []string{"0102", "0103", "0104"} {
 		chain.Apply(chain.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: uint32(i + 1), List: []risk.InstitutionCode{
 			{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: code}, {Name: "支行" + code}}}}}}, nil, nil)
@@ -48,12 +48,12 @@ func newService(t *testing.T) (*Service, *ledgertest.Ledger) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	acquirers := &serving.Permits{}
-	if err := acquirers.Load(chain.Store); err != nil {
+	acquirerCodes := &serving.Permits{}
+	if err := acquirerCodes.Load(chain.Store); err != nil {
 		t.Fatal(err)
 	}
 	e := &env.Env{Now: func() time.Time { return chain.At }, Caller: func(context.Context) identity.Identity { return identity.Identity{} }}
-	return New(e, chain.Store, checker, acquirers, fakeChecks{}), chain
+	return New(e, chain.Store, checker, acquirerCodes, fakeChecks{}), chain
 }
 
 func TestMerchantMayUseProductOfItsAcquirer(t *testing.T) {

@@ -42,6 +42,8 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 		return env.InternalError(err)
 	}
 	reader.reputationAfterUndo = reader.reputation
+	// With Again, the caller also wants to know which of these listings were later reported again.
+	// So read on to the end of the ledger.
 	if req.Again {
 		to = max(to, s.store.Head().Size)
 	}
@@ -241,7 +243,7 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 	if item := listing.ContentItem(); item != (risk.ItemID{}) {
 		contentItem = item
 	}
-	change.State, change.WordsLeaf = state.String(), contentItem.Leaf
+	change.State, change.WordsLeaf = state.String(), contentItem.Leaf // the leaf with the listing's current content
 	if listing.Case != nil && len(listing.Case.Members) > 0 {
 		change.CaseId = listing.Case.ID().String()
 	}
@@ -257,7 +259,7 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 // command that lifted it. listing.Cause points to that command.
 func (reader *changeReader) endCause(listing *risk.Listing, state risk.ListingState) (string, error) {
 	switch {
-	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends:
+	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends: // Freed: a complaint ended the listing
 		return "complaint", nil
 	case state == risk.Undone, state == risk.LiftedError && listing.Cause == risk.ItemID{}: // an ordinary lift would have set Cause
 		return "undo", nil

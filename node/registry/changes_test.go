@@ -62,6 +62,8 @@ func TestListChangesOfRange(t *testing.T) {
 	}
 }
 
+// A listing's source is the list from which it was imported. With OneSource, only the sources of
+// the first command in the range are included.
 func TestListChangesOfOneSource(t *testing.T) {
 	service := newTestService(t)
 	member := service.Members[0]

@@ -188,11 +188,12 @@ func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 }
 
 // listingState computes a listing's state the same way as [Service.Listings], taking the subject's
-// other listings into account.
+// other listings into account. Their weight says how many independent sources report the subject.
+// With only one source, a listing may have to wait for a second report.
 func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.ListingDetail) (risk.ListingState, error) {
 	subject := store.Key{Kind: pos.Key.Kind, Token: pos.Key.Token}
 	if subject != p.weighedSubject {
-		subjectListings, err := pos.Subject(record, p.now)
+		subjectListings, err := pos.Subject(record, p.now) // all listings about the same subject
 		if err != nil {
 			return 0, err
 		}

@@ -10,6 +10,9 @@ import (
 // BenchmarkFindPage measures the cost of one page over 200,000 listings, with filters that match no
 // listings, a few, or all of them. It shows how long a search competes with checks for CPU, and how
 // fast a client can read the whole list.
+//
+// The reporter and the code are part of a listing's database key. A filter on the time of change
+// costs more, because it must read each listing's record.
 func BenchmarkFindPage(b *testing.B) {
 	const listingCount = 200_000
 	service := newTestService(b)
@@ -22,11 +25,11 @@ func BenchmarkFindPage(b *testing.B) {
 	}
 	code := uint32(77)
 	for name, req := range map[string]*apiv1.FindListingsRequest{
-		"match=none,by=key":    {Reporter: service.Members[1].ID.String()},
-		"match=few,by=code":    {Code: &code},
-		"match=none,by=record": {ChangedSinceMs: service.At.AddDate(1, 0, 0).UnixMilli()},
-		"match=all,limit=50":   {Limit: 50},
-		"match=all,limit=1000": {},
+		"match=none,by=reporter":    {Reporter: service.Members[1].ID.String()},
+		"match=few,by=code":         {Code: &code},
+		"match=none,by=change_time": {ChangedSinceMs: service.At.AddDate(1, 0, 0).UnixMilli()},
+		"match=all,limit=50":        {Limit: 50},
+		"match=all,limit=1000":      {},
 	} {
 		b.Run(name, func(b *testing.B) {
 			recordsRead := 0

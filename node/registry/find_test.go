@@ -93,6 +93,7 @@ func (service *testService) findAll(req *apiv1.FindListingsRequest, maxReads int
 	}
 }
 
+// A listing in the state "pending_second" waits for a second report about its subject.
 func TestFindListingsAppliesFilter(t *testing.T) {
 	service := newTestService(t)
 	firstReportAt := service.At.UnixMilli()

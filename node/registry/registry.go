@@ -107,6 +107,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if len(wantedToken.Token) != len(risk.Token{}) {
 			return nil, status.Error(codes.InvalidArgument, "tokens: a token has 16 bytes")
 		}
+		// Read the listings that a check would consider now.
 		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
 		if err != nil {
 			return nil, env.InternalError(err)
@@ -182,7 +183,7 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 	defer timeout.Stop()
 	isExported := func(l *risk.Listing) bool { return isWanted(l) && (includeEnded || l.ActiveAt(now)) }
 	return s.store.Export(ctx, isExported, func(detail *risk.ListingDetail) error {
-		if !includeEnded && !detail.ActiveAt(now) { // not in effect yet
+		if !includeEnded && !detail.ActiveAt(now) { // the listing takes effect at a later date, which only its body records
 			return nil
 		}
 		timeout.Reset(exportTimeout)
@@ -215,6 +216,8 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
+	// TookBack is the version that was rolled back in favor of the active set, or zero. MayStop is
+	// how many more payments a set may stop than its predecessor, per million payments.
 	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
 		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimit, SinceMs: staged.Since, Institutions: staged.Institutions}
@@ -253,7 +256,7 @@ func (s *Service) Policy(context.Context, *apiv1.PolicyRequest) (*apiv1.PolicyRe
 		return nil, env.InternalError(err)
 	}
 	if former != nil {
-		response.Former, response.TakenBack = former.Policy.Encode(), former.RolledBack
+		response.Former, response.TakenBack = former.Policy.Encode(), former.RolledBack // TakenBack: the former policy was rolled back
 	}
 	return response, nil
 }

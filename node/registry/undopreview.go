@@ -55,6 +55,7 @@ func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, listing *
 	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
 	case listing.ID.Leaf < reader.from:
 		reader.olderListings[listing.ID] = true
+	// WordsLeaf is the ledger index of the command that last set the listing's content.
 	case isFirstOfCase && change.EndedBy == "" && change.WordsLeaf < reader.to:
 		reader.reputationAfterUndo = reader.reputationAfterUndo.AfterUndo(listing, reader.Now().UnixMilli())
 	}
@@ -70,6 +71,7 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 	if !reader.otherReporter.IsZero() {
 		resp.OtherReporter = reader.otherReporter.String()
 	}
+	// A reporter's precision is the share of its reports that are right, per mille.
 	if precision, precisionAfterUndo := policy.Precision(reader.reputation), policy.Precision(reader.reputationAfterUndo); precision != precisionAfterUndo {
 		resp.Precision, resp.PrecisionAfter = uint32(precision), uint32(precisionAfterUndo)
 	}

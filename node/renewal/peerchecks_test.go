@@ -73,6 +73,8 @@ func startServer(t *testing.T, creds *identity.Credentials) *risk.PutNode {
 	return &risk.PutNode{Node: risk.ID{creds.Identity.Name[1]}, Institution: creds.Identity.Institution, Name: creds.Identity.Name, API: listener.Addr().String()}
 }
 
+// A [Keeper] manages a node's certificates. If the node and a peer refuse each other's
+// certificates, the Keeper must raise an alarm.
 func TestRefusedCertificatesAreReported(t *testing.T) {
 	oldCA, err := identity.NewAuthority("net", time.Now())
 	newCA, newErr := identity.NewAuthority("net", time.Now())

@@ -50,7 +50,7 @@ func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) 
 	a.blurCount(result.Passing)
 	a.blurChange(result.Stopped)
 	a.blurChange(result.Released)
-	a.blurTallies(&result.Blind)
+	a.blurTallies(&result.Blind) // the rules that could not be tested
 	a.blurCount(result.Unknown)
 }
 
@@ -69,7 +69,7 @@ func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 func (a Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
 	a.blurCount(reach.Payments)
 	reach.LeftOut = reach.LeftOut / roundTo * roundTo
-	if reach.Cut == "" {
+	if reach.Cut == "" { // the result covers the whole requested period
 		reach.FromMs = fromMillis
 	}
 	reach.FromMs = (reach.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis
@@ -130,7 +130,7 @@ func (a Anonymizer) blurCount(count *apiv1.Count) {
 }
 
 // noise returns a Laplace-distributed value with scale 1. The value is deterministic for a given
-// set of payments.
+// set of payments. count.Sum identifies that set: it is the sum of the payments' hashes.
 func (a Anonymizer) noise(count *apiv1.Count) float64 {
 	mac := hmac.New(sha256.New, a.Secret)
 	_ = binary.Write(mac, binary.BigEndian, []uint64{count.Payments, count.Sum}) // writing to a hash never fails

@@ -105,7 +105,7 @@ func TestAnonymizedTrialContainsOnlyCounts(t *testing.T) {
 			}
 		}
 		result := trial.Result()
-		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}}
+		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}} // the nodes that the result does not cover
 		testAnonymizer.AnonymizeTrial(result, 0)
 		if text := prototext.Format(result); strings.Contains(text, "secret-") || strings.Contains(text, "payees") || strings.Contains(text, "sum") {
 			rt.Fatal(text)

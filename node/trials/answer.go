@@ -30,6 +30,8 @@ const hubDomain = "risknet/v1 trials\x00"
 // verifies that the hub signed the question recently.
 func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
+	// The text starts an error message that ends "only for holders of a current signing key of the
+	// hub".
 	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
 		return nil, err
 	}
@@ -127,6 +129,8 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		if err != nil {
 			return nil, answers.LookupError(err)
 		}
+		// The hub also polls each member daily for its counts of refused payments. List these
+		// exchanges as questions too.
 		dailyAnswers, err := archive.DailyAnswers(ctx, 0, limit)
 		if err != nil {
 			return nil, answers.LookupError(err)
@@ -142,7 +146,9 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		defer cancel()
 		s.addSiblingQuestions(ctx, siblings, limit, resp)
 	}
-	if s.answers.Archive == nil && len(resp.Questions)+len(resp.Unreachable) == 0 && !req.ThisNode { // older questions may still be on disk
+	if s.answers.Archive == nil && len(resp.Questions)+len(resp.Unreachable) == 0 && !req.ThisNode {
+		// An empty list would suggest that the hub never asked. But this node may have answered
+		// before recording was switched off.
 		return nil, errNoQuestions
 	}
 	slices.SortStableFunc(resp.Questions, func(a, b *apiv1.AskedQuestion) int { return int(b.AtMs - a.AtMs) })

@@ -42,6 +42,7 @@ func BenchmarkTrial(b *testing.B) {
 		if _, err := archive.Walk(b.Context(), walk); err != nil {
 			b.Fatal(err)
 		}
+		// Reach describes the payments that the trial covered.
 		if result := trial.Result(); result.Reach.Payments.Payments != answerCount || result.Stopped.All.All.Payments != answerCount/20 {
 			b.Fatalf("got %v payments and %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
 		}
@@ -82,6 +83,8 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 	var requestState decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
 	for i := range answerCount {
+		// Let the disk catch up regularly. The answers are recorded in the Advised log, which is
+		// normally for stricter answers, because that log has no rate limit.
 		if i%10_000 == 0 {
 			if err := logs.Advised.Flush(); err != nil {
 				b.Fatal(err)

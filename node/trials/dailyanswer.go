@@ -18,8 +18,8 @@ const (
 	// hub needs only one answer a day, but two of its nodes may ask at once, and answers can be
 	// lost.
 	maxDailyAnswers = 4
-	// maxProofAge is the maximum age of the signed question that a hub node presents to prove that
-	// it belongs to the hub.
+	// A node of the hub has no signing key. To prove that it acts for the hub, it presents a
+	// question that the hub signed earlier. maxProofAge is the maximum age of that question.
 	maxProofAge = 90 * 24 * time.Hour
 )
 
@@ -28,6 +28,8 @@ const (
 // the answer is recorded before it is sent.
 func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.RefusalsResult, error) {
 	call := &apiv1.HubCall{}
+	// Verify the hub's signature on the earlier question. The text starts an error message that
+	// ends "only for holders of a current signing key of the hub".
 	if err := hubcall.ReadEarlier(s.state, s.Now(), maxProofAge, hubDomain, "counts of members are", question, call); err != nil {
 		return nil, err
 	}
@@ -57,6 +59,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	filterRefusals(result, s.currentRowFilter())
 	s.addEmptyRows(result)
 	Anonymizer{Secret: secret}.blurRefusals(result)
+	// result.Reach describes the period that the counts cover.
 	if !archive.RecordDailyAnswer(&apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: caller.Name, FromMs: result.Reach.FromMs, ToMs: result.Reach.ToMs, Answer: &apiv1.MembersAnswer{Refusals: result}}) {
 		return nil, status.Error(codes.FailedPrecondition, "cannot record the answer now, so it sends none; see its log")
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
+// Each day, the hub asks a member how many payments its rules have refused. The answer holds these
+// counts in Refusals.
 func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	node := newMemberNode(t)
 	runErr := make(chan error)
@@ -44,7 +46,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 		t.Error("request over the limit: got", err)
 	}
 	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MaxAnswersPerDay); len(questions) > 0 || err != nil {
-		t.Error("the daily answers count as answers to questions:", questions, err)
+		t.Error("the daily answers must not count toward MaxAnswersPerDay, but got", questions, err)
 	}
 	resp, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
 	if err != nil || len(resp.Questions) != maxDailyAnswers || resp.Questions[0].Answer.Refusals == nil {

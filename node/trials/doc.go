@@ -8,7 +8,7 @@
 //   - facts.go: restores the rule inputs of a recorded decision
 //   - payments.go: merges multiple answers to one payment
 //   - trial.go: counts the payments that another rule set would have stopped
-//   - policy.go: re-weighs a payment's listings under another policy
+//   - policy.go: counts the payments that would be stopped if blacklist entries were trusted more or less
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
 //   - refusals.go: counts refused payments by deciding reason and outcome

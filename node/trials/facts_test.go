@@ -79,7 +79,7 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 }
 
 func drawSubjectFacts(t *rapid.T, facts *rules.SubjectFacts) {
-	facts.Moves = rules.Velocity{}
+	facts.Moves = rules.Velocity{} // the subject's payment counters and usual amounts
 	if rapid.Bool().Draw(t, "seen") {
 		for i := range facts.Moves.Count {
 			facts.Moves.Count[i], facts.Moves.Amount[i], facts.Moves.Parties[i] = rapid.Int64Range(0, 9).Draw(t, "count"), rapid.Int64Range(0, 1<<40).Draw(t, "amount"), int64(i)

@@ -57,6 +57,8 @@ func (g *paymentGenerator) ordinaryPayment() *apiv1.Decision {
 	})
 	if g.random.IntN(3) > 0 {
 		payments := int64(1 + g.random.IntN(60))
+		// Excess is how far the amount lies above the payer's mean, in hundredths of a standard
+		// deviation.
 		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: payments, HabitMean: 8_000, HabitSpread: 8_000, Excess: int64(100 * g.random.NormFloat64())}}
 	}
 	return d
@@ -69,8 +71,12 @@ func (g *paymentGenerator) riskyPayment() *apiv1.Decision {
 		Channel: g.pick(0, "app", "web", "qr_static", "mini_program", "ecny"), Scene: g.pick(0, "domestic", "inbound", "outbound"),
 		Country: g.pick(50, "CN", "TH", "MM"), PayerCountry: g.pick(50, "CN", "KR"),
 	})
+	// ProductsInUse means that the hub has begun to grant permits for payment products, such as
+	// in-app payment. This payment has no permit, so rules about permits can match.
 	d.ProductsInUse = g.random.IntN(8) == 0
 	if g.random.IntN(4) == 0 {
+		// The amount is five standard deviations above the mean. Signs counts the recent days with
+		// signs of a stolen card.
 		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: 30, HabitMean: 8_000, HabitSpread: 8_000, Excess: 500, Signs: 1}}
 		return d
 	}

@@ -57,7 +57,7 @@ func (h *Hits) Add(decision *apiv1.Decision) error {
 	h.hitCodes = h.hitCodes[:0]
 	for _, r := range decision.Answer.GetReasons() {
 		if slices.Contains(decision.Answer.BrakedRules, r.Rule) {
-			continue // the node ran an older version of this rule
+			continue // the node's emergency brake had reverted this rule
 		}
 		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
@@ -78,7 +78,8 @@ func (h *Hits) Add(decision *apiv1.Decision) error {
 		}
 	}
 	if entry, _ := h.countPayment(decision, len(h.hitCodes) > 0); entry != nil {
-		entry.activeRules = h.addRules(entry.activeRules, h.hitCodes)
+		// Here, a payment's rule list holds its hit codes.
+		entry.ruleListIndex = h.addRules(entry.ruleListIndex, h.hitCodes)
 	}
 	return nil
 }
@@ -98,7 +99,7 @@ func (h *Hits) Result() *apiv1.HitsResult {
 	}
 	for i := range h.entries {
 		payment, lastRule := &h.entries[i], -1
-		for _, hitCode := range slices.Backward(h.combinations[payment.activeRules]) { // each rule's strictest advice comes first
+		for _, hitCode := range slices.Backward(h.ruleLists[payment.ruleListIndex]) { // each rule's strictest advice comes first
 			rule, advice := int(hitCode/hitCodesPerRule), hitCode%hitCodesPerRule
 			switch hits := result.Rules[rule]; {
 			case advice == 0:

@@ -14,6 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// The hub can ask the members two kinds of question. Try asks which payments a candidate rule set
+// would have stopped. Hits asks how many payments each active rule has matched. Each answer has a
+// Reach, which describes the institutions and payments that it covers.
+
 // AskMembers sends the hub's question to every other institution and sums the answers. It tries
 // each institution's nodes in turn until a node responds.
 func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
@@ -55,7 +59,7 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 	for i, answer := range answers {
 		name := nodesByMember[i][0].Institution
 		if errs[i] != nil {
-			answerReach(result).Missing = append(answerReach(result).Missing, &apiv1.Missing{Name: name, Why: missingReason(errs[i])})
+			coverageOf(result).Missing = append(coverageOf(result).Missing, &apiv1.Missing{Name: name, Why: missingReason(errs[i])})
 			continue
 		}
 		addMember(result, answer, name)
@@ -67,19 +71,19 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 // auditor, only increments Quiet. Its counts are all anonymized as "few", which would add nothing
 // useful.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
-	reach := answerReach(answer)
+	reach := coverageOf(answer)
 	for _, missing := range reach.GetMissing() {
 		missing.Name += " of " + name
 	}
 	if reach.GetPayments().GetPayments() == 0 {
-		answerReach(result).Quiet++
-		answerReach(result).Missing = append(answerReach(result).Missing, reach.GetMissing()...)
+		coverageOf(result).Quiet++
+		coverageOf(result).Missing = append(coverageOf(result).Missing, reach.GetMissing()...)
 		return
 	}
 	mergeAnswers(result, answer)
 }
 
-func answerReach(a *apiv1.MembersAnswer) *apiv1.Reach {
+func coverageOf(a *apiv1.MembersAnswer) *apiv1.Reach {
 	if a.Hits != nil {
 		return a.Hits.Reach
 	}

@@ -105,6 +105,7 @@ func trialExceedsStopLimit(t *testing.T, active, program *rules.Program, payment
 		}
 	}
 	result := trial.Result()
+	// The first All selects the total row, and the second selects payments with any outcome.
 	return exceedsStopLimit(int(result.Stopped.All.All.Payments), int(result.Passing.Payments))
 }
 
@@ -128,7 +129,7 @@ func isBraked(rule string, passing, stopped []*apiv1.Decision) bool {
 
 func mistakeTable(counts [][columnCount]int) string {
 	var text strings.Builder
-	text.WriteString("\n| mistake | made | refused by lint | stop 1% more | warned of by lint | seen in the trial | braked |\n|---|---|---|---|---|---|---|\n")
+	text.WriteString("\n| mistake | made | refused by lint | stop at least 1% | warned of by lint | seen in the trial | braked |\n|---|---|---|---|---|---|---|\n")
 	for i, row := range counts {
 		name := "all"
 		if i < len(mistakeKinds) {

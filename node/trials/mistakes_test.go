@@ -23,6 +23,7 @@ type mistakeKind struct {
 }
 
 var mistakeKinds = []mistakeKind{
+	// Amounts in rules are in fen, the hundredth part of a yuan. An author may write yuan instead.
 	{"yuan for fen", regexp.MustCompile(`payment\.amount (?:>=?|%) \d+00\b`), func(s string) string { return s[:len(s)-2] }},
 	{"`<` for `>`, or the reverse", regexp.MustCompile(` [<>]=? `), swap("<", ">")},
 	// The test payments have no subject of the kind "store" (a shop), so all store facts are zero.

@@ -18,6 +18,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// The hub asks the members for counts by sending them a signed request, called a question. Members
+// anonymize their counts. In place of a small count, they report only "few".
+
 // Inbox holds notifications for the institution's staff.
 type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
@@ -61,12 +64,12 @@ const (
 	maxSavedQuestionBytes = 256 << 10
 )
 
-// OpenNetwork opens the records of the members' refusal counts, which are empty except on hub
-// nodes. Call it before [Service.Run].
+// OpenNetwork opens the records of the refusal counts of the network's members. The records are
+// empty except on hub nodes. Call it before [Service.Run].
 func (s *Service) OpenNetwork(records *shared.Store, inbox Inbox) (err error) {
 	network := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
 	if network.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, RemovedRetention: 2 * memberRetention}); err == nil {
-		s.network = network
+		s.memberRefusals = network
 	}
 	return err
 }
@@ -74,32 +77,32 @@ func (s *Service) OpenNetwork(records *shared.Store, inbox Inbox) (err error) {
 // saveQuestion stores a question signed by the hub. Hub nodes later present it to members as proof
 // that they act for the hub.
 func (s *Service) saveQuestion(question *apiv1.HubQuestion) error {
-	if s.network == nil || len(question.Call) > maxSavedQuestionBytes {
+	if s.memberRefusals == nil || len(question.Call) > maxSavedQuestionBytes {
 		return nil
 	}
 	data, err := question.MarshalVT()
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return s.network.records.Put(shared.Record{ID: questionRecordID, Value: string(data), EndsAt: s.Now().Add(maxProofAge).UnixMilli()})
+	return s.memberRefusals.records.Put(shared.Record{ID: questionRecordID, Value: string(data), EndsAt: s.Now().Add(maxProofAge).UnixMilli()})
 }
 
 // savedQuestion returns the latest signed question. It returns nil if this is not a hub node, or if
 // the hub has not asked a question yet.
 func (s *Service) savedQuestion() *apiv1.HubQuestion {
-	if s.network == nil {
+	if s.memberRefusals == nil {
 		return nil
 	}
 	question := &apiv1.HubQuestion{}
-	if r, ok := s.network.records.Get(questionRecordID); !ok || question.UnmarshalVT([]byte(r.Value)) != nil {
+	if r, ok := s.memberRefusals.records.Get(questionRecordID); !ok || question.UnmarshalVT([]byte(r.Value)) != nil {
 		return nil
 	}
 	return question
 }
 
-// runNetwork polls each member once a day until ctx is done.
-func (s *Service) runNetwork(ctx context.Context) {
-	if s.network == nil {
+// pollMembers polls each member once a day until ctx is done.
+func (s *Service) pollMembers(ctx context.Context) {
+	if s.memberRefusals == nil {
 		return
 	}
 	tick := time.NewTicker(networkInterval)
@@ -117,8 +120,8 @@ func (s *Service) runNetwork(ctx context.Context) {
 		}
 		select {
 		case <-tick.C:
-		case waitingCall = <-s.network.requests:
-			s.network.retryUnreachable()
+		case waitingCall = <-s.memberRefusals.requests:
+			s.memberRefusals.retryUnreachable()
 		case <-ctx.Done():
 			return
 		}
@@ -162,16 +165,16 @@ func (s *Service) updateNetwork(ctx context.Context) error {
 
 // isDue reports whether a member should be polled now.
 func (s *Service) isDue(institution string) bool {
-	record, ok := s.network.records.Get(memberPrefix + institution)
-	s.network.mu.Lock()
-	defer s.network.mu.Unlock()
+	record, ok := s.memberRefusals.records.Get(memberPrefix + institution)
+	s.memberRefusals.mu.Lock()
+	defer s.memberRefusals.mu.Unlock()
 	isFresh := ok && s.Now().Sub(time.UnixMilli(record.ChangedAt)) < memberInterval
-	return !isFresh && !s.Now().Before(s.network.failures[institution].retryAt)
+	return !isFresh && !s.Now().Before(s.memberRefusals.failures[institution].retryAt)
 }
 
 // updateMember fetches and stores a member's refusal counts.
 func (s *Service) updateMember(ctx context.Context, nodes []*risk.PutNode, question *apiv1.HubQuestion) error {
-	network, name := s.network, nodes[0].Institution
+	network, name := s.memberRefusals, nodes[0].Institution
 	answer, err := askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.RefusalsResult, error) {
 		return node.AnswerHubDaily(ctx, question)
 	})
@@ -202,7 +205,7 @@ func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error)
 	defer cancel()
 	updated := make(chan struct{})
 	select {
-	case s.network.requests <- updated:
+	case s.memberRefusals.requests <- updated:
 		select {
 		case <-updated:
 		case <-waitCtx.Done():
@@ -222,11 +225,11 @@ func (s *Service) sumMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
 	membersByCode := map[uint32]uint32{} // members that reported each listing code
 	for _, nodes := range members {
 		name, memberResult := nodes[0].Institution, &apiv1.RefusalsResult{}
-		r, ok := s.network.records.Get(memberPrefix + name)
+		r, ok := s.memberRefusals.records.Get(memberPrefix + name)
 		if !ok || memberResult.UnmarshalVT([]byte(r.Value)) != nil {
-			s.network.mu.Lock()
-			reason := cmp.Or(s.network.failures[name].reason, "has not answered yet")
-			s.network.mu.Unlock()
+			s.memberRefusals.mu.Lock()
+			reason := cmp.Or(s.memberRefusals.failures[name].reason, "has not answered yet")
+			s.memberRefusals.mu.Unlock()
 			sum.Reach.Missing = append(sum.Reach.Missing, &apiv1.Missing{Name: name, Why: reason})
 			continue
 		}
@@ -251,7 +254,7 @@ func (s *Service) sumMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
 		}
 	}
 	filterRefusals(sum, s.currentRowFilter())
-	stripRefusals(sum)
+	formatRefusalsForUsers(sum)
 	return sum
 }
 
@@ -267,7 +270,7 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 			continue
 		}
 		flaggedIDs[prefix+row.Rule] = true
-		if err := s.network.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (needsAction bool) {
+		if err := s.memberRefusals.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (needsAction bool) {
 			needsAction = e.What == "" || e.Outcome == endedOutcome
 			e.What, e.Rules, e.Refusals, e.Outcome = refusesGoodKind, []string{row.Rule}, row, ""
 			return needsAction
@@ -275,12 +278,12 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 			return err
 		}
 	}
-	entries, _ := s.network.inbox.After(0, maxEntries, nil)
+	entries, _ := s.memberRefusals.inbox.After(0, maxEntries, nil)
 	for _, e := range entries {
 		if e.What != refusesGoodKind || e.Outcome == endedOutcome || flaggedIDs[e.Id] {
 			continue
 		}
-		if err := s.network.inbox.Put(e.Id, func(entry *apiv1.InboxEntry) bool {
+		if err := s.memberRefusals.inbox.Put(e.Id, func(entry *apiv1.InboxEntry) bool {
 			entry.State, entry.Outcome = "done", endedOutcome
 			return false
 		}); err != nil {

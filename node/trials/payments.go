@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxPayments is the maximum number of payments in a trial. It limits memory use to about 100 MiB.
+// A trial replays recorded payments against a candidate rule set. MaxPayments is the maximum number
+// of payments in a trial. It limits memory use to about 100 MiB.
 const MaxPayments = 1 << 20
 
 // payments is a set of payments built from recorded answers. A payment that was answered several
@@ -24,22 +25,22 @@ type payments struct {
 	keysByDecision map[uint64]uint64
 	total          *apiv1.Count
 
-	combinations       [][]uint16 // interned sets of rule indexes; see addRules
-	combinationIndexes map[string]uint32
+	ruleLists       [][]uint16 // interned sets of rule indexes; see addRules
+	ruleListIndexes map[string]uint32
 }
 
 type payment struct {
 	key                           uint64
 	payee                         uint8       // see payeeGroup
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
-	activeRules                   uint32      // index in combinations, for the active rule set
-	candidateRules                uint32      // index in combinations, for the candidate rule set
+	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop it
+	candidateRuleListIndex        uint32      // the same for the candidate rules
 	channel                       uint8       // index in channelNames
 	amount                        uint8       // index in amountBands
 	authorization                 outcome
 	finding                       outcome // the latest chargeback or investigation result
-	isExample                     bool
-	isUnknown                     bool // the answer's listings cannot be reconstructed
+	isInExamples                  bool    // already collected as an example of a newly stopped payment
+	isUnknown                     bool    // the answer's listings cannot be reconstructed
 }
 
 // outcome is a result that the institution has reported for a payment, such as approved or charged_back.
@@ -49,14 +50,14 @@ type outcome struct {
 }
 
 func newPayments() payments {
-	return payments{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, combinations: [][]uint16{nil}, combinationIndexes: map[string]uint32{"": 0}}
+	return payments{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, ruleLists: [][]uint16{nil}, ruleListIndexes: map[string]uint32{"": 0}}
 }
 
 // paymentKey returns the key of a payment. It hashes the transaction ID or, failing that, the
 // decision ID. If the transaction ID was already seen with a different payee, the payee is mixed
 // into the key.
 func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
-	key := decisions.NumberKey(d.Payment.GetTransactionId())
+	key := decisions.NumberKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
 	if key == 0 {
 		return idKey(d.Id)
 	}
@@ -106,23 +107,23 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 
 func (p *payments) isFull() bool { return len(p.positions) >= MaxPayments }
 
-// addRules adds the rule indexes in extra to the set p.combinations[combination], and returns the
+// addRules adds the rule indexes in extra to the set p.ruleLists[combination], and returns the
 // index of the resulting set.
 func (p *payments) addRules(combination uint32, extra []uint16) uint32 {
 	if len(extra) == 0 {
 		return combination
 	}
-	rules := slices.Concat(p.combinations[combination], extra)
+	rules := slices.Concat(p.ruleLists[combination], extra)
 	slices.Sort(rules)
 	rules = slices.Compact(rules)
 	key := make([]byte, 0, 2*len(rules))
 	for _, rule := range rules {
 		key = append(key, byte(rule), byte(rule>>8))
 	}
-	index, ok := p.combinationIndexes[string(key)]
+	index, ok := p.ruleListIndexes[string(key)]
 	if !ok {
-		index = uint32(len(p.combinations))
-		p.combinations, p.combinationIndexes[string(key)] = append(p.combinations, rules), index
+		index = uint32(len(p.ruleLists))
+		p.ruleLists, p.ruleListIndexes[string(key)] = append(p.ruleLists, rules), index
 	}
 	return index
 }
@@ -162,7 +163,7 @@ func (p *payments) SeeOutcome(o *apiv1.PaymentOutcome) {
 		return
 	}
 	latest := &p.entries[position].finding
-	if apiv1.EndsAuthorization(o.Result) {
+	if apiv1.EndsAuthorization(o.Result) { // approved or declined
 		latest = &p.entries[position].authorization
 	}
 	if result := slices.Index(outcomeNames[:], o.Result); result > 0 && (latest.result == 0 || o.AtMs > latest.atMillis) {

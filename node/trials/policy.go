@@ -77,7 +77,7 @@ func (p *policyComparison) readListings(decision *apiv1.Decision, facts *rules.F
 // reproduces reports whether the loaded listings yield answer under policy.
 func (p *policyComparison) reproduces(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) bool {
 	verdict, weighedFacts := p.past.Weigh(policy)
-	return p.listingsAdvice(verdict) == listingsAdvice(answer) && sameWeights(verdict.Weights, answer.Weights) && sameFacts(weighedFacts, facts)
+	return p.verdictAdvice(verdict) == listingsAdvice(answer) && sameWeights(verdict.Weights, answer.Weights) && sameFacts(weighedFacts, facts)
 }
 
 // restoreQuery rebuilds the query of a recorded decision in q. It returns false if the decision
@@ -121,16 +121,18 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
 	verdict, weighedFacts := p.past.Weigh(policy)
 	zipFacts(weighedFacts, facts, func(src, dst *rules.SubjectFacts) bool {
+		// Moves holds the subject's payment counters. They do not depend on the policy, so keep
+		// them.
 		codes, velocity, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
 		*dst = *src
 		dst.Codes, dst.Moves, dst.Present = codes, velocity, present
 		return true
 	})
-	return max(p.listingsAdvice(verdict), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
+	return max(p.verdictAdvice(verdict), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
 }
 
-// listingsAdvice returns the strictest advice in verdict, ignoring reasons about unreadable input.
-func (p *policyComparison) listingsAdvice(verdict *risk.Verdict) risk.Advice {
+// verdictAdvice returns the strictest advice in verdict, ignoring reasons about unreadable input.
+func (p *policyComparison) verdictAdvice(verdict *risk.Verdict) risk.Advice {
 	advice := risk.Allow
 	for i := range verdict.Reasons {
 		if r := &verdict.Reasons[i]; r.Rule != risk.ReasonInput {

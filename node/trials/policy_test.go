@@ -39,6 +39,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 		}
 	}
 	var err error
+	// Nobody recognizes values that identify no one, such as placeholders.
 	node.checker, err = check.New(check.Config{Now: now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products})
 	requireNoError(err)
 	node.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: node.absorb})
@@ -144,6 +145,9 @@ const goodPayeePhone, fraudsterPhone, unlistedPhone, laterListedPhone = "1380013
 func makeLenient(p *risk.Policy) { p.StepUp, p.Hold = 600, 600 } // a single report stops nothing
 func makeStrict(p *risk.Policy)  { p.StepUp, p.Hold = 350, 500 }
 
+// wantCounts verifies a trial's totals. Stopped counts the payments that only the tried policy
+// stops, and Released counts the payments that only the active policy stops. In All.All, the first
+// All selects the total row, and the second selects payments with any outcome.
 func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, wantStopped, wantReleased, wantUnknown uint64) {
 	node.t.Helper()
 	if got.Stopped.All.All.Payments != wantStopped || got.Released.All.All.Payments != wantReleased || got.Unknown.Payments != wantUnknown {
@@ -161,6 +165,8 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	outcomes := []*apiv1.PaymentOutcome{newOutcome("good", "confirmed_good", node.At.UnixMilli()), newOutcome("fraud", "confirmed_fraud", node.At.UnixMilli())}
 	result := node.tryPolicy(makeLenient, outcomes...)
 	node.wantCounts("a milder policy", result, 0, 2, 0)
+	// Reach counts all payments in the trial. Passing counts the payments that the active policy
+	// allows to proceed.
 	if all := result.Released.All; all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || result.Reach.Payments.Payments != 3 || result.Passing.Payments != 1 {
 		t.Errorf("milder policy: got unexpected result %v", result)
 	}
@@ -223,6 +229,8 @@ func TestPolicyTrialRunsActiveRules(t *testing.T) {
 	node.checkPayment("1", fraudsterPhone, "observe")
 	active := compileRules(t, "sure step_up payee.confidence >= 400", "surer step_up payee.confidence >= 501")
 	result := node.runTrial(NewPolicyTrial(active, node.changedPolicy(makeStrict), 5, node.checker.NewPastListings(), node.checker.Load().Policy()))
+	// One payment is stopped in total. It appears under the rule "sure", the advice step_up, the
+	// channel "none" and the amounts "below 100".
 	if got, want := formatChange(result.Stopped), "1; sure 1; step_up 1; none 1; below 100 1"; got != want {
 		t.Errorf("stopped: %s\nwant     %s", got, want)
 	}

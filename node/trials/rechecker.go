@@ -26,11 +26,13 @@ type Rechecker struct {
 	facts            rules.Facts
 	query            check.Query
 	verdict          risk.Verdict
-	programs         [2]*rules.Program                         // the rule sets used for the last payment; see [check.Query.Programs]
+	programs         [2]*rules.Program                         // used for the last payment: the active rules, and older versions of reverted rules
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
+	// An exception is the institution's own advice for an identifier. It can allow or stop
+	// payments.
 	exceptions        *check.Exceptions
-	newestExceptionAt int64 // last change to an exception that stops payments for an IP range or domain
+	newestExceptionAt int64 // last change to an exception that blocks an IP range or domain
 }
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
@@ -92,9 +94,8 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	return slices.ContainsFunc(affectedRules, func(missing *rules.RulesWithMissingFacts) bool { return missing.MayHaveStopped(r.query.Facts()) })
 }
 
-// mayHaveNewException reports whether an exception (a local override) added after the answer might
-// cover the payment. The stored tokens may be insufficient to match an exception for an IP range or
-// a domain.
+// mayHaveNewException reports whether an exception added after the answer might cover the payment.
+// The stored tokens may be insufficient to match an exception for an IP range or a domain.
 func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 	if set := r.checker.Load().Exceptions(); set != r.exceptions {
 		r.exceptions, r.newestExceptionAt = set, 0

@@ -21,6 +21,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
+// A result's Reach describes the period, the payments and the nodes that the result covers.
+
 // CountRefusals counts the institution's refused payments, by deciding reason and by outcome. At
 // the hub, it also returns the sum over all member institutions.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
@@ -51,7 +53,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 		return nil, err
 	}
 	filterRefusals(result, s.currentRowFilter())
-	stripRefusals(result)
+	formatRefusalsForUsers(result)
 	result.Network = networkTotal
 	return result, nil
 }
@@ -71,7 +73,7 @@ func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Asker,
 		return nil, err
 	}
 	filterRefusals(result, func(row *apiv1.Refusals) bool { return matchesGroup(row, wantGroup) })
-	stripRefusals(result)
+	formatRefusalsForUsers(result)
 	return result, nil
 }
 
@@ -228,7 +230,7 @@ func newRefusalCounter() *refusalCounter {
 func (s *Service) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.runNetwork(ctx) })
+	wg.Go(func() { s.pollMembers(ctx) })
 	for {
 		select {
 		case institution := <-s.refusals.queue:
@@ -265,10 +267,12 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 		return errors.Join(throttle.step(), counter.See(d))
 	}}
 	if reach.FromMs, err = archive.WalkAdvised(ctx, walk); errors.Is(err, errMemoryLimit) {
-		reach.Cut, err = "room", nil
+		reach.Cut, err = "room", nil // the period was cut short for lack of memory
 	}
 	walk.From = reach.FromMs
 	if err == nil {
+		// A second pass finds the refused payments that passed after the payer's identity was
+		// verified. They count as legitimate.
 		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addIdentified(d)) }
 		err = archive.WalkIdentified(ctx, walk)
 	}

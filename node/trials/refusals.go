@@ -44,7 +44,7 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 	case r.Rule == "":
 		return refusalGroup{code: r.Code}, r.Listing != ""
 	case slices.Contains(answer.BrakedRules, r.Rule):
-		return group, false // the node ran an older version of this rule
+		return group, false // the node's emergency brake had reverted this rule
 	default:
 		condition, exists := conditions(answer.RulesVersion)[r.Rule]
 		return refusalGroup{rule: r.Rule, condition: condition}, exists
@@ -82,7 +82,8 @@ func (r *refusals) See(d *apiv1.Decision) error {
 		r.groups, r.groupIndex[group] = append(r.groups, group), index
 	}
 	entry, _ := r.countPayment(d, true)
-	entry.activeRules = r.addRules(entry.activeRules, []uint16{index})
+	// Here, a payment's rule list holds the indexes of its refusal groups.
+	entry.ruleListIndex = r.addRules(entry.ruleListIndex, []uint16{index})
 	return nil
 }
 
@@ -112,13 +113,13 @@ func (r *refusals) SeeOutcome(o *apiv1.PaymentOutcome) {
 
 // result returns the counts of each group.
 func (r *refusals) result() *apiv1.RefusalsResult {
-	result := &apiv1.RefusalsResult{Reach: &apiv1.Reach{Payments: r.total}}
+	result := &apiv1.RefusalsResult{Reach: &apiv1.Reach{Payments: r.total}} // Reach describes what the result covers
 	for _, g := range r.groups {
 		result.Refusals = append(result.Refusals, &apiv1.Refusals{Rule: g.rule, Code: g.code, Condition: []byte(g.condition), Payments: &apiv1.Count{}, Fraud: &apiv1.Count{}, Good: &apiv1.Count{}})
 	}
 	for i := range r.entries {
 		p := &r.entries[i]
-		for _, index := range r.combinations[p.activeRules] {
+		for _, index := range r.ruleLists[p.ruleListIndex] {
 			group := result.Refusals[index]
 			addPayment(group.Payments, p.key, p.payee)
 			switch result := outcomeNames[p.finding.result]; {
@@ -153,8 +154,9 @@ func mergeRefusals(dst, src *apiv1.RefusalsResult) {
 	}
 }
 
-// stripRefusals prepares a result for users, like [StripHits], and sorts the largest rows first.
-func stripRefusals(r *apiv1.RefusalsResult) {
+// formatRefusalsForUsers removes the fields that are needed only for merging the results of several nodes.
+// It also sorts the largest rows first.
+func formatRefusalsForUsers(r *apiv1.RefusalsResult) {
 	stripCount(r.Reach.Payments)
 	for _, row := range r.Refusals {
 		row.Condition = nil

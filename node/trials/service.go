@@ -40,8 +40,8 @@ type Service struct {
 	checker *check.Checker
 	state   State
 
-	refusals *refusalCounter
-	network  *networkRefusals // nil until OpenNetwork
+	refusals       *refusalCounter
+	memberRefusals *networkRefusals // nil until OpenNetwork
 }
 
 // NewService returns a Service that reads recorded answers from answerService.
@@ -128,11 +128,11 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	reach.FromMs, reach.Institutions = coveredFrom, 1
 	switch retainedFrom := archive.CompleteSince(); {
 	case coveredFrom > max(req.GetFromMs(), retainedFrom) && processor.Full():
-		reach.Cut = "room"
+		reach.Cut = "room" // the period was cut short for lack of memory
 	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isTimeUp():
-		reach.Cut = "time"
+		reach.Cut = "time" // cut short by the time limit
 	case retainedFrom > req.GetFromMs():
-		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept"
+		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept" // cut short because older answers were deleted
 	}
 	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
 	return err
@@ -165,7 +165,7 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 	if err != nil {
 		return nil, err
 	}
-	if !asker.IsNode { // a sibling node needs the raw counts for merging
+	if !asker.IsNode { // a user does not need the fields that nodes use to merge results
 		StripTrial(result)
 	}
 	return result, nil
@@ -291,6 +291,7 @@ func (s *Service) knownPolicies(view *check.View) ([]*risk.Policy, error) {
 	return policies, err
 }
 
+// CountHits counts how many recorded payments each active rule has matched.
 func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	asker, err := s.answers.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {

@@ -115,6 +115,7 @@ func TestMemberAnswersHubWithCountsAndRecordsQuestion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The first All selects the total row, and the second selects payments with any outcome.
 	if all := answer.Trial.Stopped.All.All; all.Payments < 300 || all.Payments > 500 || strings.Contains(prototext.Format(answer), "secret") {
 		t.Error(answer)
 	}
@@ -135,6 +136,7 @@ func TestMemberRunsPolicyTrialForHub(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Few is the number of institutions that hid their count because it was small.
 	if trial := answer.Trial; trial.Stopped.All.All.Few != 1 || trial.Unknown.Few != 1 || trial.Passing.Payments < 300 {
 		t.Error(answer)
 	}

@@ -43,13 +43,13 @@ func stagedID(id string, version uint32) string { return fmt.Sprintf("%s@%d", id
 // named like large@3. A row's Live field counts the payments at nodes that already run the staged
 // set.
 func (h *Hits) AddStaged(staged *rules.Program) {
-	activeRules := map[string]*rules.Rule{}
+	ruleListIndex := map[string]*rules.Rule{}
 	for _, r := range h.program.Rules() {
-		activeRules[r.ID] = r
+		ruleListIndex[r.ID] = r
 	}
 	h.stagedVersion, h.stagedRuleIndex = staged.Version, map[string]uint16{}
 	for _, r := range staged.Rules() {
-		if active := activeRules[r.ID]; active != nil && sameRule(active, r) {
+		if active := ruleListIndex[r.ID]; active != nil && sameRule(active, r) {
 			continue
 		}
 		name, index := stagedID(r.ID, staged.Version), uint16(len(h.rules))

@@ -17,7 +17,7 @@ func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 	}
 	c.Payments++
 	c.Payees[payee]++
-	c.Sum += key
+	c.Sum += key // a checksum of the counted payments, which seeds the noise
 }
 
 // subtractCount subtracts other, which must be a subset of c.
@@ -67,7 +67,7 @@ func mergeCount(dst **apiv1.Count, src *apiv1.Count) {
 	}
 	c := *dst
 	c.Payments += src.Payments
-	c.Few += src.Few
+	c.Few += src.Few // institutions that hid their count because it was small
 	c.Sum += src.Sum
 	if len(c.Payees) == 0 {
 		c.Payees = slices.Clone(src.Payees)
@@ -131,13 +131,13 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	}
 	r := *dst
 	if src.FromMs > r.FromMs {
-		r.FromMs, r.Cut = src.FromMs, src.Cut
+		r.FromMs, r.Cut = src.FromMs, src.Cut // Cut says why the range starts later than requested
 	}
 	r.ToMs = max(r.ToMs, src.ToMs)
 	mergeCount(&r.Payments, src.Payments)
 	r.LeftOut += src.LeftOut
 	r.Institutions += src.Institutions
-	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut
+	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut // time ran out before all outcomes were read
 	r.Missing = append(r.Missing, src.Missing...)
 }
 
@@ -147,7 +147,7 @@ func MergeTrials(dst, src *apiv1.TrialResult) {
 	mergeCount(&dst.Passing, src.Passing)
 	mergeChange(&dst.Stopped, src.Stopped)
 	mergeChange(&dst.Released, src.Released)
-	mergeTallies(&dst.Blind, src.Blind)
+	mergeTallies(&dst.Blind, src.Blind) // the rules that could not be tested
 	mergeCount(&dst.Unknown, src.Unknown)
 	dst.Examples = append(dst.Examples, src.Examples...)
 	dst.Version = max(dst.Version, src.Version)

@@ -12,6 +12,9 @@ import (
 // Trial compares a candidate rule set with the active set by applying both to recorded payments.
 // Advice from listings or exceptions (local overrides) is kept as recorded. A Trial is not safe for
 // concurrent use.
+//
+// A Trial can also compare two policies. A policy determines how much each blacklist listing
+// counts.
 type Trial struct {
 	payments
 	active, candidate  evaluator
@@ -126,9 +129,9 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	}
 	entry.isUnknown = entry.isUnknown || !listingsKnown
 	entry.activeAdvice, entry.candidateAdvice = max(entry.activeAdvice, activeAdvice), max(entry.candidateAdvice, candidateAdvice)
-	entry.activeRules, entry.candidateRules = t.addRules(entry.activeRules, t.active.stoppedBy), t.addRules(entry.candidateRules, t.candidate.stoppedBy)
-	if len(t.examples) < maxExampleCandidates && isStopping(candidateAdvice) && !isStopping(activeAdvice) && !entry.isExample {
-		entry.isExample = true
+	entry.ruleListIndex, entry.candidateRuleListIndex = t.addRules(entry.ruleListIndex, t.active.stoppedBy), t.addRules(entry.candidateRuleListIndex, t.candidate.stoppedBy)
+	if len(t.examples) < maxExampleCandidates && isStopping(candidateAdvice) && !isStopping(activeAdvice) && !entry.isInExamples {
+		entry.isInExamples = true
 		t.examples = append(t.examples, example{t.positions[entry.key], &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
 			AtMs: decision.AtMs, Amount: decision.Payment.GetAmount(), Currency: decision.Payment.GetCurrency()}})
 	}
@@ -164,7 +167,7 @@ func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
 // the time range covered.
 func (t *Trial) Result() *apiv1.TrialResult {
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: t.total}, Passing: &apiv1.Count{},
-		Stopped: newChange(t.candidate.program), Released: newChange(t.active.program), Blind: t.untestableTallies()}
+		Stopped: newChange(t.candidate.program), Released: newChange(t.active.program), Blind: t.untestableTallies()} // Blind lists the untestable rules
 	if t.policies != nil {
 		result.Unknown = &apiv1.Count{}
 	} else {
@@ -185,10 +188,10 @@ func (t *Trial) Result() *apiv1.TrialResult {
 		case isStopping(payment.activeAdvice):
 			addPayment(&stopped, payment.key, payment.payee)
 			if !isStopping(payment.candidateAdvice) {
-				payment.addToChange(result.Released, payment.activeAdvice, t.combinations[payment.activeRules])
+				payment.addToChange(result.Released, payment.activeAdvice, t.ruleLists[payment.ruleListIndex])
 			}
 		case isStopping(payment.candidateAdvice):
-			payment.addToChange(result.Stopped, payment.candidateAdvice, t.combinations[payment.candidateRules])
+			payment.addToChange(result.Stopped, payment.candidateAdvice, t.ruleLists[payment.candidateRuleListIndex])
 		}
 	}
 	mergeCount(&result.Passing, t.total)
@@ -247,7 +250,7 @@ func (t *Trial) chooseExamples() []*apiv1.TrialExample {
 			continue // the active set stopped this payment in another answer
 		}
 		e.Advice, e.Outcome, e.Rules = payment.candidateAdvice.String(), outcomeNames[cmp.Or(payment.finding.result, payment.authorization.result)], nil
-		for _, rule := range t.combinations[payment.candidateRules] {
+		for _, rule := range t.ruleLists[payment.candidateRuleListIndex] {
 			e.Rules = append(e.Rules, t.candidate.program.Rules()[rule].ID)
 		}
 		examples = append(examples, e.TrialExample)

@@ -57,7 +57,9 @@ func newOutcome(transactionID, result string, atMillis int64) *apiv1.PaymentOutc
 	return &apiv1.PaymentOutcome{TransactionId: transactionID, Result: result, AtMs: atMillis}
 }
 
-// runTrial feeds answers and outcomes to trial and returns the exact result.
+// runTrial feeds answers and outcomes to trial and returns the exact result. StripTrial removes
+// only empty rows and the fields for merging results. The result's Reach counts all payments in the
+// trial.
 func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	t.Helper()
 	for _, d := range answers {
@@ -77,7 +79,7 @@ func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ..
 
 // formatChange formats a change as "TOTAL; ROW COUNT; ROW COUNT; …".
 func formatChange(c *apiv1.Change) string {
-	parts := []string{fmt.Sprint(c.All.All.Payments)}
+	parts := []string{fmt.Sprint(c.All.All.Payments)} // the total row, with any outcome
 	for _, tallies := range [][]*apiv1.Tally{c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
 		for _, tally := range tallies {
 			parts = append(parts, fmt.Sprint(tally.Name, " ", tally.All.Payments))
@@ -190,7 +192,7 @@ func TestRuleWithoutCountersIsReported(t *testing.T) {
 		return nil // no longer stored
 	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
 	var got []string
-	for _, tally := range result.Blind {
+	for _, tally := range result.Blind { // the untestable rules
 		got = append(got, fmt.Sprint(tally.Name, " ", tally.All.Payments))
 	}
 	if want := []string{"daily 3", "often 1", "payees 3"}; !slices.Equal(got, want) {
@@ -212,6 +214,8 @@ func TestHitsCountOnlyUnchangedConditions(t *testing.T) {
 	for _, d := range []*apiv1.Decision{
 		newAnswer(1, "T-1", 1, 1, withRule(2, "large", "deny", "watch")), newAnswer(2, "T-1", 1, 1, withRule(2, "large", "step_up")),
 		newAnswer(3, "T-2", 1, 1, withRule(2, "large", "step_up")), newAnswer(4, "T-3", 1, 1, withRule(1, "", "", "watch")), newAnswer(5, "T-4", 1, 1),
+		// The node's emergency brake had reverted both rules, so this answer must not count for
+		// them.
 		newAnswer(6, "T-4", 1, 1, withRule(2, "large", "deny", "watch"), func(d *apiv1.Decision) { d.Answer.BrakedRules = []string{"large", "watch"} }),
 	} {
 		if err := h.Add(d); err != nil {

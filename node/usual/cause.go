@@ -12,15 +12,15 @@ import (
 
 // The causes of an unusually high share of stopped payments.
 const (
-	causeListings   = "listings"
-	causeRules      = "rules"
-	causeExceptions = "exceptions"
-	causeUnknown    = "nothing"
+	causeListings       = "listings"
+	causeRules          = "rules"
+	causeLocalOverrides = "exceptions"
+	causeUnknown        = "nothing"
 )
 
-// maxLeaves limits how far back from the end of the ledger a search goes. A leaf is one ledger
-// entry.
-const maxLeaves = 20_000
+// maxSearchedCommands limits how far back from the end of the ledger a search goes. A leaf is the
+// ledger's entry for one command.
+const maxSearchedCommands = 20_000
 
 // ledgerChanges holds the ledger changes that can make checks stricter. An import is a series of
 // commands with which one institution, the reporter, added blacklist listings.
@@ -31,11 +31,11 @@ type ledgerChanges struct {
 	hasNewRules      bool
 }
 
-// readChanges scans the leaves [from, to), but only the newest maxLeaves. For each listing that is
+// readChanges scans the leaves [from, to), but only the newest maxSearchedCommands. For each listing that is
 // a key in imports, it sets the value to the import that last reported the listing.
 func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
 	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Import{}}
-	for index := max(from, to-min(to, maxLeaves)); index < to; index++ {
+	for index := max(from, to-min(to, maxSearchedCommands)); index < to; index++ {
 		leaf, command, err := importrun.Read(ledger, index)
 		if err != nil {
 			return nil, err
@@ -107,7 +107,7 @@ func findCause(ledger importrun.Leaves, size uint64, sinceMillis int64, stops []
 		case importRun != nil:
 			stopKey = key{causeListings, importRun}
 		case stop.Exception:
-			stopKey.reason = causeExceptions
+			stopKey.reason = causeLocalOverrides
 		case changes.hasNewRules:
 			stopKey.reason = causeRules
 		}
@@ -131,7 +131,9 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	switch {
 	case c.reason == period.Reason && firstLeaf(c.importRun) == period.Import:
 		return false
-	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share: // the import probably just blacklists the payees of an ongoing attack
+	// The period began without an import, and the share has since grown by less than half. So the
+	// import probably just blacklists payees whose payments were already being stopped.
+	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share:
 		return false
 	case firstLeaf(c.importRun) > period.Import:
 		return c.tenths >= 5
@@ -148,9 +150,9 @@ func firstLeaf(run *importrun.Import) uint64 {
 }
 
 // searchLeaf returns the index of the first leaf written at or after unixMillis. It searches only
-// the newest maxLeaves leaves.
+// the newest maxSearchedCommands leaves.
 func searchLeaf(ledger importrun.Leaves, size uint64, unixMillis int64) (uint64, error) {
-	oldest, readErr := size-min(size, maxLeaves), error(nil)
+	oldest, readErr := size-min(size, maxSearchedCommands), error(nil)
 	n := sort.Search(int(size-oldest), func(i int) bool {
 		leaf, _, err := importrun.Read(ledger, oldest+uint64(i))
 		readErr = cmp.Or(readErr, err)

@@ -29,8 +29,8 @@ func (a *answerCounts) stopped() (n uint64) {
 	return n
 }
 
-// certainTotal returns the number of certain answers.
-func (a *answerCounts) certainTotal() (n uint64) {
+// reliableTotal returns the number of answers, without the uncertain ones.
+func (a *answerCounts) reliableTotal() (n uint64) {
 	for _, count := range a[:firstUncertain] {
 		n += count
 	}
@@ -124,12 +124,13 @@ func payeeKey(q *check.Query) uint64 {
 	if i >= len(q.Subjects) || len(q.Subjects[i].Asked) == 0 {
 		return 0
 	}
-	token := risk.OwnToken(q.Subjects[i].Kind, q.Subjects[i].Asked).Token
+	token := risk.OwnToken(q.Subjects[i].Kind, q.Subjects[i].Asked).Token // the subject's main token, under the newest key
 	return binary.LittleEndian.Uint64(token[:])
 }
 
-// lookupCounter returns the institution's counter. It returns nil if k is nil or the node does not
-// serve the institution.
+// lookupCounter returns the institution's counter. A [Keeper] watches the share of stopped
+// payments, with one counter per institution. lookupCounter returns nil if k is nil or the node
+// does not serve the institution.
 func (k *Keeper) lookupCounter(institution string) *counter {
 	if k == nil {
 		return nil

@@ -8,6 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// This package counts payments to detect when a node stops more of them than usual.
+
 // Concurrent checks update the counter while the node drains it. Counting must neither lose a
 // payment nor allocate.
 func TestCountingDoesNotAllocate(t *testing.T) {

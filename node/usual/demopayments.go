@@ -10,6 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// This package keeps hourly payment counts, to detect when a node stops more payments than usual.
+
 // demoNode is the node name used in the record IDs of demo counts.
 const demoNode = "practice"
 
@@ -17,7 +19,7 @@ const demoNode = "practice"
 // node is running, it reports the sum of these counts and its real counts.
 func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHour) error {
 	store := shared.New(e)
-	dayRecords, err := store.Open(yearKind)
+	dayRecords, err := store.Open(dayRecordsKind)
 	if err != nil {
 		return errors.Join(err, store.Close())
 	}

@@ -8,7 +8,9 @@ import (
 // IDs of inbox entries.
 const (
 	stoppedEntryID = "payments-stopped"
-	suspectEntryID = "listings-doubted" // about a suspect blacklist import; at the hub, followed by the reporter ID
+	// suspectEntryID is for a suspect blacklist import. The hub, which runs the network, has one
+	// such entry per importing institution. It appends that institution's ID.
+	suspectEntryID = "listings-doubted"
 )
 
 // causeSearchInterval is the minimum number of seconds between two searches for the cause of an
@@ -34,8 +36,9 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 	if err := k.records.Put(encodeRecord(periodsPrefix+institution, hist.periods, now, weekSeconds)); err != nil {
 		return err
 	}
-	// Keep the recorded cause if its import is now too old for findCause to see.
-	if now-k.causeSearchedAt[institution] < causeSearchInterval || period.Import > 0 && period.Import+maxLeaves < k.ledgerSize() {
+	// Keep the recorded cause if its import is now too old for findCause to see. period.Import is
+	// the ledger index at which the import starts.
+	if now-k.causeSearchedAt[institution] < causeSearchInterval || period.Import > 0 && period.Import+maxSearchedCommands < k.ledgerSize() {
 		return nil
 	}
 	k.causeSearchedAt[institution] = now
@@ -129,7 +132,7 @@ func (k *Keeper) fillEntry(e *apiv1.InboxEntry, spike rise, mainCause *cause, ru
 	causeFields := func() any { return [...]any{e.Reason, e.Reporter, e.UndoFrom, e.RulesVersion} }
 	oldFields := causeFields()
 	e.What, e.SinceMs, e.Share, e.UsualShare = "payments_stopped", 1000*spike.startedAt, hundredthsOfPercent(spike.share()), hundredthsOfPercent(spike.usualShare)
-	e.Reason, e.Tenths = mainCause.reason, mainCause.tenths
+	e.Reason, e.Tenths = mainCause.reason, mainCause.tenths // the cause's share of the stopped payments, in tenths
 	e.Reporter, e.Count, e.UndoFrom, e.UndoTo, e.RulesVersion = "", 0, 0, 0, 0
 	switch mainCause.reason {
 	case causeListings:

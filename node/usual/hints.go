@@ -185,6 +185,7 @@ func (k *Keeper) refreshSuspectEntry(reporter risk.ID, unixMillis int64, reporte
 		return err
 	}
 	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour.
+	// MaxLiftPause is the longest pause after which an import can still continue.
 	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxLiftPause || now-unixMillis > time.Hour.Milliseconds()
 	return nil
 }
@@ -231,7 +232,9 @@ func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.PutNode, err 
 	})
 	for i, node := range nodesToProbe {
 		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
-		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // a definite answer; an error means a non-hub node or an old release
+		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied:
+			// A hub node answers OK. The three errors come from other nodes or from old releases.
+			// After any other error, the node is probed again.
 			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}

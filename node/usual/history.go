@@ -62,7 +62,7 @@ func (k *Keeper) save(institution string, now int64) error {
 	for advice, n := range unsaved {
 		sum[advice] += n
 	}
-	if err := k.records.Put(encodeRecord(id, sum, now, weekSeconds), encodeRecord(recentPrefix+institution+node, k.lastHours[institution], now, hourSeconds)); err != nil {
+	if err := k.records.Put(encodeRecord(id, sum, now, weekSeconds), encodeRecord(recentPrefix+institution+node, k.lastHourByInstitution[institution], now, hourSeconds)); err != nil {
 		return err
 	}
 	delete(k.unsaved, institution)
@@ -72,14 +72,14 @@ func (k *Keeper) save(institution string, now int64) error {
 // history holds an institution's past counts, summed over all its nodes.
 type history struct {
 	week
-	recent lastHour
-	stops  map[uint64]stoppedPayment
+	recent         lastHour
+	stoppedByPayee map[uint64]stoppedPayment
 }
 
-func (hist *history) addStops(stops []stoppedPayment) {
-	for _, s := range stops {
-		if s.At >= hist.stops[s.Payee].At {
-			hist.stops[s.Payee] = s
+func (hist *history) addStoppedPayments(stoppedPayments []stoppedPayment) {
+	for _, s := range stoppedPayments {
+		if s.At >= hist.stoppedByPayee[s.Payee].At {
+			hist.stoppedByPayee[s.Payee] = s
 		}
 	}
 }
@@ -90,7 +90,8 @@ func (hist *history) addHour(hourStart int64, a *answerCounts) {
 	if !exists {
 		hist.hours = slices.Insert(hist.hours, i, hour{start: hourStart})
 	}
-	hist.hours[i].add(counts{a.certainTotal(), a.stopped()})
+	// Leave out the answers that were strict only because of stale or unreadable data.
+	hist.hours[i].add(counts{a.reliableTotal(), a.stopped()})
 }
 
 // lastUsualTime returns a time before riseStart at which the share of stopped payments was still
@@ -115,7 +116,7 @@ func (k *Keeper) readHistory() (map[string]*history, error) {
 		institution, rest, _ := strings.Cut(rest, "/")
 		hist := histories[institution]
 		if hist == nil {
-			hist = &history{stops: map[uint64]stoppedPayment{}}
+			hist = &history{stoppedByPayee: map[uint64]stoppedPayment{}}
 			histories[institution] = hist
 		}
 		var err error
@@ -127,9 +128,9 @@ func (k *Keeper) readHistory() (map[string]*history, error) {
 		case periodsPrefix:
 			err = decode(&r, &hist.periods)
 		case stopsPrefix:
-			var stops []stoppedPayment
-			err = decode(&r, &stops)
-			hist.addStops(stops)
+			var stoppedPayments []stoppedPayment
+			err = decode(&r, &stoppedPayments)
+			hist.addStoppedPayments(stoppedPayments)
 		case hourPrefix:
 			var h answerCounts
 			err = decode(&r, &h)

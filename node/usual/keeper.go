@@ -54,19 +54,19 @@ type Keeper struct {
 	inbox      Inbox
 	reporterID func() risk.ID // the institution's ID in the ledger; zero until known
 
-	counters        map[string]*counter // by institution; read-only after New
-	records         *shared.Set         // shared among the institution's nodes
-	year            *shared.Set         // long-term counts, also shared; see yearKind
-	yearUpdatedAt   int64               // start of the hour in which updateYear last ran
-	lastHours       map[string]lastHour
-	countsLock      sync.Mutex // guards unsaved
-	unsaved         map[string]answerCounts
-	stops           map[string][]stoppedPayment // this node's sample, one per payee
-	causeSearchedAt map[string]int64            // by institution, in Unix seconds
-	hasUnusualStops atomic.Bool
-	compareErrors   errorLogger
-	yearErrors      errorLogger
-	hints           hints
+	counters              map[string]*counter // by institution; read-only after New
+	records               *shared.Set         // shared among the institution's nodes
+	year                  *shared.Set         // long-term counts, also shared; see dayRecordsKind
+	yearUpdatedAt         int64               // start of the hour in which updateYear last ran
+	lastHourByInstitution map[string]lastHour
+	countsLock            sync.Mutex // guards unsaved
+	unsaved               map[string]answerCounts
+	stops                 map[string][]stoppedPayment // this node's sample, one per payee
+	causeSearchedAt       map[string]int64            // by institution, in Unix seconds
+	hasUnusualStops       atomic.Bool
+	compareErrors         errorLogger
+	yearErrors            errorLogger
+	hints                 hints
 }
 
 // errorLogger suppresses consecutive repeats of the same error.
@@ -95,7 +95,7 @@ const (
 
 // New returns a Keeper. The state must already be open.
 func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint64, inbox Inbox, reporterID func() risk.ID) (*Keeper, error) {
-	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHours: map[string]lastHour{}, unsaved: map[string]answerCounts{}, stops: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
+	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHourByInstitution: map[string]lastHour{}, unsaved: map[string]answerCounts{}, stops: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
 	for _, institution := range append([]string{e.Institution()}, e.Config.Serves...) {
 		c := &counter{}
 		c.sample.Store(&sample{})
@@ -105,7 +105,7 @@ func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint6
 	if k.records, err = records.Open(shared.Kind{Name: "usual", MaxRecords: 100_000, MaxBytes: 64 << 20, RemovedRetention: 8 * 24 * time.Hour}); err != nil {
 		return nil, err
 	}
-	if k.year, err = records.Open(yearKind); err != nil {
+	if k.year, err = records.Open(dayRecordsKind); err != nil {
 		return nil, err
 	}
 	for institution := range k.counters {
@@ -113,7 +113,7 @@ func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint6
 		if err := k.readRecord(recentPrefix+institution+"/"+e.ID.String(), &recent); err != nil {
 			return nil, err
 		}
-		k.lastHours[institution] = recent
+		k.lastHourByInstitution[institution] = recent
 	}
 	return k, k.hints.open(records)
 }
@@ -143,7 +143,7 @@ func (k *Keeper) Flush() error {
 // being stopped.
 func (k *Keeper) HasUnusualStops() bool { return k.hasUnusualStops.Load() }
 
-// collectCounts moves the values of the counters into lastHours and unsaved.
+// collectCounts moves the values of the counters into lastHourByInstitution and unsaved.
 func (k *Keeper) collectCounts() {
 	k.countsLock.Lock()
 	defer k.countsLock.Unlock()
@@ -154,12 +154,13 @@ func (k *Keeper) collectCounts() {
 		if newCounts == (answerCounts{}) {
 			continue
 		}
-		recent, unsaved := k.lastHours[institution], k.unsaved[institution]
-		recent.add(now, counts{newCounts.certainTotal(), newCounts.stopped()})
+		recent, unsaved := k.lastHourByInstitution[institution], k.unsaved[institution]
+		// Leave out the answers that were strict only because of stale or unreadable data.
+		recent.add(now, counts{newCounts.reliableTotal(), newCounts.stopped()})
 		for advice, n := range newCounts {
 			unsaved[advice] += n
 		}
-		k.lastHours[institution], k.unsaved[institution] = recent, unsaved
+		k.lastHourByInstitution[institution], k.unsaved[institution] = recent, unsaved
 	}
 }
 
@@ -231,7 +232,7 @@ func (k *Keeper) stopsSince(institution string, since, now int64, hist *history)
 		if err := k.records.Put(encodeRecord(stopsPrefix+institution+"/"+k.ID.String(), localStops, now, hourSeconds)); err != nil {
 			return nil, err
 		}
-		hist.addStops(localStops)
+		hist.addStoppedPayments(localStops)
 	}
-	return slices.DeleteFunc(slices.Collect(maps.Values(hist.stops)), func(s stoppedPayment) bool { return s.At < since }), nil
+	return slices.DeleteFunc(slices.Collect(maps.Values(hist.stoppedByPayee)), func(s stoppedPayment) bool { return s.At < since }), nil
 }

@@ -51,7 +51,7 @@ func newTestNetwork(t *testing.T) (network *testNetwork, hub, wallet, acquirer *
 	if network.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil {
 		t.Fatal(err)
 	}
-	network.Found([32]byte{1})
+	network.Found([32]byte{1}) // founds the network
 	t.Cleanup(func() {
 		for _, node := range network.nodes {
 			node.stop()
@@ -210,8 +210,8 @@ func (node *testNode) closeEntries() {
 	}
 }
 
-// wantStoppedEntry checks the start time, state and import of the inbox entry about stopped
-// payments.
+// wantStoppedEntry checks the inbox entry about stopped payments: its start time, its state, and
+// the blacklist import that it blames.
 func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	node.network.Helper()
 	e := node.inbox.Get(stoppedEntryID)
@@ -230,6 +230,8 @@ func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	}
 }
 
+// wantEntries compares the node's inbox entries with want. e.Tenths is the share of the stopped
+// payments that have the reported cause, in tenths.
 func (node *testNode) wantEntries(want ...string) {
 	node.network.Helper()
 	entries, _ := node.inbox.After(0, 100, nil)
@@ -257,7 +259,8 @@ func (node *testNode) wantEntries(want ...string) {
 	}
 }
 
-// exchangeAllHints makes each node exchange hints with the hub.
+// exchangeAllHints makes each node exchange hints with the hub. A hint is a notice that a blacklist
+// import stops unusually many payments.
 func (network *testNetwork) exchangeAllHints() {
 	network.Helper()
 	for range 2 {

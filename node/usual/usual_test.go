@@ -14,6 +14,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// In these tests, answerPayments(passed, stopped) simulates that many passed and stopped payments.
+// answerHours(hours, passed, stopped) does so once an hour.
+//
+// A hint is a notice that a blacklist import stops unusually many payments. Nodes send hints to the
+// hub, which passes them on to the importing institution.
+
 // The acquirer imports a blacklist that stops most of the wallet's payments. The wallet, the
 // acquirer and the hub each get one inbox entry, and no message between them reveals payment
 // counts.
@@ -22,7 +28,8 @@ import (
 //
 //	KIND STATE: USUAL-SHARE -> SHARE since TIME, CAUSE TENTHS, IMPORT in [LEDGER RANGE)
 //
-// Shares of stopped payments are in basis points. CAUSE explains TENTHS/10 of the stopped payments.
+// Shares of stopped payments are in basis points. TENTHS says how many of ten stopped payments have
+// that CAUSE. The cause "nothing" means that no change in the ledger explains them.
 func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
@@ -259,7 +266,7 @@ func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 		wallet.answerPayments(100, 900)
 	}
 	if wallet.HasUnusualStops() {
-		t.Error("after a day the share is still unusual")
+		t.Error("HasUnusualStops is still true after a day, want false")
 	}
 }
 

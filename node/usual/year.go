@@ -26,9 +26,9 @@ import (
 // day last year.
 const yearSeconds = 366 * daySeconds
 
-// yearKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the start of
-// the day in Unix seconds.
-var yearKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, RemovedRetention: 366 * 24 * time.Hour}
+// dayRecordsKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the start of
+// the day in Unix seconds. RemovedRetention is how long nodes remember that a record was removed.
+var dayRecordsKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, RemovedRetention: 366 * 24 * time.Hour}
 
 type dayHours [24]answerCounts
 

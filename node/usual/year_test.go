@@ -55,6 +55,8 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	first = strings.ReplaceAll(first, "allow 9 deny 1", "allow 17 deny 3")
 	wallet.wantHours("wallet", start.Add(-time.Hour), first)
 	wallet.wantHours("acquirer", start.Add(-time.Hour))
+	// Count takes the numbers of answers by advice: first the normal answers, then the answers that
+	// were caused by stale or unreadable data.
 	wallet.Count("wallet", &[risk.Deny + 1]uint32{risk.Allow: 3}, &[risk.Deny + 1]uint32{}) // not saved yet
 	first = strings.ReplaceAll(first, "allow 17", "allow 20")
 	wallet.wantHours("wallet", start.Add(-time.Hour), first)
@@ -77,9 +79,9 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	wallet.wantHours("wallet", start.Add(-time.Hour), third)
 }
 
-// An answer is uncertain if it is strict only because, for example, a field was unreadable. Such
-// answers are reported, since they reveal integration bugs. They must not raise the share of
-// stopped payments.
+// A node may advise against a payment just because it could not read a field. Such an answer is
+// called uncertain. Such answers are reported, since they reveal integration bugs. They must not
+// raise the share of stopped payments.
 func TestUncertainAnswersAreCounted(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24, 1_000, 1)

@@ -33,15 +33,16 @@ func checkPayments(b *testing.B, node *testNode, random *rand.Rand, subjects, co
 	}
 }
 
-// BenchmarkStart measures startup with many saved counters. Open delays the first check, whereas
-// Load runs concurrently with checks.
+// BenchmarkStart measures startup with many saved counters. Checks must wait for Open, but not for
+// Load.
 func BenchmarkStart(b *testing.B) {
 	for _, subjects := range []int{32_768, 2_000_000} {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node := newTestNode(b, subjects)
 			checkPayments(b, node, rand.New(rand.NewPCG(1, 1)), subjects, 3*subjects, 20*24*time.Hour)
 			node.log.Save()
-			for range savesPerPass {
+			// Each save also writes some unchanged counters. Save until the file holds all of them.
+			for range savesPerFullCopy {
 				node.log.Save()
 			}
 			node.checker = nil
@@ -72,7 +73,7 @@ func BenchmarkMinute(b *testing.B) {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node, random := newTestNode(b, subjects), rand.New(rand.NewPCG(1, 1))
 			checkPayments(b, node, random, subjects, 3*subjects, 20*24*time.Hour)
-			for range savesPerPass + 1 {
+			for range savesPerFullCopy + 1 {
 				node.log.Save()
 			}
 			written := int64(0)

@@ -21,6 +21,8 @@ func TestAKillAtAnyStepLosesNoSavedPayment(t *testing.T) {
 	if !fault.Armed {
 		t.Skip("this build has no crash points")
 	}
+	// The last crash point comes when the newest file holds all counters, before the older files
+	// are removed.
 	for _, point := range []string{"node: velocity written, not synced", "node: velocity synced", "node: velocity is in one file"} {
 		for _, occurrence := range []int{1, 2, 5} {
 			t.Run(fmt.Sprint(point, "@", occurrence), func(t *testing.T) {
@@ -56,7 +58,7 @@ func TestProcessStartedByKillTest(t *testing.T) {
 	node := newTestNode(t, 400)
 	node.dir = dir
 	node.restart()
-	for id := range 20 * savesPerPass {
+	for id := range 20 * savesPerFullCopy {
 		node.checkPayment(1, 1+id)
 		node.log.Save()
 		fmt.Println("saved")

@@ -3,7 +3,9 @@
 //
 // Counters are kept per subject, such as a payer or payee. Checks only mark the subjects that they
 // change, and never wait for the disk. At least every 30 seconds, the changed subjects are written
-// out. Each record holds all data of one subject, in a compact encoding.
+// out. Each record holds all data of one subject, in a compact encoding. Two other kinds of data
+// are saved too: recent payments, so that a repeated check counts only once, and each customer's
+// usual amounts.
 //
 // A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
 // all pages every 30 seconds, a crash could leave a subject half written, and a full disk would

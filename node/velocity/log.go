@@ -47,8 +47,8 @@ const (
 	// writes.
 	syncBytes = 1 << 20
 	// The counters are divided into groups. A pass writes every group once, whether changed or not,
-	// and is spread over at most savesPerPass saves.
-	savesPerPass = 64
+	// and is spread over at most savesPerFullCopy saves.
+	savesPerFullCopy = 64
 	// groupsPerStep is the number of groups by which a pass advances at a time.
 	groupsPerStep = 16
 	// minFileSize is the smallest size at which a file is rotated, unless [Options.Bytes] requires
@@ -66,7 +66,7 @@ const (
 // Log persists a node's payment counters. It is not safe for concurrent use.
 type Log struct {
 	dir      string
-	dynamics *check.VelocityCounters
+	counters *check.VelocityCounters
 	opts     Options
 
 	restoring *check.Restorer // nil once loading is complete
@@ -91,7 +91,7 @@ func Open(dir string, counters *check.VelocityCounters, opts Options) (*Log, err
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	l := &Log{dir: dir, dynamics: counters, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
+	l := &Log{dir: dir, counters: counters, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -182,18 +182,18 @@ func (l *Log) save(continuePass bool) int64 {
 // write appends all changes. If continuePass is set, it also appends the next few unchanged groups,
 // or all remaining groups if writeAll is set.
 func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err error) {
-	groups := l.dynamics.Groups()
+	groups := l.counters.Groups()
 	if written, err = l.appendChanges(0, groups, now); err != nil {
 		return written, err
 	}
-	minGroups := groups / savesPerPass
+	minGroups := groups / savesPerFullCopy
 	if writeAll || len(l.olderFiles) > maxOlderFiles || l.opts.Bytes > 0 && l.olderBytes+l.size > l.opts.Bytes/2 {
 		minGroups = groups
 	}
 	for end, maxWritten := l.nextGroup+minGroups, 2*written; continuePass && l.nextGroup < groups && (l.nextGroup <= end || written < maxWritten); {
 		to := min(l.nextGroup+groupsPerStep, groups)
 		for group := l.nextGroup; group < to; group++ {
-			l.dynamics.MarkGroupChanged(group)
+			l.counters.MarkGroupChanged(group)
 		}
 		n, err := l.appendChanges(l.nextGroup, to, now)
 		if written += n; err != nil {
@@ -214,8 +214,8 @@ func (l *Log) rotateIfDue(groups int) error {
 		return nil
 	}
 	if l.rotateAtSize == 0 {
-		// If we crash here, the next start reads the older files again. That is harmless, because
-		// the current file supersedes all their records.
+		// The current file now holds all counters. If we crash here, the next start reads the older
+		// files again. That is harmless, because the current file supersedes all their records.
 		fault.Point("node: velocity is in one file")
 		for _, number := range l.olderFiles {
 			if err := os.Remove(l.path(number)); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -241,7 +241,7 @@ func (l *Log) rotateIfDue(groups int) error {
 func (l *Log) appendChanges(from, to int, now int64) (written int64, err error) {
 	for from < to {
 		var buf []byte
-		buf, from = l.dynamics.AppendChanges(l.buffer[:headerSize], from, to, now)
+		buf, from = l.counters.AppendChanges(l.buffer[:headerSize], from, to, now)
 		if len(buf) == headerSize {
 			continue
 		}

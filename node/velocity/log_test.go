@@ -40,7 +40,8 @@ rules:
   - {id: many, phase: in, when: payer.count_1h + payer.amount_30d + payee.parties_24h < 0, advice: limit, reason: {en: a, zh: 一}}
 `
 
-// emptyState is an empty blacklist.
+// emptyState is an empty blacklist. Its method Standing looks up a token's listings, and finds
+// none.
 type emptyState struct{}
 
 func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
@@ -55,7 +56,8 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 	return node
 }
 
-// restart simulates a crash and restart. The old log is not closed.
+// restart simulates a crash and restart. The old log is not closed. The new log writes nothing
+// while its option Hold returns an error.
 func (node *testNode) restart() {
 	node.t.Helper()
 	velocityCounters := check.NewVelocityCounters(node.subjects)
@@ -86,7 +88,7 @@ func (node *testNode) checkPayment(payer, id int) (hourlyCount, amount int64) {
 	if err := node.checker.Check(q, &risk.Verdict{}); err != nil {
 		node.t.Fatal(err)
 	}
-	counters := &q.Facts().ByRole[risk.RolePayer].Moves
+	counters := &q.Facts().ByRole[risk.RolePayer].Moves // Moves holds the payer's payment counters
 	return counters.Count[2], counters.Amount[5]
 }
 
@@ -233,11 +235,11 @@ func TestUnusableFilesAreIgnored(t *testing.T) {
 		"a file written by a newer program": {func(node *testNode) {
 			node.changeFiles(func(b []byte) { b[7]++; byteOrder.PutUint32(b[44:], crc32.Checksum(b[:44], castagnoli)) })
 		}, 0, "by a newer program"},
-		"a file written in the future": {func(node *testNode) { node.now = node.now.Add(-24 * time.Hour) }, 0, "a time in the future"},
-		"a renamed file":               {func(node *testNode) { node.renameFile("0000000007.velocity") }, 0, "damaged"},
-		"a backup of the day before":   {func(node *testNode) { node.now = node.now.Add(24 * time.Hour) }, 0, ""},
-		"a file written a minute ago":  {func(node *testNode) { node.now = node.now.Add(time.Minute) }, 1, ""},
-		"another kind of file":         {func(node *testNode) { node.replaceFiles(map[string][]byte{filepath.Join(node.dir, "notes.txt"): nil}) }, 0, ""},
+		"a file written in the future":                    {func(node *testNode) { node.now = node.now.Add(-24 * time.Hour) }, 0, "a time in the future"},
+		"a renamed file":                                  {func(node *testNode) { node.renameFile("0000000007.velocity") }, 0, "damaged"},
+		"a day-old file adds nothing to the hourly count": {func(node *testNode) { node.now = node.now.Add(24 * time.Hour) }, 0, ""},
+		"a file written a minute ago":                     {func(node *testNode) { node.now = node.now.Add(time.Minute) }, 1, ""},
+		"another kind of file":                            {func(node *testNode) { node.replaceFiles(map[string][]byte{filepath.Join(node.dir, "notes.txt"): nil}) }, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t, 40)
@@ -299,7 +301,8 @@ func TestFileSizeIsBounded(t *testing.T) {
 	if written := node.log.Save(); written == 0 {
 		t.Error("nothing was written")
 	}
-	for range savesPerPass + 1 {
+	// Each save also writes some unchanged counters. Save until the file holds all of them.
+	for range savesPerFullCopy + 1 {
 		node.log.Save()
 	}
 	if written := node.log.Save(); written != 0 {

@@ -9,7 +9,7 @@ import (
 // Answers are stored without these texts to save disk space, and older nodes do not send them.
 func AddChinese(answer *apiv1.CheckResponse) {
 	for _, reason := range answer.GetReasons() {
-		addExitInChinese(reason.Exit)
+		addAppealInChinese(reason.Exit)
 	}
 	for _, weight := range answer.GetWeights() {
 		if weight.TextZh == "" {
@@ -18,7 +18,9 @@ func AddChinese(answer *apiv1.CheckResponse) {
 	}
 }
 
-func addExitInChinese(exit *apiv1.Exit) {
+// addAppealInChinese adds the Chinese texts to an Exit, which tells a blacklisted subject how to
+// appeal: the steps (How), the documents (Papers) and the contact (Whom).
+func addAppealInChinese(exit *apiv1.Exit) {
 	if exit == nil || exit.HowZh != "" || exit.PapersZh != "" || exit.WhomZh != "" {
 		return
 	}
@@ -33,6 +35,7 @@ func weightInChinese(weight *apiv1.Weight) string {
 	if err != nil {
 		return ""
 	}
+	// Named and NameOnly both mean that the subject is identified only by its name.
 	w := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority,
 		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: maxAdvice, Policy: weight.Policy}
 	return w.Chinese()

@@ -7,6 +7,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An answer has two kinds of text that need a translation. An Exit tells a blacklisted subject how
+// to appeal. A Weight explains how credible a subject's listings are, and the strictest advice that
+// they justify.
+
 func TestAddChineseFillsMissingTexts(t *testing.T) {
 	defaultAppeal := risk.DefaultExit()
 	customAppeal := risk.Exit{How: "请致电本行客服。", Days: 5}

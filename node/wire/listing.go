@@ -18,10 +18,12 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		Category: body.Category, Purposes: body.Purposes.String(), LegalBasis: body.LegalBasis,
 		OccurredFromMs: body.OccurredFrom, OccurredToMs: body.OccurredTo, FoundMs: body.Found,
 		EffectiveMs: body.Effective, ReviewMs: body.Review, Channel: body.Channel, Reference: body.Reference,
-		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: Exit(&body.Exit),
+		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: Exit(&body.Exit), // Exit says how to appeal
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
 	}
 	if !listing.Dispute.Complaint.IsZero() {
+		// If the complaint is still open at this time, the listing advises at most identity
+		// verification from then on.
 		message.Complaint, message.VerifiesFromMs = listing.Dispute.Complaint.String(), listing.Dispute.Late
 	}
 	if !listing.Item.Origin.Ref.IsZero() {
@@ -32,8 +34,8 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 			message.Phases = append(message.Phases, p.String())
 		}
 	}
-	addExitInChinese(message.Exit)
-	message.Taken = MeasureCounts(&listing.Taken)
+	addAppealInChinese(message.Exit)
+	message.Taken = MeasureCounts(&listing.Taken) // how many institutions took each action because of the listing
 	message.CaseId, message.Identifiers = caseListings(listing.Case)
 	for _, e := range body.Evidence {
 		message.Evidence = append(message.Evidence, &apiv1.Evidence{Hash: e.Hash[:], Type: e.Type, Holder: e.Holder.String()})
