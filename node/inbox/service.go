@@ -89,7 +89,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	}
 	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
-			"id: the kept orders wait for your decision, which closes the entry; decide with risknet escrow decide"))
+			"id: the orders in escrow are waiting for your decision, which closes the entry; use risknet escrow decide"))
 	}
 	if link := k.Get(req.Id).GetMerchantLink(); req.State == StateDone && link.WaitsForDecision() {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该待办须用 risknet link 或在控制台作出决定，决定后自动办结",

@@ -136,7 +136,7 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 		s.deliveries.Go(func() {
 			err := s.deliverTo(ctx, to, nodes, pending)
 			if s.failures.record(to, s.Now(), err); err != nil && ctx.Err() == nil {
-				s.Log.Debug("holds and warnings wait for a partner", "institution", to, "error", err)
+				s.Log.Debug("cannot deliver holds and warnings to a partner yet", "institution", to, "error", err)
 			}
 			s.delivering.Delete(to)
 			s.wakeDelivery() // there may be new messages
@@ -284,7 +284,7 @@ func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.Si
 func (s *Service) verifyReceipt(r *apiv1.MessageReceipt, message []byte, receiver *risk.PutNode) error {
 	hash := sha256.Sum256(message)
 	if r.Node != receiver.Node.String() || !slices.Equal(r.Hash, hash[:]) || r.SizeVT() > maxSignatureBytes {
-		return bilingual.Errorf("%[2]s 的节点 %[1]s 签收的消息不符", "node %s of %s has confirmed another message", receiver.Name, receiver.Institution)
+		return bilingual.Errorf("%[2]s 的节点 %[1]s 签收的消息不符", "node %s of %s has sent a receipt for the wrong message", receiver.Name, receiver.Institution)
 	}
 	key, err := s.verifierOf(receiver)
 	if err != nil {

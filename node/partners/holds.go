@@ -167,7 +167,7 @@ func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.HoldState) 
 func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.PartnerMessage, messageCount int) error {
 	switch {
 	case !partner.CanAddMessage(message, messageCount):
-		return bilingual.Errorf("该请求的往来消息过多，请先结束，再重新提出", "id: this hold has %d messages, which is the most; end it, and request a new one", partner.MaxMessages)
+		return bilingual.Errorf("该请求的往来消息过多，请先结束，再重新提出", "id: this hold has reached the limit of %d messages; end it, and request a new one", partner.MaxMessages)
 	case hold.State == partner.Refused && (message.What == partner.Allow || message.What == partner.Held):
 		if newer := s.newerRequest(hold); newer != "" {
 			return bilingual.Errorf("%s 已就该订单重新提出请求，请答复新的请求：%s", "id: %s has asked again about this order; answer that request: %s", hold.Asker, newer)

@@ -126,7 +126,7 @@ func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	case len(storedMessages) > 0 && !partner.HaveSameParties(storedMessages[0].PartnerMessage, m):
 		return errors.New("id: belongs to a hold or warning of other institutions")
 	case !partner.CanAddMessage(m, len(storedMessages)):
-		return fmt.Errorf("id: its hold or warning has %d messages, which is the most", partner.MaxMessages)
+		return fmt.Errorf("id: its hold or warning has reached the limit of %d messages", partner.MaxMessages)
 	case !partner.IsOpening(m):
 		if len(storedMessages) == 0 && !d.newThreads[m.About] { // another node has the request, or this node has lost it
 			return tryLater("its hold or warning is not known here yet")

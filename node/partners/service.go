@@ -127,7 +127,7 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
 	}
 	if s.messageStore.HasDroppedAcceptances() {
-		s.Log.Warn("the data was old or damaged, so a person must decide about each hold. Another node of this institution restores the limits for holds without a person; if there is no other node, set them with risknet partner accept")
+		s.Log.Warn("the data was old or damaged, so a person must decide about each hold. The limits for automatic holds will be copied from another node of this institution; if there is no other node, set them with risknet partner accept")
 	}
 	return s, nil
 }

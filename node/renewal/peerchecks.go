@@ -143,9 +143,9 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 func (r *refusal) describe(address nodeAddress) string {
 	const consequence = "open connections go on until one of the two restarts"
 	if r.isLocalCertificate {
-		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (%s): add the CA of this certificate to tls.ca there, or get another certificate for this node", address.name, address.institution, consequence, r.err)
+		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (TLS error: %s): add the CA of this certificate to tls.ca there, or get another certificate for this node", address.name, address.institution, consequence, r.err)
 	}
-	return fmt.Sprintf("this node refuses the certificate of %s (%s), and %s (%s): get a new certificate for that node, and replace the old one there", address.name, address.institution, consequence, r.err)
+	return fmt.Sprintf("this node refuses the certificate of %s (%s), and %s (TLS error: %s): get a new certificate for that node, and replace the old one there", address.name, address.institution, consequence, r.err)
 }
 
 // connect tests a TLS connection to a peer. It returns (nil, false) if the connection failed for a
