@@ -26,7 +26,8 @@ import (
 //
 // So a node first compares its ledger, the Merkle tree of all commands, with the network's ledger.
 // If the network is missing any of the node's commands, the node is "ahead". It then keeps its
-// data, stops applying commands, and marks its answers to payment checks as stale.
+// data, stops applying commands, and marks its answers to payment checks as stale. A stale answer
+// gives at least the advice that is set in stale.advice.
 
 // aheadError reports that the network is missing commands that this node has.
 type aheadError struct {
@@ -34,11 +35,13 @@ type aheadError struct {
 	since    time.Time // time of the first missing command
 }
 
-var errAhead = errors.New("this node holds more than the network")
+var errAheadOfNetwork = errors.New("this node holds more than the network")
 
+// Error returns the text of the alarm. The text includes the number of missing commands, and the
+// time of the first missing command.
 func (e *aheadError) Error() string {
 	return fmt.Sprintf("%s, which lacks %d of its commands, the first of %s. The network continues from an older state. This node keeps its data, and its checks carry the stale advice. Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. The command puts the data aside and lists the commands that your institution has to report again",
-		errAhead, e.commands, e.since.UTC().Format(time.RFC3339))
+		errAheadOfNetwork, e.commands, e.since.UTC().Format(time.RFC3339))
 }
 
 // commonSize returns the length of the common prefix of two ledgers. If the local store lacks the
@@ -198,7 +201,7 @@ func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error
 	confirmations := 0
 	for env.Pause(ctx, aheadInterval) {
 		localHead := r.store.Head()
-		if loadError(&r.ahead) == nil && checker.Age() < aheadInterval || localHead.Size == 0 {
+		if loadError(&r.aheadOfNetworkAlarm) == nil && checker.Age() < aheadInterval || localHead.Size == 0 {
 			confirmations = 0
 			continue
 		}
@@ -217,7 +220,7 @@ func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error
 		if confirmations >= aheadConfirmations {
 			r.raiseAheadAlarm(alarm)
 		}
-		if loadError(&r.ahead) != nil {
+		if loadError(&r.aheadOfNetworkAlarm) != nil {
 			checker.SetFresh(time.Time{}) // makes all answers stale
 		}
 	}
@@ -314,17 +317,17 @@ func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrusted
 	return fmt.Errorf("%w; %w", untrusted, alarm)
 }
 
-func (r *recovery) aheadFile() string { return filepath.Join(r.cfg.Data, "ahead") }
+func (r *recovery) aheadOfNetworkFile() string { return filepath.Join(r.cfg.Data, "ahead") }
 
 // raiseAheadAlarm raises the alarm and persists it across restarts. It also removes the file that
 // marks the data as untrusted, so that the next start does not rebuild the node.
 func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 	var alarmErr error = alarm
-	if r.ahead.Swap(&alarmErr) != nil {
+	if r.aheadOfNetworkAlarm.Swap(&alarmErr) != nil {
 		return
 	}
 	r.log.Error("alarm", "error", alarmErr)
-	err := env.WriteFile(r.aheadFile(), fmt.Appendf(nil, "%s\n%s\n", r.self.server(), alarmErr))
+	err := env.WriteFile(r.aheadOfNetworkFile(), fmt.Appendf(nil, "%s\n%s\n", r.self.server(), alarmErr))
 	if err == nil {
 		err = removeIfExists(r.untrustedFile())
 	}
@@ -335,18 +338,18 @@ func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 
 // clearAheadAlarm clears the alarm once the network has all of this node's commands.
 func (r *recovery) clearAheadAlarm() {
-	if r.ahead.Swap(nil) == nil {
+	if r.aheadOfNetworkAlarm.Swap(nil) == nil {
 		return
 	}
 	r.log.Info("the network has all data of this node")
-	if err := removeIfExists(r.aheadFile()); err != nil {
+	if err := removeIfExists(r.aheadOfNetworkFile()); err != nil {
 		r.log.Error("alarm", "error", err)
 	}
 }
 
 // loadAheadAlarm restores an alarm saved before the last restart.
 func (r *recovery) loadAheadAlarm() error {
-	data, err := os.ReadFile(r.aheadFile())
+	data, err := os.ReadFile(r.aheadOfNetworkFile())
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -355,10 +358,10 @@ func (r *recovery) loadAheadAlarm() error {
 	}
 	server, text, _ := strings.Cut(string(data), "\n")
 	if server != r.self.server() {
-		return removeIfExists(r.aheadFile()) // the node has been rebuilt since
+		return removeIfExists(r.aheadOfNetworkFile()) // the node has been rebuilt since
 	}
 	alarmErr := errors.New(strings.TrimSpace(text))
-	r.ahead.Store(&alarmErr)
+	r.aheadOfNetworkAlarm.Store(&alarmErr)
 	r.log.Error("alarm", "error", alarmErr)
 	return nil
 }
@@ -425,7 +428,7 @@ func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*r
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peerQueryTimeout)
 	defer cancel()
 	resp, err := apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
 	if err != nil {

@@ -93,17 +93,17 @@ func (a *anchor) reset(self incarnation) {
 	a.last = ledger.Anchor{Network: self.Network, Node: self.Node, Root: ledger.EmptyRoot()}
 }
 
-// removeHead removes the saved head.
-func removeHead(dir string) error {
+// removeSavedPosition removes the saved head.
+func removeSavedPosition(dir string) error {
 	if err := os.Remove(filepath.Join(dir, headFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return durable.SyncDir(dir)
 }
 
-// anchorTerm is called by raft before it stores a higher term or a vote. Otherwise, a node that gets back
+// persistTerm is called by raft before it stores a higher term or a vote. Otherwise, a node that gets back
 // old data could vote a second time in the same term.
-func (r *recovery) anchorTerm(term uint64) error { return r.anchor.raise(0, ledger.Hash{}, 0, term) }
+func (r *recovery) persistTerm(term uint64) error { return r.anchor.raise(0, ledger.Hash{}, 0, term) }
 
 // anchorInterval is how often the head is saved while it moves. So the anchor may lack the newest
 // entries. The node could lose these unnoticed, if it gets back a copy of its directory that is as new as

@@ -149,7 +149,7 @@ func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, erro
 // nextIncarnation returns an incarnation after all those in the directories. It is never the first one,
 // because a state without an incarnation file has had one before.
 func nextIncarnation(cfg *Config) (incarnation, error) {
-	self, err := firstIncarnation(cfg)
+	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return self, err
 	}
@@ -162,8 +162,8 @@ func nextIncarnation(cfg *Config) (incarnation, error) {
 	return self, nil
 }
 
-// firstIncarnation returns the first incarnation of the node in a configuration.
-func firstIncarnation(cfg *Config) (self incarnation, err error) {
+// incarnationFromConfig returns the first incarnation of the node in a configuration.
+func incarnationFromConfig(cfg *Config) (self incarnation, err error) {
 	if self.Node, err = risk.ParseID(cfg.ID); err != nil {
 		return self, err
 	}

@@ -53,8 +53,8 @@ func newNodeWithRules(b *testing.B, dynamics *check.VelocityCounters, more strin
 	return d
 }
 
-// batches returns messages with checks of six subjects each. None of the subjects is listed.
-func (d *testNode) batches(raw bool) (messages [][]byte) {
+// unlistedBatches returns messages with checks of six subjects each. None of the subjects is listed.
+func (d *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 	keys := d.keys.Current()
 	for m := range 32 {
 		req := &apiv1.CheckBatchRequest{}
@@ -129,7 +129,7 @@ func BenchmarkBatch(b *testing.B) {
 			if c.decisions {
 				d.storeDecisions(b)
 			}
-			service, messages := d.newChecks(), d.batches(c.raw)
+			service, messages := d.newChecks(), d.unlistedBatches(c.raw)
 			response, caller := &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
 			b.ReportAllocs()
 			b.ResetTimer()

@@ -74,7 +74,8 @@ func (node *testNode) expectBrakeCounts(payments, stopped uint64) {
 // payments.
 //
 // Here a caller invents 50,000 payers and devices. Each payer makes one allowed payment, and one
-// payment that only the new rule set denies. The brake must ignore all of them.
+// payment that only the new rule set denies. The brake must ignore all of them, because it counts
+// only payers who had paid before the rule set became active.
 func TestBrakeIgnoresFakePayers(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
@@ -103,7 +104,7 @@ func TestBrakeIgnoresFakePayers(t *testing.T) {
 		t.Errorf("the rules %v are braked", braked)
 	}
 	node.advanceClock(time.Hour)
-	node.activateLimit(40) // the fake payers now have a history
+	node.activateLimit(40) // the fake payers paid before this set, so they count now
 	node.checkPayment(50, newPayer(1_000_000), newShop(1))
 	node.expectBrakeCounts(1, 1)
 }
@@ -143,7 +144,7 @@ func TestPastCheckReproducesBrakedRules(t *testing.T) {
 }
 
 // Rule set 3 is active only at the bank, and set 2 everywhere else. The brake can revert rules of
-// set 3 to set 1.
+// set 3 to set 1. "too-large@1" means the rule too-large, reverted to its version in set 1.
 func TestPastCheckReproducesStagedRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)

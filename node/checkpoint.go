@@ -158,10 +158,10 @@ func (c *checkpoints) runRound(ctx context.Context) error {
 // checkpointPatience is how long a request waits for a new checkpoint.
 const checkpointPatience = 2 * time.Second
 
-// fresh returns a checkpoint of everything that the view had at the time of the request, with
+// waitForCheckpoint returns a checkpoint of everything that the view had at the time of the request, with
 // cosignatures. If this takes too long, it returns the newest checkpoint there is. It returns nil if
 // nothing is signed.
-func (c *checkpoints) fresh(ctx context.Context) *signedHead {
+func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	size := c.checker.Load().Head.Size
 	deadline := time.NewTimer(checkpointPatience)
 	defer deadline.Stop()
@@ -189,7 +189,7 @@ func (c *checkpoints) fresh(ctx context.Context) *signedHead {
 // freshText returns the text of a fresh checkpoint, or nil if nothing is signed yet. It fails once this
 // node has diverged.
 func (c *checkpoints) freshText(ctx context.Context) ([]byte, error) {
-	head := c.fresh(ctx)
+	head := c.waitForCheckpoint(ctx)
 	if err := loadError(&c.diverged); err != nil || head == nil {
 		return nil, err
 	}
@@ -264,7 +264,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 		switch {
 		case r.line != "" && r.node.Institution != c.creds.Identity.Institution:
 			head.lines[r.node.Node] = cosignerLine{r.line, r.node.Institution, c.now()}
-		case r.conflict != nil && loadError(&c.recovery.ahead) == nil: // a node that is ahead has its own alarm
+		case r.conflict != nil && loadError(&c.recovery.aheadOfNetworkAlarm) == nil: // a node that is ahead has its own alarm
 			c.log.Error("alarm", "error", "another node has another root at this size: one of the two has diverged or is forged",
 				"node", r.node.Name, "size", head.checkpoint.Size, "theirs", string(r.conflict), "ours", string(head.note))
 			if r.node.Suffrage == risk.Voter {
@@ -407,8 +407,8 @@ func (c *checkpoints) cosign(ctx context.Context, asker *risk.PutNode, origin st
 		return nil, status.Errorf(codes.Unavailable, "checkpoint: this node does not hold the ledger at %d leaves: %v", theirs.Size, err)
 	}
 	own := ledger.Checkpoint{Origin: origin, Size: theirs.Size, Root: root}
-	if own != theirs && loadError(&c.recovery.ahead) != nil {
-		return nil, status.Error(codes.FailedPrecondition, errAhead.Error())
+	if own != theirs && loadError(&c.recovery.aheadOfNetworkAlarm) != nil {
+		return nil, status.Error(codes.FailedPrecondition, errAheadOfNetwork.Error())
 	}
 	if own != theirs {
 		note, err := c.sign(own)

@@ -25,7 +25,7 @@ func (n *Node) newChecks() *serving.Service {
 		Record:     recorder(n.features.lookback, n.rules.brake, n.features.links),
 		Prefetch:   n.rules.brake.PrefetchPayer,
 		Unrecorded: n.features.lookback.CountDropped,
-		Payments:   n.features.usual,
+		Payments:   n.features.paymentCounts,
 
 		Decisions: n.features.answers.Recorder, ResponseCodes: serving.NewResponseCodes(&n.cfg.ResponseCodes),
 	})

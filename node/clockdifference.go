@@ -8,6 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A voter is a node that takes part in raft elections. Nodes compare their own clock with the
+// voters' clocks.
+
 // correctedNow returns the current time, corrected for any known error of the local clock.
 func (c *clocks) correctedNow() time.Time { return c.now().Add(-time.Duration(c.aheadNanos.Load())) }
 
@@ -25,7 +28,7 @@ func (c *clocks) differingClock(now time.Time) (peerName string, offset time.Dur
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	count := 0
-	for _, voter := range c.voterClocks {
+	for _, voter := range c.otherVoters {
 		reading, ok := c.readings[voter]
 		if age := now.Sub(reading.at); ok && age >= 0 && age < maxReadingAge {
 			count++

@@ -29,8 +29,8 @@ type clocks struct {
 
 	mu            sync.Mutex
 	readings      map[clockOwner]clockReading
-	voterClocks   []clockOwner // all other voters
-	votersAt      time.Time    // when voterClocks was last refreshed
+	otherVoters   []clockOwner // all other voters
+	votersAt      time.Time    // when otherVoters was last refreshed
 	comparedCount int          // number of clocks in the last comparison
 }
 
@@ -58,13 +58,13 @@ func (c *clocks) medianOffset(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if age := now.Sub(c.votersAt); age < 0 || age >= voterCacheDuration {
-		c.voterClocks, c.votersAt = c.voterClocks[:0], now
+		c.otherVoters, c.votersAt = c.otherVoters[:0], now
 		for _, voter := range c.voters() {
-			c.voterClocks = append(c.voterClocks, clockOwner{voter.record.Institution, voter.record.Name})
+			c.otherVoters = append(c.otherVoters, clockOwner{voter.record.Institution, voter.record.Name})
 		}
 	}
 	differences := []time.Duration{0}
-	for _, voter := range c.voterClocks {
+	for _, voter := range c.otherVoters {
 		reading, ok := c.readings[voter]
 		if age := now.Sub(reading.at); ok && age >= 0 && age < maxReadingAge {
 			differences = append(differences, reading.ahead)

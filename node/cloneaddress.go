@@ -22,14 +22,14 @@ import (
 // address which raft address it uses. Unless it confirms the new address, we reject raft messages
 // from the new address. See cloneprocess.go for clones that claim the same address.
 
-// copies tracks nodes that may be running twice because they were cloned.
-type copies struct {
+// cloneDetector holds the state that is needed to detect cloned nodes.
+type cloneDetector struct {
 	mu            sync.Mutex
 	addressChecks map[claimedAddress]*addressCheck
 	runningChecks int // address checks in progress
 
-	histories map[risk.ID]*processHistory // by node; see cloneprocess.go
-	moments   atomic.Uint64               // logical clock; see nextMoment
+	histories    map[risk.ID]*processHistory // by node; see cloneprocess.go
+	logicalClock atomic.Uint64               // see nextMoment
 }
 
 // claimedAddress is a raft server id and the unexpected address that the server claims.
@@ -67,7 +67,7 @@ func (r *replication) cloneError(peer consensus.Peer, server consensus.Server, a
 // addressError returns an error if messages from a server's unexpected address must be rejected. It
 // returns the cached result, and refreshes it in the background.
 func (r *replication) addressError(server, address string) error {
-	c := &r.copies
+	c := &r.cloneDetector
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key := claimedAddress{server, address}
@@ -94,9 +94,9 @@ func (r *replication) addressError(server, address string) error {
 
 func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
 	refusal := r.verifyClaimedAddress(key)
-	r.copies.mu.Lock()
-	defer r.copies.mu.Unlock()
-	r.copies.runningChecks--
+	r.cloneDetector.mu.Lock()
+	defer r.cloneDetector.mu.Unlock()
+	r.cloneDetector.runningChecks--
 	check.isRunning, check.finishedAt, check.isAccepted, check.refusal = false, time.Now(), refusal == nil, refusal
 	if refusal != nil && !check.isReported {
 		check.isReported = true
@@ -121,7 +121,7 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 		return nil // raftPeer.SpeaksFor handles servers without a record
 	}
 	record := nodes[index]
-	ctx, cancel := context.WithTimeout(context.Background(), serverPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
 	defer cancel()
 	conn, err := r.peers.dial(addressOf(record))
 	if err != nil {
@@ -139,7 +139,7 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 
 // alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address
 // and by its process id, only the address alarm is returned.
-func (c *copies) alarms() (messages []string) {
+func (c *cloneDetector) alarms() (messages []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasAddressAlarm := map[risk.ID]bool{}

@@ -22,7 +22,8 @@ import (
 //
 // A mismatch alone proves nothing, because the node may have restarted while connections of the old
 // process linger. But a process that was replaced by a restart never sends anything again. So if we
-// see one process, then another, and then the first again, one of them is a clone.
+// see one process, then another, and then the first again, one of them is a clone. A cloneDetector
+// keeps this history for each node.
 
 // processHistory tracks the order in which the processes of one node were seen alive. A process is
 // seen alive when it opens a connection or answers a request.
@@ -53,7 +54,7 @@ var errDuplicate = errors.New("another process of this node answers at the addre
 
 // nextMoment advances a logical clock and returns its new value. Unlike wall-clock times, its
 // values ("moments") order events without ties.
-func (c *copies) nextMoment() uint64 { return c.moments.Add(1) }
+func (c *cloneDetector) nextMoment() uint64 { return c.logicalClock.Add(1) }
 
 // recordAlive records that p was alive at some moment between began and ended. It reports whether p
 // has reappeared after a different process was seen.
@@ -76,7 +77,7 @@ func (history *processHistory) recordAlive(p process, began, ended uint64) (hasR
 	return hasReappeared
 }
 
-func (c *copies) historyOf(node risk.ID) *processHistory {
+func (c *cloneDetector) historyOf(node risk.ID) *processHistory {
 	if c.histories == nil {
 		c.histories = map[risk.ID]*processHistory{}
 	}
@@ -96,7 +97,7 @@ func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identi
 		return false // raftPeer.SpeaksFor handles nodes without a record
 	}
 	if !r.isDuplicateProcess(ctx, record, callerProcess, began, conn.RemoteAddr()) {
-		r.copies.rememberConn(record.Node, conn.NetConn())
+		r.cloneDetector.rememberConn(record.Node, conn.NetConn())
 		return false
 	}
 	time.AfterFunc(cloneConnLifetime, func() { _ = conn.NetConn().Close() })
@@ -105,7 +106,7 @@ func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identi
 
 // rememberConn tracks a connection, so that it can be closed if a different process later answers
 // at the recorded address.
-func (c *copies) rememberConn(node risk.ID, conn net.Conn) {
+func (c *cloneDetector) rememberConn(node risk.ID, conn net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	history := c.historyOf(node)
@@ -131,7 +132,7 @@ func (r *replication) findPeerRecord(matches func(*risk.PutNode) bool) *risk.Put
 // isDuplicateProcess reports whether callerProcess differs from the process at the node's recorded
 // address. callerProcess is known to have been alive after the logical time afterMoment.
 func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNode, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
-	c := &r.copies
+	c := &r.cloneDetector
 	c.mu.Lock()
 	history := c.historyOf(record.Node)
 	hasReappeared := history.recordAlive(callerProcess, afterMoment, c.nextMoment())
@@ -161,13 +162,13 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNo
 // queryRecordedProcess queries which process answers at the recorded address. It reports whether
 // that process has reappeared after a different process was seen.
 func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.PutNode) (hasReappeared bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, serverPatience)
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	conn, err := r.peers.dial(addressOf(record))
 	if err != nil {
 		return false, err
 	}
-	c := &r.copies
+	c := &r.cloneDetector
 	began := c.nextMoment()
 	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	if err != nil {
@@ -210,7 +211,7 @@ func (r *replication) duplicateError(peer consensus.Peer, server string) error {
 	if err != nil {
 		return err
 	}
-	c := &r.copies
+	c := &r.cloneDetector
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	history := c.histories[node]
@@ -237,9 +238,9 @@ func (history *processHistory) report(log *slog.Logger) error {
 }
 
 // retryRecordedProcess repeats queryRecordedProcess in the background if the recorded address has
-// not answered yet. The caller must hold copies.mu.
+// not answered yet. The caller must hold cloneDetector.mu.
 func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID) {
-	c := &r.copies
+	c := &r.cloneDetector
 	if !history.assumed || time.Since(history.askedAt) < cloneCheckInterval || c.runningChecks >= maxAddressChecks {
 		return
 	}

@@ -23,7 +23,7 @@ func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
 		"an older release, and then a newer one":          {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {b, 5, 6}}, false},
 		"a process reappears after an older release":      {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {a, 5, 6}}, true},
 		"an older release, a newer one, and an older one": {[]observation{{oldRelease, 1, 2}, {a, 3, 4}, {oldRelease, 5, 6}}, false},
-		"a request that only proves an earlier moment":    {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
+		"the first process may have been seen before b":   {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
 	} {
 		history, hasReappeared := &processHistory{earlier: map[process]bool{}}, false
 		for _, observed := range test.seen {

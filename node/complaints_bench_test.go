@@ -22,7 +22,7 @@ func BenchmarkDisputed(b *testing.B) {
 		node.command(node.hub, params, items, bodies)
 	}
 	node.restoreFromBackup(b)
-	listed, unlisted := node.listedBatches(), node.batches(false)
+	listed, unlisted := node.listedBatches(), node.unlistedBatches(false) // false: send hashed identifiers
 	b.Run("hit", func(b *testing.B) { node.answerBatches(b, listed) })
 	b.Run("clean", func(b *testing.B) { node.answerBatches(b, unlisted) })
 }

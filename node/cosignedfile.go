@@ -13,10 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A checkpoint is a signed statement of the size and root hash of a node's ledger. Other nodes
-// confirm it by cosigning it. Restoring the network after all voters are lost requires a cosigned
-// checkpoint, but by then no other node may be left to sign one. So each node saves its latest
-// cosigned checkpoint to disk.
+// A checkpoint is a signed statement of the size and root hash of a node's ledger. Each node is run
+// by an institution, such as a bank. Nodes of other institutions confirm the checkpoint by
+// cosigning it. Restoring the network after all voters are lost requires a cosigned checkpoint, but
+// by then no other node may be left to sign one. So each node saves its latest cosigned checkpoint
+// to disk.
 
 // cosignedInterval is the minimum interval between writes of the file.
 const cosignedInterval = 10 * time.Second

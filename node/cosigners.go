@@ -26,8 +26,9 @@ const (
 	maxServedCosigners = 60
 )
 
-// cosignersToAsk returns the nodes to ask in this round. A voter asks other voters first, so that a
-// voter with a diverged ledger is detected before it becomes leader.
+// cosignersToAsk returns the nodes to ask in this round. Each node is given by its membership
+// record, a risk.PutNode. A voter asks other voters first, so that a voter with a diverged ledger
+// is detected before it becomes leader.
 func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.PutNode) {
 	ring := slices.SortedFunc(slices.Values(nodes), func(a, b *risk.PutNode) int { return bytes.Compare(a.Node[:], b.Node[:]) })
 	last := c.lastAsked

@@ -17,6 +17,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A checkpoint is a signed text that states the size and root hash of a node's ledger. Each
+// cosignature is one line of that text. A risk.PutNode is the membership record of a node.
+
 // verifyCheckpoint verifies the node's signature on its checkpoint, and returns the names of the
 // cosigners.
 func (m *Member) verifyCheckpoint(t *testing.T) (cosigners []string) {
@@ -45,17 +48,17 @@ func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
 				cluster.AddLeaf(cluster.Members[0], cluster.Now())
 				cluster.Round(time.Second)
 			}
-			var maxMade, maxReceived, total int64
+			var maxSent, maxReceived, total int64
 			for _, m := range cluster.Members {
 				if cosigners := m.verifyCheckpoint(t); len(cosigners) < min(nodes, maxPeersPerRound) {
 					t.Errorf("%s: got only %d cosignatures", m.Record.Name, len(cosigners))
 				}
-				maxMade, maxReceived, total = max(maxMade, m.Made.Load()), max(maxReceived, m.Received.Load()), total+m.Made.Load()
+				maxSent, maxReceived, total = max(maxSent, m.Sent.Load()), max(maxReceived, m.Received.Load()), total+m.Sent.Load()
 			}
 			t.Logf("calls per node and round with %d nodes: on average %.1f, at most %.1f made and %.1f received",
-				nodes, float64(total)/float64(nodes*rounds), float64(maxMade)/rounds, float64(maxReceived)/rounds)
-			if maxMade > rounds*(maxPeersPerRound+voters-1) || maxReceived > 2*rounds*(maxPeersPerRound+voters-1) {
-				t.Errorf("in %d rounds, a node made %d calls and a node received %d calls", rounds, maxMade, maxReceived)
+				nodes, float64(total)/float64(nodes*rounds), float64(maxSent)/rounds, float64(maxReceived)/rounds)
+			if maxSent > rounds*(maxPeersPerRound+voters-1) || maxReceived > 2*rounds*(maxPeersPerRound+voters-1) {
+				t.Errorf("in %d rounds, a node made %d calls and a node received %d calls", rounds, maxSent, maxReceived)
 			}
 		})
 	}
@@ -187,7 +190,7 @@ func TestDivergedNodesStopSigning(t *testing.T) {
 				if stopped := m.diverged.Load() != nil; stopped != slices.Contains(diverged, m) {
 					t.Errorf("%s: got stopped = %v, want the opposite", m.Record.Name, stopped)
 				}
-				if calls := m.Made.Load(); calls > int64(test.rounds*(maxPeersPerRound+voters)) {
+				if calls := m.Sent.Load(); calls > int64(test.rounds*(maxPeersPerRound+voters)) {
 					t.Errorf("%s made too many calls: %d", m.Record.Name, calls)
 				}
 			}
@@ -233,7 +236,7 @@ func TestCheckpointWaitsForBusyCosigner(t *testing.T) {
 				runErr := make(chan error, 1)
 				go func() { runErr <- m.run(ctx) }()
 				started := time.Now()
-				head := m.fresh(t.Context())
+				head := m.waitForCheckpoint(t.Context())
 				duration := time.Since(started)
 				cancel()
 				if err := <-runErr; err != nil {

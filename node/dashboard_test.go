@@ -132,6 +132,8 @@ func (p *panel) forGrafana(id, x, y, height int) object {
 	return grafanaPanel
 }
 
+// monitoring/dashboard.json must match the panels above. "go generate ./docs" rewrites the file by
+// running the tests that have PageOf in their name.
 func TestPageOfDashboard(t *testing.T) {
 	var panels []object
 	y := 0

@@ -26,9 +26,9 @@ import (
 // untrustedError explains why a node must not use its data. The node discards the data and begins a
 // new incarnation, but only once its peers have everything that it had.
 type untrustedError struct {
-	reason         string
-	requiredLeaves uint64 // ledger size that the peers must have
-	knownNumber    uint64 // number of a later incarnation, if one is known
+	reason             string
+	requiredLedgerSize uint64 // ledger size that the peers must have
+	knownNumber        uint64 // number of a later incarnation, if one is known
 }
 
 func (e *untrustedError) Error() string { return "the data directory cannot be trusted: " + e.reason }
@@ -43,7 +43,7 @@ type startPlan struct {
 // decideStart decides how to start, given the incarnations recorded in the anchor and in the data
 // directory. A nil incarnation means that its file does not exist. decideStart calls next to
 // allocate a new incarnation number.
-func decideStart(inAnchor, inData *incarnation, hasData, anchorEmpty bool, next func(after uint64) uint64) (startPlan, error) {
+func decideStart(inAnchor, inData *incarnation, hasData, anchorHasNoPosition bool, next func(after uint64) uint64) (startPlan, error) {
 	switch {
 	case inAnchor == nil && inData == nil && !hasData:
 		return startPlan{number: next(0), startEmpty: true}, nil
@@ -51,13 +51,13 @@ func decideStart(inAnchor, inData *incarnation, hasData, anchorEmpty bool, next 
 		return startPlan{number: next(inData.Number), startEmpty: true, reason: "the anchor is missing"}, nil
 	case inAnchor == nil:
 		return startPlan{number: next(0)}, &untrustedError{reason: "the anchor is missing, so it may be a copy or a backup"}
-	case !hasData && anchorEmpty:
+	case !hasData && anchorHasNoPosition:
 		return startPlan{number: inAnchor.Number, startEmpty: true}, nil
 	case !hasData:
 		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is missing, and the anchor shows that there was some"}, nil
 	case inData == nil:
 		return startPlan{number: inAnchor.Number}, &untrustedError{reason: "it does not record which node it belongs to"}
-	case inData.Number < inAnchor.Number && anchorEmpty:
+	case inData.Number < inAnchor.Number && anchorHasNoPosition:
 		return startPlan{number: inAnchor.Number, startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
 	case inData.Number < inAnchor.Number:
 		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
@@ -85,7 +85,7 @@ func (r *recovery) openIdentity() error {
 		return &untrustedError{reason: err.Error()}
 	}
 	if text, err := os.ReadFile(r.untrustedFile()); err == nil {
-		return &untrustedError{reason: strings.TrimSpace(string(text)), requiredLeaves: r.anchor.load().Size}
+		return &untrustedError{reason: strings.TrimSpace(string(text)), requiredLedgerSize: r.anchor.load().Size}
 	}
 	hasData, err := dirHasData(r.cfg.Data)
 	if err != nil {
@@ -99,15 +99,17 @@ func (r *recovery) openIdentity() error {
 		return nil
 	}
 	r.anchor.reset(r.self)
+	// On its very first start, a node with founding commands may create the network. These commands
+	// become the first entries of the ledger.
 	if inAnchor == nil && inData == nil && len(r.founding.commands) > 0 {
-		if err := r.setFounder(!r.wasFounded()); err != nil {
+		if err := r.setMayCreateNetwork(!r.wasFounded()); err != nil {
 			return err
 		}
 		return newIncarnation(&r.cfg, r.self)
 	}
 	if plan.reason != "" {
 		r.log.Warn("this node is rebuilt from the other nodes", "because", plan.reason, "server", r.self.server())
-		if err := r.setFounder(false); err != nil {
+		if err := r.setMayCreateNetwork(false); err != nil {
 			return err
 		}
 	}
@@ -166,8 +168,8 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	}
 	// After a crash here, the next start sees that the data is older than the anchor, and moves it
 	// aside.
-	fault.Point("node: new life anchored")
-	if err := removeHead(cfg.Anchor); err != nil {
+	fault.Point("node: new life anchored") // "life" means incarnation
+	if err := removeSavedPosition(cfg.Anchor); err != nil {
 		return err
 	}
 	if err := putAside(cfg.Data, self.Number); err != nil {

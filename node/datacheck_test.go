@@ -13,34 +13,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// Each time a node starts with empty data, it begins a new, numbered incarnation. The number is
+// stored both in the data directory and in the anchor. The anchor is a separate directory that also
+// records the node's last log position.
+
 func testIncarnation(number uint64) *incarnation {
 	return &incarnation{Network: risk.Hash{1}, Node: risk.ID{2}, Number: number}
 }
 
 func TestDecideStartComparesBothIncarnations(t *testing.T) {
 	for name, tc := range map[string]struct {
-		anchored, stored     *incarnation
-		hasData, anchorEmpty bool
-		want                 startPlan
-		wantUntrusted        bool
+		anchorIncarnation, dataIncarnation *incarnation
+		hasData, anchorHasNoPosition       bool
+		want                               startPlan
+		wantUntrusted                      bool
 	}{
-		"first start":                                     {nil, nil, false, true, startPlan{number: 1, startEmpty: true}, false},
-		"unchanged":                                       {testIncarnation(3), testIncarnation(3), true, false, startPlan{number: 3}, false},
-		"started before, but never had data":              {testIncarnation(1), testIncarnation(1), false, true, startPlan{number: 1, startEmpty: true}, false},
-		"the data directory was emptied":                  {testIncarnation(1), nil, false, false, startPlan{number: 2, startEmpty: true}, false},
-		"the directories are empty":                       {testIncarnation(4), testIncarnation(4), false, false, startPlan{number: 5, startEmpty: true}, false},
-		"data of an earlier incarnation":                  {testIncarnation(3), testIncarnation(2), true, false, startPlan{number: 4, startEmpty: true}, false},
-		"crashed before the data was put aside":           {testIncarnation(3), testIncarnation(2), true, true, startPlan{number: 3, startEmpty: true}, false},
-		"no anchor":                                       {nil, testIncarnation(1), true, true, startPlan{number: 1}, true},
-		"data without an incarnation file":                {testIncarnation(1), nil, true, false, startPlan{number: 1}, true},
-		"anchor of an earlier incarnation":                {testIncarnation(1), testIncarnation(2), true, false, startPlan{number: 2}, true},
-		"the anchor and the data are gone":                {nil, testIncarnation(2), false, true, startPlan{number: 3, startEmpty: true}, false},
-		"no anchor, and data without an incarnation file": {nil, nil, true, true, startPlan{number: 1}, true},
-		"second incarnation, but never had data":          {testIncarnation(2), testIncarnation(2), false, true, startPlan{number: 2, startEmpty: true}, false},
-		"later incarnation with an empty anchor":          {testIncarnation(9), testIncarnation(9), true, true, startPlan{number: 9}, false},
+		"first start":                        {nil, nil, false, true, startPlan{number: 1, startEmpty: true}, false},
+		"unchanged":                          {testIncarnation(3), testIncarnation(3), true, false, startPlan{number: 3}, false},
+		"started before, but never had data": {testIncarnation(1), testIncarnation(1), false, true, startPlan{number: 1, startEmpty: true}, false},
+		"the data directory was emptied":     {testIncarnation(1), nil, false, false, startPlan{number: 2, startEmpty: true}, false},
+		"the data is gone, but its incarnation file remains": {testIncarnation(4), testIncarnation(4), false, false, startPlan{number: 5, startEmpty: true}, false},
+		"data of an earlier incarnation":                     {testIncarnation(3), testIncarnation(2), true, false, startPlan{number: 4, startEmpty: true}, false},
+		"crashed before the data was put aside":              {testIncarnation(3), testIncarnation(2), true, true, startPlan{number: 3, startEmpty: true}, false},
+		"no anchor":                                          {nil, testIncarnation(1), true, true, startPlan{number: 1}, true},
+		"data without an incarnation file":                   {testIncarnation(1), nil, true, false, startPlan{number: 1}, true},
+		"anchor of an earlier incarnation":                   {testIncarnation(1), testIncarnation(2), true, false, startPlan{number: 2}, true},
+		"the anchor and the data are gone":                   {nil, testIncarnation(2), false, true, startPlan{number: 3, startEmpty: true}, false},
+		"no anchor, and data without an incarnation file":    {nil, nil, true, true, startPlan{number: 1}, true},
+		"second incarnation, but never had data":             {testIncarnation(2), testIncarnation(2), false, true, startPlan{number: 2, startEmpty: true}, false},
+		"later incarnation with an empty anchor":             {testIncarnation(9), testIncarnation(9), true, true, startPlan{number: 9}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := decideStart(tc.anchored, tc.stored, tc.hasData, tc.anchorEmpty, func(after uint64) uint64 { return after + 1 })
+			got, err := decideStart(tc.anchorIncarnation, tc.dataIncarnation, tc.hasData, tc.anchorHasNoPosition, func(after uint64) uint64 { return after + 1 })
 			_, isUntrusted := asUntrusted(err)
 			got.reason = ""
 			if got != tc.want || isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
@@ -51,7 +55,7 @@ func TestDecideStartComparesBothIncarnations(t *testing.T) {
 }
 
 func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
-	anchored := ledger.Anchor{Size: 40, LogIndex: 50, Term: 3}
+	savedPosition := ledger.Anchor{Size: 40, LogIndex: 50, Term: 3}
 	for name, tc := range map[string]struct {
 		logEnd        logPosition
 		wantUntrusted bool
@@ -64,13 +68,13 @@ func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
 		"no data":                               {logPosition{}, true},
 		"more entries, but an earlier term":     {logPosition{99, 2}, true},
 	} {
-		err := compareWithAnchor(anchored, tc.logEnd, 30)
+		err := compareWithAnchor(savedPosition, tc.logEnd, 30)
 		untrusted, isUntrusted := asUntrusted(err)
 		if isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
 			t.Errorf("%s: got error %v, want untrusted = %v", name, err, tc.wantUntrusted)
 		}
-		if isUntrusted && untrusted.requiredLeaves != 40 {
-			t.Errorf("%s: got requiredLeaves %d, want 40", name, untrusted.requiredLeaves)
+		if isUntrusted && untrusted.requiredLedgerSize != 40 {
+			t.Errorf("%s: got requiredLedgerSize %d, want 40", name, untrusted.requiredLedgerSize)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AddDemoPayments seeds a stopped test node with synthetic hourly payment counts, so that the
-// node has a baseline of normal traffic.
+// AddDemoPayments seeds a stopped test node with synthetic hourly payment counts, so that the node
+// has a baseline of normal traffic. Package usual stores that baseline.
 func AddDemoPayments(cfg Config, institution string, past []*apiv1.PaymentHour) error {
 	id, err := risk.ParseID(cfg.ID)
 	if err != nil {

@@ -18,12 +18,12 @@ import (
 type testNode struct {
 	*stoppedNode
 
-	at    time.Time
-	index uint64
-	net   risk.Hash
-	hub   reporter
-	acq   reporter
-	bank  reporter
+	at       time.Time
+	index    uint64
+	net      risk.Hash
+	hub      reporter
+	acquirer reporter
+	bank     reporter
 }
 
 // reporter is an institution that reports listings.
@@ -48,7 +48,7 @@ func (r reporter) publicKey(i int) risk.PublicKey {
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
 	d := &testNode{stoppedNode: newStoppedNode(t), at: time.UnixMilli(1_750_000_000_000),
-		hub: newReporter('h', 2), acq: newReporter('a', 1), bank: newReporter('b', 1)}
+		hub: newReporter('h', 2), acquirer: newReporter('a', 1), bank: newReporter('b', 1)}
 	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
 	d.keys, d.network, d.cfg.Stale, d.cfg.Journal = d.newKeys([]TokenKey{secret}), risk.Hash{}, DefaultConfig().Stale, DefaultConfig().Journal
 	d.cfg.Data = t.TempDir()
@@ -57,7 +57,7 @@ func newTestNode(t testing.TB) *testNode {
 	t.Cleanup(d.closeState)
 	d.net = d.command(d.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{d.hub.publicKey(0), d.hub.publicKey(1)}, EpochKey: risk.CommitEpochKey(secret.Secret)}, nil, nil)
-	for _, r := range []reporter{d.acq, d.bank} {
+	for _, r := range []reporter{d.acquirer, d.bank} {
 		d.command(d.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
 	}
 	return d
@@ -76,7 +76,7 @@ func (d *testNode) openState() {
 	must(err)
 	d.checker, err = check.New(check.Config{Now: d.now, Nobody: d.keys.NonIdentifyingNote, Products: d.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { d.rules.brake.CountPayment(j) }})
 	must(err)
-	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.absorb, Lacks: d.lacks, OnRestore: d.reloadState})
+	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.applyStoreChanges, Lacks: d.lacks, OnRestore: d.reloadState})
 	must(err)
 	d.recovery.disk = d.disk
 	d.recovery.useState(d.store)

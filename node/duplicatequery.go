@@ -18,10 +18,10 @@ import (
 // its id.
 
 // sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm
-// if so. Each response contains a reading of the peer's logical clock, called a moment. moments
+// if so. Each response contains a reading of the peer's logical clock, called a moment. lastMoments
 // holds the last one from each peer. The next request echoes it, to prove that this process was
 // still alive after that moment.
-func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddress]uint64) {
+func (r *recovery) sendDuplicateQuery(ctx context.Context, lastMoments map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	var mu sync.Mutex
@@ -29,7 +29,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddre
 	var duplicateErr error
 	for _, address := range r.known.addresses() {
 		mu.Lock()
-		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: moments[address]}
+		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: lastMoments[address]}
 		mu.Unlock()
 		wg.Go(func() {
 			conn, err := r.peers.dial(address)
@@ -42,16 +42,16 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddre
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if moments[address] = resp.Moment; resp.Twice != "" {
+			if lastMoments[address] = resp.Moment; resp.Twice != "" { // Twice is the text of the alarm
 				duplicateErr = errors.New(resp.Twice)
 			}
 		})
 	}
 	wg.Wait()
-	if lastErr := loadError(&r.runsTwice); duplicateErr != nil && (lastErr == nil || lastErr.Error() != duplicateErr.Error()) {
+	if lastErr := loadError(&r.cloneAlarm); duplicateErr != nil && (lastErr == nil || lastErr.Error() != duplicateErr.Error()) {
 		r.log.Error("alarm", "error", duplicateErr)
 	}
-	r.runsTwice.Store(&duplicateErr)
+	r.cloneAlarm.Store(&duplicateErr)
 }
 
 // answerDuplicateQuery handles a request from sendDuplicateQuery.
@@ -68,7 +68,7 @@ func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeS
 		return
 	}
 	isDuplicate := r.isDuplicateProcess(ctx, record, callerProcess, req.After, grpcPeer.Addr)
-	c := &r.copies
+	c := &r.cloneDetector
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if history := c.historyOf(record.Node); isDuplicate && history.duplicate != nil {

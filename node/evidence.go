@@ -22,9 +22,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// witnessTimeout is how long a starting node waits for its peers. A peer that does not respond in
+// peerQueryTimeout is how long a starting node waits for its peers. A peer that does not respond in
 // time is considered down.
-const witnessTimeout = time.Second
+const peerQueryTimeout = time.Second
 
 // Witness returns the last log position that this node saw from the calling peer. The response also
 // includes this node's leader and ledger head.
@@ -93,7 +93,7 @@ func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0
 // gatherEvidence calls Witness at all addresses concurrently, and returns one response per node.
 // refused is the number of peers that rejected the call because they do not know this node.
 func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
-	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peerQueryTimeout)
 	defer cancel()
 	answers, errs := make([]*peerEvidence, len(addresses)), make([]error, len(addresses))
 	var wg sync.WaitGroup
@@ -132,7 +132,7 @@ type logPosition struct{ index, term uint64 }
 // logPosition returns the last position in the raft log or in the store, whichever is later. It
 // must be called before raft starts.
 func (r *recovery) logPosition() (logPosition, error) {
-	stored, err := consensus.InspectEnds(filepath.Join(r.cfg.Data, "raft"))
+	stored, err := consensus.InspectEnds(filepath.Join(r.cfg.Data, "raft")) // reads the log's first and last position
 	if err != nil {
 		return logPosition{}, err
 	}
@@ -188,7 +188,7 @@ func compareWithAnchor(anchored ledger.Anchor, logEnd logPosition, size uint64) 
 	if logEnd.index >= anchored.LogIndex && logEnd.term >= anchored.Term {
 		return nil
 	}
-	return &untrustedError{requiredLeaves: max(anchored.Size, size), reason: fmt.Sprintf("it ends at entry %d of term %d, but this node had entry %d of term %d, so it is a backup, or the disk has lost writes",
+	return &untrustedError{requiredLedgerSize: max(anchored.Size, size), reason: fmt.Sprintf("it ends at entry %d of term %d, but this node had entry %d of term %d, so it is a backup, or the disk has lost writes",
 		logEnd.index, logEnd.term, anchored.LogIndex, anchored.Term)}
 }
 
@@ -197,9 +197,9 @@ func compareWithAnchor(anchored ledger.Anchor, logEnd logPosition, size uint64) 
 func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition, size uint64) error {
 	switch {
 	case answer.number > self.Number && answer.Ready:
-		return &untrustedError{knownNumber: answer.number, requiredLeaves: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
+		return &untrustedError{knownNumber: answer.number, requiredLedgerSize: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
 	case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):
-		return &untrustedError{requiredLeaves: size, reason: fmt.Sprintf("it ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
+		return &untrustedError{requiredLedgerSize: size, reason: fmt.Sprintf("it ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	var keepReason error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
 		evidence, ignoredErr := r.queryPeers(ctx)
-		ready, needed := r.rebuildSources(evidence, untrusted.requiredLeaves)
+		ready, needed := r.rebuildSources(evidence, untrusted.requiredLedgerSize)
 		if len(ready) >= needed {
 			lastReason := keepReason
 			if keepReason = r.verifyNothingIsLost(ctx, untrusted); keepReason == nil {
@@ -254,10 +254,11 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 			wait = 5 * time.Second
 		} else if r.now().Sub(lastWarning) > 10*time.Second {
 			lastWarning = r.now()
-			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLeaves, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
+			// The log key "enough" holds the number of voters needed.
+			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
-			return cmp.Or(keepReason, fmt.Errorf("%w; no majority of the other voters with at least %d leaves could be reached; start them first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLeaves))
+			return cmp.Or(keepReason, fmt.Errorf("%w; no majority of the other voters with at least %d leaves could be reached; start them first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLedgerSize))
 		}
 	}
 }
@@ -280,7 +281,7 @@ func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity
 	}
 	r.self.Number = nextNumber(number, r.now())
 	r.log.Warn("the other nodes have all data, so this node is rebuilt from the other nodes", "server", r.self.server())
-	if err := r.setFounder(false); err != nil {
+	if err := r.setMayCreateNetwork(false); err != nil {
 		return err
 	}
 	return newIncarnation(&r.cfg, r.self)
@@ -297,7 +298,7 @@ func (r *recovery) markUntrusted(reason error) {
 // be rebuilt from its peers.
 func (r *recovery) convertDamage(err error) error {
 	if errors.Is(err, store.ErrDamaged) || errors.Is(err, consensus.ErrDamaged) {
-		return &untrustedError{reason: err.Error(), requiredLeaves: r.anchor.load().Size}
+		return &untrustedError{reason: err.Error(), requiredLedgerSize: r.anchor.load().Size}
 	}
 	return err
 }

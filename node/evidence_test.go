@@ -39,6 +39,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
+// Each time a node starts with empty data, it begins a new, numbered incarnation. At startup, a
+// node calls Witness on its peers to learn what they last saw of it. In the response, Size is the
+// size of the peer's ledger. Ready means that the peer's leader has a majority.
+
 func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 	node := testIncarnation(2).Node
 	self, later, earlier := serverID(node, 2), serverID(node, 3), serverID(node, 1)
@@ -47,15 +51,15 @@ func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 		seen          *apiv1.WitnessResponse
 		wantUntrusted bool
 	}{
-		"the peer has seen the same data":                         {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 100}, false},
-		"the peer has seen less data":                             {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 90}, false},
-		"the peer has seen more data in the same term":            {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 101}, true},
-		"the peer has seen a later term":                          {&apiv1.WitnessResponse{Server: self, Term: 8, Index: 50}, true},
-		"the peer has seen more data in an earlier term":          {&apiv1.WitnessResponse{Server: self, Term: 6, Index: 101}, false},
-		"the peer knows a later incarnation, and has a majority":  {&apiv1.WitnessResponse{Server: later, Ready: true}, true},
-		"the peer knows a later incarnation, but has no majority": {&apiv1.WitnessResponse{Server: later}, false},
-		"the peer knows an earlier incarnation":                   {&apiv1.WitnessResponse{Server: earlier, Term: 9, Index: 900, Ready: true}, false},
-		"the peer has never seen the node":                        {&apiv1.WitnessResponse{Term: 9, Index: 900, Ready: true}, false},
+		"the peer has seen the same data":                      {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 100}, false},
+		"the peer has seen less data":                          {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 90}, false},
+		"the peer has seen more data in the same term":         {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 101}, true},
+		"the peer has seen a later term":                       {&apiv1.WitnessResponse{Server: self, Term: 8, Index: 50}, true},
+		"the peer has seen more data in an earlier term":       {&apiv1.WitnessResponse{Server: self, Term: 6, Index: 101}, false},
+		"the peer knows a later incarnation, and is ready":     {&apiv1.WitnessResponse{Server: later, Ready: true}, true},
+		"the peer knows a later incarnation, but is not ready": {&apiv1.WitnessResponse{Server: later}, false},
+		"the peer knows an earlier incarnation":                {&apiv1.WitnessResponse{Server: earlier, Term: 9, Index: 900, Ready: true}, false},
+		"the peer has never seen the node":                     {&apiv1.WitnessResponse{Term: 9, Index: 900, Ready: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			seen := peerEvidence{WitnessResponse: tc.seen}
@@ -123,7 +127,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	n.recovery.self = *testIncarnation(2)
 	n.access, n.institution = newAccess(&n.base, nil), newOwnInstitution(&n.base)
 	// These empty services can be registered, but cannot handle calls.
-	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, usual: &usual.Keeper{},
+	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, paymentCounts: &usual.Keeper{},
 		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodePartOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identities: &exceptions.IdentityChecks{}}
 	n.rules.brake = &brake.Keeper{}
@@ -154,7 +158,7 @@ func (n *stoppedNode) addPeer(name string, voter bool, resp *apiv1.WitnessRespon
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(atAPI))), grpc.ForceServerCodecV2(wire.NewCodec()))
+	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(apiListener))), grpc.ForceServerCodecV2(wire.NewCodec()))
 	if resp != nil {
 		apiv1.RegisterPeersServer(server, fakePeer{resp: resp})
 	}
@@ -220,7 +224,7 @@ func TestAnchorTermAheadOfData(t *testing.T) {
 
 func TestRebuildRequiresMajority(t *testing.T) {
 	ready := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: testIncarnation(2).server()}
-	fewerLeaves := &apiv1.WitnessResponse{Ready: true, Size: 39}
+	shorterLedger := &apiv1.WitnessResponse{Ready: true, Size: 39}
 	notReady := &apiv1.WitnessResponse{Size: 40}
 	impossibleNumber := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Server: serverID(testIncarnation(2).Node, math.MaxUint64)}
 	invalidServer := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: "garbage"}
@@ -233,7 +237,7 @@ func TestRebuildRequiresMajority(t *testing.T) {
 		"the only other voter":                                   {[]*apiv1.WitnessResponse{ready}, nil, true},
 		"three of four voters":                                   {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
 		"one of two voters, the other is down":                   {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
-		"one of two voters, the other has less data":             {[]*apiv1.WitnessResponse{exaggerated, fewerLeaves}, nil, false},
+		"one of two voters, the other has less data":             {[]*apiv1.WitnessResponse{exaggerated, shorterLedger}, nil, false},
 		"one of two voters, the other is not ready":              {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
 		"two of four voters":                                     {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
 		"one of two voters, and a non-voter":                     {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
@@ -254,7 +258,7 @@ func TestRebuildRequiresMajority(t *testing.T) {
 			if tc.wantRebuilt {
 				ctx = t.Context()
 			}
-			err := n.recovery.handleUntrusted(ctx, &untrustedError{reason: "a test", requiredLeaves: 40})
+			err := n.recovery.handleUntrusted(ctx, &untrustedError{reason: "a test", requiredLedgerSize: 40})
 			hasData, _ := dirHasData(n.cfg.Data)
 			if (err == nil) != tc.wantRebuilt || hasData == tc.wantRebuilt {
 				t.Errorf("new incarnation: %v (%v), data kept: %v; want a new incarnation: %v", err == nil, err, hasData, tc.wantRebuilt)

@@ -12,9 +12,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution can override the node's advice for an IP prefix. Clients send IP addresses as
-// hashes (tokens), one for each prefix length (scope) that their keyring lists. So an override with
-// a new prefix length requires a new keyring, and checks that use the old one are rejected.
+// An exception replaces the node's advice, here for an IP prefix. The API calls it an override.
+// Clients send IP addresses as hashes (tokens), one for each prefix length (scope) that their
+// keyring lists. So an exception with a new prefix length requires a new keyring, and checks that
+// use the old one are rejected.
 func TestNewExceptionScopeInvalidatesKeyring(t *testing.T) {
 	node := newTestNode(t)
 	ownCaller, otherCaller := node.creds.Identity, Identity{Institution: "other", Role: RoleMember}

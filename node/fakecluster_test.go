@@ -34,13 +34,13 @@ type FakeCluster struct {
 type Member struct {
 	*checkpoints
 	Record   *risk.PutNode
-	Made     atomic.Int64 // cosignature requests sent
+	Sent     atomic.Int64 // cosignature requests sent
 	Received atomic.Int64 // cosignature requests received
 }
 
-// NewFakeCluster returns a FakeCluster of the given size, whose first members are voters. Each
-// member starts its round-robin over cosigners at a random position, as if the nodes had different
-// uptimes.
+// NewFakeCluster returns a FakeCluster of the given size. The first members are voters in raft
+// elections. Each member starts its round-robin over cosigners at a random position, as if the
+// nodes had different uptimes.
 func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 	t.Helper()
 	c := &FakeCluster{testNode: newTestNode(t)}
@@ -84,7 +84,7 @@ func (m *Member) useStateOf(node *testNode) {
 func (c *FakeCluster) ask(ctx context.Context, caller *Member, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
 	for _, m := range c.Members {
 		if m.id == callee.Node {
-			caller.Made.Add(1)
+			caller.Sent.Add(1)
 			m.Received.Add(1)
 			return m.cosign(ctx, caller.Record, fakeClusterOrigin, note)
 		}

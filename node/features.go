@@ -36,27 +36,27 @@ import (
 // features holds the services that a node offers to an institution's staff and programs. Each
 // service is implemented in a subpackage and is created once.
 type features struct {
-	env          *env.Env
-	checkService func() *serving.Service // returns the same service each time, once the node is open
-	shared       *shared.Store           // nil until the state is open
-	closedDays   *closeddays.Keeper
-	cluster      *cluster.Service
-	lookback     *lookback.Keeper // nil if this node does not record past checks
-	stopped      *lookback.StoppedPayments
-	inbox        *inbox.Keeper // nil until the state is open
-	links        *links.Keeper // nil until the state is open
-	imports      *imports.Service
-	complaints   *complaints.Service
-	answers      *answers.Service
-	trials       *trials.Service
-	drafts       *drafts.Keeper
-	permits      *permits.Service
-	registry     *registry.Service
-	exceptions   *exceptions.Keeper
-	identities   *exceptions.IdentityChecks
-	partners     *partners.Service
-	escrows      *escrows.Service
-	usual        *usual.Keeper
+	env           *env.Env
+	checkService  func() *serving.Service // returns the same service each time, once the node is open
+	shared        *shared.Store           // nil until the state is open
+	closedDays    *closeddays.Keeper      // final daily payment totals; the Figures API
+	cluster       *cluster.Service
+	lookback      *lookback.Keeper // nil if this node does not record past checks
+	stopped       *lookback.StoppedPayments
+	inbox         *inbox.Keeper // nil until the state is open
+	links         *links.Keeper // nil until the state is open
+	imports       *imports.Service
+	complaints    *complaints.Service
+	answers       *answers.Service
+	trials        *trials.Service
+	drafts        *drafts.Keeper
+	permits       *permits.Service
+	registry      *registry.Service
+	exceptions    *exceptions.Keeper
+	identities    *exceptions.IdentityChecks
+	partners      *partners.Service
+	escrows       *escrows.Service
+	paymentCounts *usual.Keeper // hourly payment counts; the Counts API
 }
 
 // newEnv returns the environment shared by the features. The node's certificate must be loaded. The
@@ -83,7 +83,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.lookback, err = lookback.Open(f.env, n.store, n.checker, n.disk.readOnlyReason); err != nil {
 		return err
 	}
-	if f.inbox, err = inbox.OpenKeeper(f.env, f.shared, n.store, n.checker, f.lookback, n.institution.reportingID); err != nil {
+	if f.inbox, err = inbox.OpenKeeper(f.env, f.shared, n.store, n.checker, f.lookback, n.institution.reporterID); err != nil {
 		return err
 	}
 	if f.links, err = links.Open(f.env, f.shared, n.store, n.checker, f.inbox.Box); err != nil {
@@ -95,7 +95,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.complaints, err = complaints.New(f.env, f.shared, n.store, n.checker, f.inbox); err != nil {
 		return err
 	}
-	if f.usual, err = usual.New(f.env, f.shared, n.store, func() uint64 { return n.checker.Load().Head.Size }, f.inbox, n.institution.reportingID); err != nil {
+	if f.paymentCounts, err = usual.New(f.env, f.shared, n.store, func() uint64 { return n.checker.Load().Head.Size }, f.inbox, n.institution.reporterID); err != nil {
 		return err
 	}
 	if f.drafts, err = drafts.New(f.env, f.shared, n.store); err != nil {
@@ -151,7 +151,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		return n.replication.clocks.correctedNow()
 	}
 	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, HasLeft: n.institution.hasLeft,
-		Answers: n.features.answers, Tokenize: n.keys.ExactTokens, Complaints: n.store, ReporterID: n.institution.reportingID,
+		Answers: n.features.answers, Tokenize: n.keys.ExactTokens, Complaints: n.store, ReporterID: n.institution.reporterID,
 		Listing: func(id risk.ListingID) (*risk.ListingDetail, error) {
 			return n.store.Reader().ByID(n.store.Version(), id)
 		},
@@ -174,7 +174,7 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterLinksServer(server, f.links)
 	apiv1.RegisterComplaintsServer(server, f.complaints)
 	apiv1.RegisterDecisionsServer(server, f.answers)
-	apiv1.RegisterCountsServer(server, f.usual)
+	apiv1.RegisterCountsServer(server, f.paymentCounts)
 	apiv1.RegisterTrialsServer(server, f.trials)
 	apiv1.RegisterPermitsServer(server, f.permits)
 	apiv1.RegisterRegistryServer(server, f.registry)
@@ -200,7 +200,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.identities.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
-	group.Go(func() error { return f.usual.Run(ctx) })
+	group.Go(func() error { return f.paymentCounts.Run(ctx) })
 }
 
 // flush writes the features' buffered data to disk. It does nothing if abandoned is true, which
@@ -210,8 +210,8 @@ func (f *features) flush(abandoned bool) error {
 		return nil
 	}
 	err := f.lookback.Flush()
-	if f.usual != nil { // nil if the state was never opened
-		err = errors.Join(err, f.usual.Flush())
+	if f.paymentCounts != nil { // nil if the state was never opened
+		err = errors.Join(err, f.paymentCounts.Flush())
 	}
 	return err
 }

@@ -6,8 +6,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The journal records the node's answers. A node that simulates a crash must not flush buffered
-// answers to the journal.
+// Package lookback keeps a journal of the node's answers. Its statistic Notes is the number of
+// answers in the journal. A node that simulates a crash must not flush buffered answers to the
+// journal.
 func TestSimulatedCrashDoesNotFlushJournal(t *testing.T) {
 	node := newTestNode(t)
 	if _, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: "T-1"},

@@ -36,9 +36,13 @@ func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result s
 	}
 }
 
-// stopReason returns why an answer stopped its payment. An answer given after the payer has passed
-// an identity check still lists the original reasons, although it may let the payment pass. So an
-// amount rule counts as the cause only if the answer's own advice stops the payment.
+// stopReason returns why an answer stopped its payment. An amount rule is a rule that stops a
+// payment because of its amount.
+//
+// After the payer has proven their identity, an answer may let the payment pass and still list the
+// original reasons. A payment that passed was not stopped for its amount, so ForAmount also
+// requires that the final advice stops it. ByListing is set either way, because the listing still
+// explains a fraud.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {

@@ -69,7 +69,7 @@ type founding struct {
 // start until the network exists. A node that begins another incarnation must not found a second network.
 const founderFile = "founder"
 
-func (r *recovery) setFounder(may bool) error {
+func (r *recovery) setMayCreateNetwork(may bool) error {
 	path := filepath.Join(r.cfg.Anchor, founderFile)
 	if may {
 		return env.WriteFile(path, []byte(r.network.String()+"\n"))
@@ -122,7 +122,7 @@ func (r *recovery) foundNetwork(ctx context.Context, raft foundingRaft) error {
 	// If we crash here, the next start writes the note. This node was not ready before.
 	r.saveFounded()
 	r.founding.done.Store(true)
-	return r.setFounder(false)
+	return r.setMayCreateNetwork(false)
 }
 
 // foundingRaft has the methods of raft that founding needs.

@@ -128,7 +128,7 @@ func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
 func (r *replication) fetchCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
 	requestedAt, applied := r.now(), r.store.Position().Index
 	index, leaderTime, err := r.readIndex(ctx, lag)
-	isValid = err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
+	isValid = err == nil && index >= applied && loadError(&r.recovery.aheadOfNetworkAlarm) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
 		(leaderTime.at.IsZero() || r.clocks.compareWithLeader(leaderTime, requestedAt, r.now()))
 	return commitMark{requestedAt, index}, isValid && r.checkpoints.diverged.Load() == nil
 }

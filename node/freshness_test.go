@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// A node polls the leader for the commit index. A mark holds the time of one poll and the index
+// that the leader returned. The node reaches a mark when it has applied all entries up to that
+// index.
+
 // The leader commits ten entries per poll. The node always lags five polls behind, so it never
 // reaches the commit index from the latest poll.
 func TestConstantLagGivesConstantAge(t *testing.T) {

@@ -31,7 +31,7 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 		defer cancel()
 		_ = server.Shutdown(shutdownCtx)
 	})()
-	err := server.Serve(tls.NewListener(n.listeners.http, n.creds.ServerTLS(atHTTP)))
+	err := server.Serve(tls.NewListener(n.listeners.http, n.creds.ServerTLS(httpListener)))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 const neverFresh = 100 * 365 * 24 * time.Hour
 
 func (n *Node) ready() error {
-	if problem := loadError(&n.recovery.runsTwice); problem != nil {
+	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)
 	}
 	if n.checker.Load().Head.Size == 0 {
@@ -97,7 +97,7 @@ func (n *Node) ready() error {
 	if err := n.keys.Err(); err != nil {
 		return fmt.Errorf("not ready: %w", err)
 	}
-	if problem := loadError(&n.recovery.ahead); problem != nil {
+	if problem := loadError(&n.recovery.aheadOfNetworkAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)
 	}
 	if problem := n.checkpoints.diverged.Load(); problem != nil {

@@ -8,6 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// Witness is the call with which a node asks a peer about its state. Here it serves only to test
+// which node answers at an address.
 func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 	n := newStoppedNode(t)
 	resp := &apiv1.WitnessResponse{Ready: true, Size: 40}

@@ -31,8 +31,8 @@ type importPace struct {
 // recordLag records how long a follower has been waiting to apply committed entries. It ignores a
 // lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
 //
-// The pause is as long as the lag, up to maxImportDelay, so it lasts until the follower next sends
-// its lag.
+// The pause is as long as the lag, up to maxImportDelay. By default, a follower reports its lag
+// every 250 ms, so it can renew the pause before the pause ends.
 func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
 	if minLagToPause <= lag && lag <= maxLag {
 		p.pausedUntil.Store(now.Add(min(lag, maxImportDelay)).UnixNano())

@@ -114,8 +114,8 @@ func nextNumber(last uint64, now time.Time) uint64 {
 // returns a lower number than the last one. The leader still calls the later incarnation, which is gone,
 // and would never accept the new one. So an empty node learns the later number from these calls.
 
-// misdirected records connections that are meant for another server.
-type misdirected struct {
+// misdirectedConns records connections that are meant for another server.
+type misdirectedConns struct {
 	since     atomic.Pointer[time.Time]
 	confirmed atomic.Bool
 }
@@ -131,7 +131,7 @@ func (r *recovery) onMisdirected(server string) {
 		return
 	}
 	now := time.Now()
-	if m := &r.misdirected; m.since.CompareAndSwap(nil, &now) || now.Sub(*m.since.Load()) < misdirectedFor || m.confirmed.Swap(true) {
+	if m := &r.misdirectedConns; m.since.CompareAndSwap(nil, &now) || now.Sub(*m.since.Load()) < misdirectedFor || m.confirmed.Swap(true) {
 		return
 	}
 	// If we crash here, the anchor does not have the number yet, and the node is called by it again.

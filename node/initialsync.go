@@ -26,9 +26,9 @@ type initialSync struct {
 const initialSyncFile = "initial-sync"
 
 // load is called at startup. It begins an initial sync if the node has no data, and resumes one if
-// the marker file exists.
-func (s *initialSync) load(anchorDir string, hasNoData bool) error {
-	s.file = filepath.Join(anchorDir, initialSyncFile)
+// the marker file exists. The file is in markerDir, which is outside the data directory.
+func (s *initialSync) load(markerDir string, hasNoData bool) error {
+	s.file = filepath.Join(markerDir, initialSyncFile)
 	if hasNoData {
 		if err := replaceOrOverwrite(s.file, nil); err != nil && !isDiskFull(err) {
 			return err

@@ -6,8 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Node n7 was replaced by a machine with a new id, which is now the leader. A new node has not yet
-// read the record of the new id, but must accept the leader during its initial sync.
+// Node n7 was replaced by a machine with a new id, which is now the leader. The node under test is
+// a different node, and starts without data. It does not know the leader's id yet, but must accept
+// the leader during its initial sync.
 func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 	node := newTestNode(t)
 	record := &risk.PutNode{Node: risk.ID{7}, Name: "n7", Institution: "hub", Raft: "a:1", API: "a:2", HTTP: "a:3", Suffrage: risk.Voter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
@@ -21,13 +22,13 @@ func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 			t.Errorf("%s using server id %s: unexpected result %v", p.identity.Name, server, err)
 		}
 	}
-	initial, anchorDir := &node.recovery.initial, t.TempDir()
+	initial, markerDir := &node.recovery.initial, t.TempDir()
 	if err := initial.finish(); err != nil {
 		t.Fatal(err)
 	}
 	expectMayUse(n7, unknownServer, false)
 	for _, hasNoData := range []bool{true, false} { // first start, then restart
-		if err := initial.load(anchorDir, hasNoData); err != nil {
+		if err := initial.load(markerDir, hasNoData); err != nil {
 			t.Fatal(err)
 		}
 		expectMayUse(n7, unknownServer, true)
@@ -37,7 +38,7 @@ func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectMayUse(n7, unknownServer, false)
-	if err := initial.load(anchorDir, false); err != nil {
+	if err := initial.load(markerDir, false); err != nil {
 		t.Fatal(err)
 	}
 	expectMayUse(n7, unknownServer, false)

@@ -20,7 +20,7 @@ func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks 
 	checks.Register(server)
 	apiv1.RegisterCommandsServer(server, &commandService{replication: n.replication, institution: n.institution, metrics: n.metrics, ready: n.ready})
 	n.features.register(server)
-	apiv1.RegisterBrakesServer(server, n.rules.brake)
+	apiv1.RegisterBrakesServer(server, n.rules.brake) // reverts new rules that stop too many payments
 }
 
 // jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin

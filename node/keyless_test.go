@@ -41,7 +41,7 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 		body := risk.NewBody(data)
 		entries := []store.Entry{
 			d.entry(d.hub, &risk.OpenEpoch{Epoch: 2, Commitment: risk.CommitEpochKey(secret)}, nil, nil),
-			d.entry(d.acq, &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 12, Level: 1, List: risk.ListBlack,
+			d.entry(d.acquirer, &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 12, Level: 1, List: risk.ListBlack,
 				Expiry: d.at.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()}}, []risk.Body{body}),
 		}
 		s, before := d.newChecks(), d.store.Head().Size

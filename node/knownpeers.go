@@ -40,6 +40,8 @@ type knownPeers struct {
 
 const peersFile = "peers.json"
 
+// newKnownPeers uses one file in cfg.Anchor and one in cfg.Data. cfg.Anchor is a directory that is
+// never restored from a backup, so its file counts as the newer one.
 func newKnownPeers(cfg *Config, self risk.ID, founding []*risk.Signed) *knownPeers {
 	return &knownPeers{self: self, dirs: []string{cfg.Anchor, cfg.Data}, founding: founding}
 }

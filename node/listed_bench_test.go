@@ -27,7 +27,8 @@ func newNodeWithListings(b *testing.B) (node *testNode, firstListings []risk.Lis
 		for j := i; j < min(i+risk.MaxItems, benchListingCount); j++ {
 			phones = append(phones, benchPhone(j))
 		}
-		firstListings = append(firstListings, node.addListings(node.acq, 2, phones...))
+		// The acquirer reports the phone numbers. The 2 is the risk level.
+		firstListings = append(firstListings, node.addListings(node.acquirer, 2, phones...))
 	}
 	return node, firstListings
 }
@@ -107,7 +108,7 @@ func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
 func BenchmarkListed(b *testing.B) {
 	node, _ := newNodeWithListings(b)
 	node.restoreFromBackup(b)
-	listed, unlisted := node.listedBatches(), node.batches(false)
+	listed, unlisted := node.listedBatches(), node.unlistedBatches(false) // false: send hashed identifiers
 	b.Run("hit", func(b *testing.B) { node.answerBatches(b, listed) })
 	b.Run("clean", func(b *testing.B) { node.answerBatches(b, unlisted) })
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// serverPatience is how long a node waits for the status of another node, such as its server id.
-const serverPatience = 500 * time.Millisecond
+// nodeStatusTimeout is how long a node waits for the status of another node, such as its server id.
+const nodeStatusTimeout = 500 * time.Millisecond
 
 // wantedServers returns the configuration that raft should have: a server for each node record, with the
 // node's current incarnation.
@@ -55,7 +55,7 @@ func serversFor(nodes []*risk.PutNode, present []consensus.Server, numbers []uin
 
 // askServers asks each node for its incarnation. The result is 0 for a node that does not answer.
 func (r *replication) askServers(ctx context.Context, nodes []*risk.PutNode) []uint64 {
-	ctx, cancel := context.WithTimeout(ctx, serverPatience)
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	numbers := make([]uint64, len(nodes))
 	r.lastAlarms.RemoveOthers(nodes)

@@ -41,7 +41,7 @@ func (n *Node) newMetrics() *metrics {
 	m.registerDecisions(&n.features)
 	m.registerPartners(&n.features)
 	m.gauge("risknet_stops_unusual", "1 while the nodes of this institution stop more payments than usual. The inbox says why.",
-		func() float64 { return boolValue(n.features.usual.HasUnusualStops()) })
+		func() float64 { return boolValue(n.features.paymentCounts.HasUnusualStops()) })
 	return m
 }
 

@@ -24,7 +24,7 @@ type MissingData struct {
 	Node        string    // the other node; empty if no node has more data
 	Institution string    // institution that runs the other node
 	Size        uint64    // number of entries (leaves) in its ledger
-	Confirmed   string    // institutions that cosigned this size, such as "hub, member-1"
+	Confirmed   string    // names of the institutions that cosigned Size
 	Leaves      uint64    // number of those entries that this node lacks
 	Since       time.Time // time of the first missing entry; zero if unknown
 	// Forked is true if the two ledgers diverge after a common prefix. Leaves then counts the other

@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nodeRecords indexes the network's membership records by certificate identity.
+// nodeRecords indexes the network's membership records by certificate identity. A record has the
+// type of the command that stored it, risk.PutNode.
 type nodeRecords struct {
 	nodes map[Identity][]risk.ID
 	self  *risk.PutNode // this node's record, or nil

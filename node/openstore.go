@@ -12,8 +12,11 @@ import (
 // command and leaves the store empty. After an upgrade, openStore detects this and replaces the
 // store, so that the raft log is applied again from the beginning.
 func (n *Node) openStore() (err error) {
+	// The store calls OnCut after each transaction. It calls Lacks and Sum to save disk reads.
+	// Lacks reports whether an identifier is certainly absent, and Sum returns a checksum of its
+	// blacklist entries.
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
-		Network: n.network, Logger: n.log, OnCut: n.absorb, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
+		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
 		return err
 	}

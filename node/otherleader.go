@@ -21,8 +21,10 @@ import (
 // leader.
 
 var (
-	errTwoNetworks       = errors.New("two networks run under one name")
-	errLeaderUnconfirmed = errors.New("too few of the voters that this node knows confirm it") // "it" is the other leader
+	errTwoNetworks = errors.New("two networks run under one name")
+	// errLeaderUnconfirmed means that too few known voters confirm the other leader. Its text
+	// completes the message "NODE leads, and …".
+	errLeaderUnconfirmed = errors.New("too few of the voters that this node knows confirm it")
 )
 
 const (
@@ -117,7 +119,7 @@ func (r *replication) isLeftOut(leader string) bool {
 	isServer := func(id string) bool {
 		return slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == id })
 	}
-	return isServer(r.recovery.self.server()) && !isServer(leader) && loadError(&r.recovery.ahead) == nil
+	return isServer(r.recovery.self.server()) && !isServer(leader) && loadError(&r.recovery.aheadOfNetworkAlarm) == nil
 }
 
 // nodeName returns the node name for a raft server id, or the id itself if the node is unknown.

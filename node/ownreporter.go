@@ -67,8 +67,8 @@ func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitReq
 	}
 }
 
-// reportingID returns the institution's reporter id, or zero if it is not known yet.
-func (o *ownInstitution) reportingID() risk.ID {
+// reporterID returns the institution's reporter id, or zero if it is not known yet.
+func (o *ownInstitution) reporterID() risk.ID {
 	if !o.reporter.IsZero() {
 		return o.reporter
 	}
@@ -80,7 +80,7 @@ func (o *ownInstitution) reportingID() risk.ID {
 // loadDepartureStatus uses the learned reporter id to find out whether the institution has left the
 // network.
 func (o *ownInstitution) loadDepartureStatus(s *store.Store) error {
-	id := o.reportingID()
+	id := o.reporterID()
 	if id.IsZero() {
 		return nil
 	}

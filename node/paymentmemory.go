@@ -38,14 +38,14 @@ func (m *paymentMemory) run(ctx context.Context) error {
 		counters.GrowHabits()
 		if now := m.now(); now.Sub(lastComparison).Abs() >= memoryCheckInterval {
 			lastComparison = now
-			m.compare()
+			m.alarmIfTooSmall()
 		}
 	}
 	return nil
 }
 
-// compare raises the alarm if the memory is too small for the active rules.
-func (m *paymentMemory) compare() {
+// alarmIfTooSmall raises the alarm if the memory is too small for the active rules.
+func (m *paymentMemory) alarmIfTooSmall() {
 	shortage := m.checker.FindMemoryShortage()
 	if shortage == nil {
 		m.tooSmall.Store(nil)

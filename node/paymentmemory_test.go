@@ -16,6 +16,10 @@ import (
 // The rules in industry.Source look back 30 days, but this node has memory for only a few minutes
 // of payments. It must raise the alarm once, and its answers must warn that a rule saw too few
 // payments.
+//
+// The memory consists of velocity counters, which count each payer's recent payments. Their
+// settings are named "dynamics". The setting dynamics.habits is the number of payers whose usual
+// amounts the node remembers.
 func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
 	checker, err := check.New(check.Config{Dynamics: check.NewVelocityCounters(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
@@ -30,7 +34,7 @@ func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 	checker.Absorb(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: industry.Source}}})
 	var out bytes.Buffer
 	m := &paymentMemory{base: &base{log: slog.New(slog.NewTextHandler(&out, nil))}, checker: checker}
-	if m.compare(); m.tooSmall.Load() != nil {
+	if m.alarmIfTooSmall(); m.tooSmall.Load() != nil {
 		t.Errorf("before the first payment: %v", *m.tooSmall.Load())
 	}
 	pay := func(phone byte) *risk.Verdict {
@@ -48,7 +52,7 @@ func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 		pay(phone)
 	}
 	for range 2 {
-		m.compare()
+		m.alarmIfTooSmall()
 	}
 	if text := out.String(); strings.Count(text, "the memory for payments is full") != 1 || !strings.Contains(text, "instead of 30d") || !strings.Contains(text, "dynamics.habits") {
 		t.Errorf("got log %s, want exactly one alarm about full memory", text)

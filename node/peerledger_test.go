@@ -27,6 +27,7 @@ func (s ledgerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return recorder.Result(), nil
 }
 
+// records returns the membership record of each node.
 func (c *FakeCluster) records() (all []*risk.PutNode) {
 	for _, m := range c.Members {
 		all = append(all, m.Record)
@@ -67,11 +68,11 @@ func TestPeerLedgerCompare(t *testing.T) {
 		localHead risk.Head
 		want      peerledger.Relation
 	}{
-		{"290 leaves fewer", cluster.headAt(peerLedger.Size - 290), peerledger.Longer},
-		{"one leaf fewer", cluster.headAt(peerLedger.Size - 1), peerledger.Longer},
-		{"an empty ledger", risk.Head{}, peerledger.Longer},
+		{"the peer has 290 more leaves", cluster.headAt(peerLedger.Size - 290), peerledger.Longer},
+		{"the peer has one more leaf", cluster.headAt(peerLedger.Size - 1), peerledger.Longer},
+		{"the local ledger is empty", risk.Head{}, peerledger.Longer},
 		{"the same size", cluster.headAt(peerLedger.Size), peerledger.Equal},
-		{"three leaves more", cluster.store.Head(), peerledger.Shorter},
+		{"the peer has three fewer leaves", cluster.store.Head(), peerledger.Shorter},
 		{"another history", forged, peerledger.Forked},
 	} {
 		if got, err := peerLedger.Compare(t.Context(), test.localHead, cluster.store.Hashes); err != nil || got != test.want {

@@ -44,10 +44,10 @@ func (a *access) load() error { return errors.Join(a.loadRevoked(), a.loadRecord
 type listener = identity.Listener
 
 const (
-	atRaft  listener = "raft"
-	atAPI   listener = "the API"
-	atHTTP  listener = "HTTP"
-	atRedis listener = "the Redis door"
+	raftListener  listener = "raft"
+	apiListener   listener = "the API"
+	httpListener  listener = "HTTP"
+	redisListener listener = "the Redis door"
 )
 
 // Doors that are no method and no pattern.
@@ -274,13 +274,13 @@ func (p *Permission) Extent(role string) Extent {
 func (p *Permission) listener() listener {
 	switch {
 	case p.Door == doorRaft:
-		return atRaft
+		return raftListener
 	case p.Door == doorRedis:
-		return atRedis
+		return redisListener
 	case strings.HasPrefix(p.Door, "GET "), p.Door == jsonMethods:
-		return atHTTP
+		return httpListener
 	default:
-		return atAPI
+		return apiListener
 	}
 }
 

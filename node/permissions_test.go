@@ -55,10 +55,10 @@ func TestMethodWithoutAPermissionIsRefused(t *testing.T) {
 	}
 }
 
-var everyListener = []listener{atRaft, atAPI, atHTTP, atRedis}
+var everyListener = []listener{raftListener, apiListener, httpListener, redisListener}
 
 func TestListenersAdmitOnlyRolesWithAPermission(t *testing.T) {
-	for at, want := range map[listener]string{atRaft: "node", atAPI: "hub member auditor operator node", atHTTP: "hub member auditor operator node", atRedis: "hub member auditor operator"} {
+	for at, want := range map[listener]string{raftListener: "node", apiListener: "hub member auditor operator node", httpListener: "hub member auditor operator node", redisListener: "hub member auditor operator"} {
 		if got := strings.Join(rolesAt(at), " "); got != want {
 			t.Errorf("%s is for %s, want %s", at, got, want)
 		}

@@ -51,8 +51,8 @@ const processProtocol = "risknet-process/"
 
 func (p process) protocol() string { return processProtocol + p.String() }
 
-// acceptProcessNames makes a raft listener accept the protocol name that contains the caller's process.
-func acceptProcessNames(config *tls.Config) *tls.Config {
+// acceptProcessIDs makes a raft listener accept the protocol name that contains the caller's process.
+func acceptProcessIDs(config *tls.Config) *tls.Config {
 	getConfig := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		config, err := getConfig(hello)

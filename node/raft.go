@@ -22,7 +22,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		ID:                r.recovery.self.server(),
 		Advertise:         r.cfg.Listen.Raft,
 		Dir:               filepath.Join(r.cfg.Data, "raft"),
-		Listener:          tls.NewListener(listener, acceptProcessNames(r.creds.ServerTLS(atRaft))),
+		Listener:          tls.NewListener(listener, acceptProcessIDs(r.creds.ServerTLS(raftListener))), // callers send a process id, which reveals clones
 		Dial:              r.dialRaft,
 		Gate:              &r.gate,
 		Now:               r.now,
@@ -41,11 +41,11 @@ func (r *replication) startRaft(listener net.Listener) error {
 		Peer:              r.peerOf,
 		Vouch:             r.confirmLeader,
 		OnMisdirected:     r.recovery.onMisdirected,
-		OnTerm:            r.recovery.anchorTerm,
+		OnTerm:            r.recovery.persistTerm, // keeps a copy outside the data directory
 		Hold:              r.readOnlyReason,
 		Room:              r.disk.requireSpaceForState,
 		Unfit:             r.unfitToLead,
-		Placed:            r.cloneError,
+		Placed:            r.cloneError, // rejects a peer that may be a clone
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("data: %w", err)
@@ -63,8 +63,8 @@ func (r *replication) startRaft(listener net.Listener) error {
 
 // readOnlyReason returns the reason why this node rejects new commands, or nil.
 func (r *replication) readOnlyReason() error {
-	if loadError(&r.recovery.ahead) != nil {
-		return errAhead // the full alarm text is too long here
+	if loadError(&r.recovery.aheadOfNetworkAlarm) != nil {
+		return errAheadOfNetwork // the full alarm text is too long here
 	}
 	return r.disk.readOnlyReason()
 }

@@ -28,7 +28,7 @@ type raftPeer struct {
 // peerOf finishes the handshake and reads the certificate. Consensus calls it for each connection, on
 // both sides.
 func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
-	startMoment := r.copies.nextMoment()
+	startMoment := r.cloneDetector.nextMoment()
 	for {
 		if secure, ok := conn.(*tls.Conn); ok {
 			if err := secure.HandshakeContext(ctx); err != nil {
@@ -81,7 +81,7 @@ func (p raftPeer) SpeaksFor(server string) error {
 	}
 	// What others say counts only for a node without a record here. It must not give the server id of a
 	// recorded node to another one.
-	if !known && (p.replication.recovery.initial.isRunning.Load() || p.replication.learned.has(newcomer{id, p.identity.Institution, p.identity.Name})) {
+	if !known && (p.replication.recovery.initial.isRunning.Load() || p.replication.announcedNodes.has(newcomer{id, p.identity.Institution, p.identity.Name})) {
 		return nil
 	}
 	p.replication.learnNewcomersSoon()
@@ -94,16 +94,16 @@ type newcomer struct {
 	institution, name string
 }
 
-// learned has the newcomers that other nodes have named to this one. Without it, a newcomer that leads
-// could not send this node the entry with its own record.
-type learned struct {
+// announcedNodes holds the newcomers that other nodes have named to this one. Without it, a
+// newcomer that leads could not send this node the entry with its own record.
+type announcedNodes struct {
 	mu    sync.Mutex
 	nodes map[newcomer]bool
 	last  time.Time
 	busy  bool
 }
 
-func (l *learned) has(k newcomer) bool {
+func (l *announcedNodes) has(k newcomer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.nodes[k]
@@ -113,7 +113,7 @@ const learnInterval = 200 * time.Millisecond
 
 // learnNewcomersSoon asks the others for newcomers, at most once in learnInterval.
 func (r *replication) learnNewcomersSoon() {
-	l := &r.learned
+	l := &r.announcedNodes
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.busy || time.Since(l.last) < learnInterval {
@@ -196,7 +196,7 @@ func (r *replication) knownVoters() (others []knownVoter) {
 
 // askVoters asks all voters at the same time. An answer that does not come in time does not count.
 func (r *replication) askVoters(voters []knownVoter, ask func(ctx context.Context, i int, conn *grpc.ClientConn) error) {
-	ctx, cancel := context.WithTimeout(context.Background(), serverPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
 	defer cancel()
 	var wait sync.WaitGroup
 	for i, v := range voters {

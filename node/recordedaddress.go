@@ -35,12 +35,12 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 		r.log.Error("alarm", "error", errNoReporter)
 	}
 	startedAt, lastAlarm, lastText := r.now(), time.Time{}, ""
-	moments := map[nodeAddress]uint64{}
+	peerClocks := map[nodeAddress]uint64{} // each peer's logical clock, as last read
 	for env.Pause(ctx, addressCheckInterval) {
 		if ready() != nil {
-			r.sendDuplicateQuery(ctx, moments)
+			r.sendDuplicateQuery(ctx, peerClocks)
 		} else {
-			r.runsTwice.Store(nil)
+			r.cloneAlarm.Store(nil)
 		}
 		record := ownRecord()
 		if record == nil {

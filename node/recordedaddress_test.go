@@ -54,7 +54,7 @@ func TestWrongRecordedAddressIsReported(t *testing.T) {
 // listenWithCertificate starts a TLS listener with a node's certificate, and returns its address.
 func listenWithCertificate(t *testing.T, creds *Credentials) string {
 	t.Helper()
-	l, err := tls.Listen("tcp", "127.0.0.1:0", creds.ServerTLS(atAPI))
+	l, err := tls.Listen("tcp", "127.0.0.1:0", creds.ServerTLS(apiListener))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,7 @@ func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {
 // askAllNodes asks all known nodes whether they have a majority. It finds their addresses in the state,
 // in the founding file and in the saved lists.
 func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (asked PeerSurvey, err error) {
-	self, err := firstIncarnation(cfg)
+	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return asked, err
 	}
@@ -161,7 +161,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return info, err
 	}
-	if err := removeHead(cfg.Anchor); err != nil {
+	if err := removeSavedPosition(cfg.Anchor); err != nil {
 		return info, err
 	}
 	return info, self.write(cfg.Anchor)

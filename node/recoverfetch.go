@@ -65,6 +65,8 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 // findSource returns the named peer's ledger, or an error if the peer cannot prove that its ledger
 // extends the local ledger. It returns nil if the peer has nothing new, for example because an
 // earlier call already fetched its data.
+//
+// Each peer is described by its membership record, a risk.PutNode.
 func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {

@@ -23,18 +23,18 @@ type recovery struct {
 	disk  *disk
 	store *store.Store // nil until the store is open
 
-	self     incarnation
+	self     incarnation // network, node, and the generation number of its data
 	anchor   *anchor
 	known    *knownPeers
 	founding founding
 
-	damage       chan struct{} // signaled when a payment check suspects corruption
-	initial      initialSync
-	misdirected  misdirected
-	wrongAddress atomic.Pointer[error] // alarm: the record has a wrong address; see recordedaddress.go
-	ahead        atomic.Pointer[error] // alarm: the network lacks commands; see ahead.go
-	otherLeader  atomic.Pointer[error] // alarm: peers follow a different leader; see otherleader.go
-	runsTwice    atomic.Pointer[error] // alarm: two processes run as this node; see duplicatequery.go
+	damage              chan struct{} // signaled when a payment check suspects corruption
+	initial             initialSync
+	misdirectedConns    misdirectedConns      // connections that were meant for another server id
+	wrongAddress        atomic.Pointer[error] // alarm: peers have a wrong address for this node
+	aheadOfNetworkAlarm atomic.Pointer[error] // alarm: the network lacks commands; see ahead.go
+	otherLeader         atomic.Pointer[error] // alarm: peers follow a different leader; see otherleader.go
+	cloneAlarm          atomic.Pointer[error] // alarm: two processes run as this node; see duplicatequery.go
 }
 
 // newRecovery must be called before the store is opened, because openIdentity may move the store's

@@ -17,7 +17,7 @@ func (n *Node) serveRedis(ctx context.Context) error {
 	}
 	open := n.listeners.redis
 	if !n.cfg.Redis.Plain {
-		open = tls.NewListener(open, n.creds.ServerTLS(atRedis))
+		open = tls.NewListener(open, n.creds.ServerTLS(redisListener))
 	}
 	if err := n.newRedis().Serve(ctx, open); err != nil {
 		return fmt.Errorf("redis: %w", err)

@@ -109,8 +109,10 @@ func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	return record.info(&cfg)
 }
 
-// lastRejoinResult returns the result of the last Rejoin if the node has not started since. Otherwise
-// it returns nil.
+// lastRejoinResult returns the result of the last Rejoin if the node has not started since.
+// Otherwise it returns nil.
+//
+// Each time a node's data is reset, the node begins a new, numbered incarnation.
 func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || hasData || lastRecord == nil {
@@ -159,7 +161,7 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 	if err != nil {
 		return info, err
 	}
-	self, err := firstIncarnation(cfg)
+	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return info, err
 	}

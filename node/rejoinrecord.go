@@ -14,14 +14,18 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
+// Each time a node's data is reset, the node begins a new, numbered incarnation. The number is
+// stored both in the data directory and in the anchor. The anchor is a separate directory that also
+// records the node's last log position.
+
 // rejoinRecord records the decision to make a node join the network again with empty data. Writing
 // the record is the commit point: after a crash, the next node start or the next Rejoin completes
 // the remaining steps.
 type rejoinRecord struct {
-	Number   uint64         `json:"number"` // generation number of the node's new data
-	Done     bool           `json:"done"`   // no steps remain
-	Commands int            `json:"commands"`
-	Others   []MissingCount `json:"others,omitempty"`
+	Number   uint64         `json:"number"`           // number of the new incarnation
+	Done     bool           `json:"done"`             // no steps remain
+	Commands int            `json:"commands"`         // number of commands that the network lacks
+	Others   []MissingCount `json:"others,omitempty"` // the missing commands of other institutions
 }
 
 const (
@@ -98,7 +102,7 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 	}
 	writeNumber := func(dir string) func() error {
 		return func() error {
-			self, err := firstIncarnation(cfg)
+			self, err := incarnationFromConfig(cfg)
 			if err != nil {
 				return err
 			}
@@ -107,9 +111,9 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 		}
 	}
 	steps := []func() error{
-		func() error { return r.setFounder(false) },
+		func() error { return r.setMayCreateNetwork(false) },
 		writeNumber(cfg.Anchor),
-		func() error { return removeHead(cfg.Anchor) },
+		func() error { return removeSavedPosition(cfg.Anchor) },
 		func() error { return os.MkdirAll(record.savedDir(cfg), 0o700) },
 	}
 	for _, dirName := range incarnationDirs {
@@ -117,14 +121,17 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 	}
 	return append(steps,
 		move(filepath.Join(record.savedDir(cfg), unreportedFile), record.unreportedPath(cfg)),
-		func() error { return errors.Join(removeIfExists(r.untrustedFile()), removeIfExists(r.aheadFile())) },
+		// These two files hold alarms about the old data.
+		func() error {
+			return errors.Join(removeIfExists(r.untrustedFile()), removeIfExists(r.aheadOfNetworkFile()))
+		},
 		writeNumber(cfg.Data),
 		func() error { record.Done = true; return record.write(cfg) })
 }
 
 // info reads the result of Rejoin from disk.
 func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
-	self, err := firstIncarnation(cfg)
+	self, err := incarnationFromConfig(cfg)
 	if err != nil {
 		return info, err
 	}

@@ -9,11 +9,16 @@ import (
 	"testing"
 )
 
+// Each time a node's data is reset, the node begins a new, numbered incarnation. The number is
+// stored both in the data directory and in a separate directory, called the anchor.
+
 // newCommittedRejoin sets up a node whose Rejoin was interrupted right after writing its record.
 // One command must be submitted again.
 func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	t.Helper()
 	cfg := newIncarnationConfig(t, 1)
+	// These files hold alarms about the old data. "doubt" says that the data is untrusted, and
+	// "ahead" says that the network lacks some of its commands.
 	for _, name := range []string{"doubt", "ahead"} {
 		if err := os.WriteFile(filepath.Join(cfg.Data, name), []byte("why\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -43,13 +48,13 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 	if _, err := os.Stat(info.File); err != nil {
 		return err
 	}
-	inAnchor, err := readIncarnation(cfg.Anchor)
+	anchorIncarnation, err := readIncarnation(cfg.Anchor)
 	if err != nil {
 		return err
 	}
 	current, err := readIncarnation(cfg.Data)
-	if err != nil || current == nil || inAnchor == nil || *current != *inAnchor || current.Number < 2 {
-		return fmt.Errorf("incarnations %v and %v, %w", current, inAnchor, err)
+	if err != nil || current == nil || anchorIncarnation == nil || *current != *anchorIncarnation || current.Number < 2 {
+		return fmt.Errorf("incarnations %v and %v, %w", current, anchorIncarnation, err)
 	}
 	remaining, err := filepath.Glob(filepath.Join(cfg.Data, "[ad]*")) // matches "ahead", "doubt" and "aside-…"
 	if err != nil || len(remaining) > 0 {

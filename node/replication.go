@@ -35,11 +35,11 @@ type replication struct {
 	raft      *consensus.Replica
 	raftReady chan struct{} // closed when raft has started
 
-	clocks     *clocks
-	copies     copies
-	learned    learned
-	importPace importPace
-	lastAlarms alarms.LastAlarms
+	clocks         *clocks
+	cloneDetector  cloneDetector
+	announcedNodes announcedNodes // new nodes that peers have named to this node
+	importPace     importPace
+	lastAlarms     alarms.LastAlarms
 
 	clockSetBack atomic.Bool   // the next command's timestamp may go backwards
 	nodesChanged chan struct{} // signaled when node records change
@@ -51,7 +51,7 @@ func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *ch
 	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, barredError: barredError,
 		raftReady: make(chan struct{}), nodesChanged: make(chan struct{}, 1), dropped: make(chan struct{}, 1)}
 	r.clocks = &clocks{base: b, voters: r.knownVoters}
-	r.copies.moments.Store(uint64(b.now().UnixNano())) // exceeds all values used before the restart
+	r.cloneDetector.logicalClock.Store(uint64(b.now().UnixNano())) // exceeds all values used before the restart
 	return r
 }
 
@@ -77,7 +77,7 @@ func (r *replication) unfitToLead() error {
 
 // alarms returns the replication problems that require an operator.
 func (r *replication) alarms() (messages []string) {
-	messages = r.copies.alarms()
+	messages = r.cloneDetector.alarms()
 	if r.raft.Ready() {
 		messages = append(messages, r.clocks.twoClocksAlarm()...)
 		messages = append(messages, r.lastAlarms.Alarms()...)

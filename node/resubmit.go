@@ -126,6 +126,8 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 	submitCtx, cancel := context.WithTimeout(ctx, r.cfg.Limits.SubmitWait)
 	defer cancel()
 	req := &apiv1.SubmitRequest{Signed: entry.Signed.Encode(), Promise: r.promise(entry.Signed, entry.At)}
+	// The request carries the original promise. No client is waiting for a new promise, so the
+	// callback for it is ignorePromise.
 	receipt, err := r.proposeOrForward(submitCtx, req, entry.Signed, ignorePromise)
 	switch code := status.Code(err); {
 	case err == nil:

@@ -35,7 +35,7 @@ const minCallWorkers = 64
 // newServer returns the gRPC server, with all limits that gRPC leaves open.
 func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	server := grpc.NewServer(append(checks.ServerOptions(),
-		grpc.Creds(&callerCredentials{credentials.NewTLS(n.creds.ServerTLS(atAPI)), n.creds}),
+		grpc.Creds(&callerCredentials{credentials.NewTLS(n.creds.ServerTLS(apiListener)), n.creds}),
 		grpc.NumStreamWorkers(uint32(max(minCallWorkers, runtime.GOMAXPROCS(0)))),
 		grpc.StaticStreamWindowSize(apiv1.RequestWindow), grpc.StaticConnWindowSize(apiv1.ConnWindow),
 		grpc.MaxConcurrentStreams(n.cfg.Limits.Streams),
@@ -54,7 +54,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterDraftsServer(server, n.features.drafts)
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
-	apiv1.RegisterHintsServer(server, n.features.usual)
+	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
 	apiv1.RegisterPeersServer(server, &peerService{replication: n.replication, checkpoints: n.checkpoints, ledger: n.ledger,
 		exceptions: n.features.exceptions, identities: n.features.identities, access: n.access, ready: n.ready})
 	healthpb.RegisterHealthServer(server, n.health)

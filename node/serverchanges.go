@@ -11,6 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A risk.PutNode is the membership record of a node.
+
 // validateConfigChange validates one change of the raft configuration. It returns an error unless
 // the change is justified by the node records (the network's replicated membership list). It
 // evaluates the records as they will be once the pending entries are applied.

@@ -13,6 +13,11 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 	view, stats, position := n.checker.Load(), n.replication.raft.Stats(), n.store.Position()
 	digest := n.store.Digest()
 	epochs, commitments := n.tokenKeysHeld()
+	// An exception is the institution's custom advice for one identifier. ExceptionsLeftBehind
+	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
+	// this node has not yet been able to fetch exceptions from the institution's other nodes.
+	//
+	// Departure is "suspended" or "exited" if the institution has left the network.
 	return &apiv1.NodeStatusResponse{
 		Name: n.cfg.Name, Id: n.id.String(), Role: roleOf(&stats),
 		Size: view.Head.Size, Root: view.Head.Root[:], Digest: digest[:],

@@ -46,8 +46,8 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 	}
 }
 
-// watchFailure waits for a fatal error in any component. It prepares the next start and returns the
-// error that stops the node.
+// watchFailure waits for a fatal error in any component. It returns the error that stops the node.
+// If the data is damaged, it marks the data as untrusted, so that the next start rebuilds the node.
 func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) error {
 	select {
 	case err := <-raft.Failed():
@@ -143,8 +143,8 @@ func (r *recovery) awaitRebuildSources(ctx context.Context, raft *consensus.Repl
 				voters++
 			}
 		}
-		evidence, _ := r.queryPeers(ctx)
-		if ready, needed := r.rebuildSources(evidence, r.store.Head().Size); len(ready) >= max(needed, voters/2+1) {
+		peerReplies, _ := r.queryPeers(ctx)
+		if ready, needed := r.rebuildSources(peerReplies, r.store.Head().Size); len(ready) >= max(needed, voters/2+1) {
 			return
 		}
 		if !env.Pause(ctx, time.Second) {

@@ -28,7 +28,7 @@ const (
 // openVelocity creates the velocity counters and opens their directory on disk. If the directory
 // cannot be opened, the counters are kept in memory only.
 func (n *Node) openVelocity() *check.VelocityCounters {
-	c := &n.cfg.Dynamics
+	c := &n.cfg.Dynamics // the settings of the velocity counters
 	if c.Subjects == 0 {
 		return nil
 	}
@@ -40,6 +40,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	}
 	origin := sha256.Sum256(append(n.network[:], n.id[:]...))
 	var err error
+	// The option Hold suspends writing while it returns an error.
 	n.rules.velocity, err = velocity.Open(filepath.Join(n.cfg.Data, "velocity"), counters, velocity.Options{
 		Logger: n.log, Origin: binary.LittleEndian.Uint64(origin[:]), Hold: n.disk.readOnlyReason, Now: n.now,
 		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,

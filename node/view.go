@@ -12,10 +12,10 @@ import (
 // SourceOf returns a store in the form in which package check reads it.
 func SourceOf(r *store.Reader) check.Source { return serving.Source(r) }
 
-// absorb brings the view and other parts of the node up to date after a transaction of the store. It runs
+// applyStoreChanges brings the view and other parts of the node up to date after a transaction of the store. It runs
 // on the goroutine that applies entries, after the commit and before the receipts. So when a caller gets
 // a receipt, the view has its command.
-func (n *Node) absorb(cut store.TransactionChanges) {
+func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
 	if cut.ScopesChanged || cut.EpochsChanged {
 		// Before the view: see Service.answer in package serving.
 		n.refreshKeys()

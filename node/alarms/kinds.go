@@ -30,25 +30,33 @@ const (
 const otherKind = "other"
 
 // kinds lists all kinds of alarm. otherKind must be last, because recordLine relies on its index.
+//
+// Monitoring and older nodes depend on the names and phrases, so they cannot be reworded. Each
+// phrase is only a fragment of a longer message.
 var kinds = []kind{
-	{"last_words", []string{"does not answer, and said last"}, condition}, // the last alarm of a node that is down
-	{"", []string{"not ready: "}, event},                                  // covered by the metric risknet_ready
-	{"", []string{"damage: a listed "}, event},                            // covered by the metric risknet_damage_total
+	// A node is down. The message repeats that node's last alarm.
+	{"last_words", []string{"does not answer, and said last"}, condition},
+	{"", []string{"not ready: "}, event},       // covered by the metric risknet_ready
+	{"", []string{"damage: a listed "}, event}, // covered by the metric risknet_damage_total
 	{"ahead", []string{"this node holds more than the network"}, condition},
 	{"two_networks", []string{"two networks run under one name"}, condition},
 	{"leader_unconfirmed", []string{"too few of the voters that this node knows confirm it"}, condition},
 	{"data_in_doubt", []string{"the data directory cannot be trusted", "waiting until a majority of the other voters has as much data as this node had"}, event},
 	{"peer_ignored", []string{"an impossible answer of another node is ignored"}, event},
 	{"no_network", []string{"this node has no network yet"}, condition},
-	{"new_life", []string{"this node is rebuilt from the other nodes"}, event}, // the node's data was unusable
+	// The node's data was unusable, so the node starts again with empty data.
+	{"new_life", []string{"this node is rebuilt from the other nodes"}, event},
 	{"forked", []string{"another node has another root at this size"}, event},
 	{"diverged", []string{"it has diverged, signs nothing more"}, condition},
+	// An exception is the institution's custom advice for one identifier. This node may have missed
+	// changes to the exceptions.
 	{"exceptions_old", []string{"the own exceptions may be old"}, condition},
 	{"exceptions_ended", []string{"own exceptions have no effect any more"}, condition},
 	{"journal_lost", []string{"the journal begins anew, what it held is lost"}, event},
 	{"messages_damaged", []string{"holds and warnings were damaged on the disk"}, event},
 	{"rules_braked", []string{"has stopped too many good payments here"}, condition},
 	{"payments_forgotten", []string{"the memory for payments is full"}, condition},
+	// The anchor is a directory in which the node records its last log position.
 	{"disk_full", []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},
 	{"data_gone", []string{"the data directory of this node is gone"}, condition},
 	{"clock", []string{"this node's clock is"}, condition},
@@ -60,7 +68,9 @@ var kinds = []kind{
 	{"clocks_apart", []string{"and there is no third clock to compare them with"}, condition},
 	{"disk_failing", []string{"the disk hangs", "the log cannot be written"}, event},
 	{"certificate_unusable", []string{"the certificate files were changed and cannot be used", "tls.certificate: was not issued by a CA in tls.ca"}, condition},
-	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition}, // refused by this node or by a peer
+	// One node refuses the certificate of another. Their existing connections still work until
+	// either node restarts.
+	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition},
 	{"certificate_ends", []string{"this node's certificate ends at"}, condition},
 	{"misplaced", []string{"this node does not listen at the address in its record"}, condition},
 	{"certificate_hosts", []string{"tls.certificate: does not name"}, condition},

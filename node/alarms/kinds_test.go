@@ -35,6 +35,7 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		{"an alarm", func(l *slog.Logger) {
 			l.Error("alarm", "error", errors.New("the data directory cannot be trusted: the store is damaged: a table"))
 		}, []string{"data_in_doubt"}},
+		// "new_life" is the kind of alarm for a node that starts again with empty data.
 		{"a warning", func(l *slog.Logger) { l.Warn("this node is rebuilt from the other nodes", "because", "a test") }, []string{"new_life"}},
 		{"an alarm of a component", func(l *slog.Logger) {
 			l.With("room", "consensus").WithGroup("disk").Error("the disk hangs: it is slow")

@@ -30,9 +30,11 @@ func TestMetricShowsCurrentAndRecentAlarms(t *testing.T) {
 		logged, condition string
 		want              []string
 	}{
-		"a current condition":            {"", "the disk of this node is nearly full: 1 byte is free", []string{"disk_full"}},
-		"a condition that has ended":     {"the disk of this node is nearly full: 1 byte is free", "", nil},
-		"an event":                       {"this node is rebuilt from the other nodes", "", []string{"new_life"}},
+		"a current condition":        {"", "the disk of this node is nearly full: 1 byte is free", []string{"disk_full"}},
+		"a condition that has ended": {"the disk of this node is nearly full: 1 byte is free", "", nil},
+		// "new_life" is the kind of alarm for a node that starts again with empty data.
+		"an event": {"this node is rebuilt from the other nodes", "", []string{"new_life"}},
+		// Node n2 is down. The text after the colon is the last alarm that n2 raised.
 		"a condition of another node":    {"", "n2 does not answer, and said last: the disk of this node is nearly full", []string{"last_words"}},
 		"a condition of an unknown kind": {"", "the hub has turned rule r1 off", nil},
 		"an event of an unknown kind":    {"alarm: a new kind of trouble", "", []string{otherKind}},

@@ -7,10 +7,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// EachStricterAnswer calls visit for each stored answer to a payment check of this node's
-// institution, if its advice was stricter than "allow" or was lowered from "step_up" to "allow" by
-// an identity check. It covers the interval [from, to) in Unix milliseconds, newest first, and
-// stops when visit returns false.
+// EachStricterAnswer calls visit for the institution's stored answers whose advice was stricter
+// than "allow". It also visits answers that were "allow" only because the payer had proven their
+// identity. It covers the interval [from, to) in Unix milliseconds, newest first, and stops when
+// visit returns false.
 func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
 	if s.Archive == nil {
 		return nil

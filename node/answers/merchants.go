@@ -13,7 +13,7 @@ import (
 // It searches this node and siblings, which are other nodes of the institution. Unreachable nodes
 // are skipped.
 func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) (found [][]*apiv1.Decision, err error) {
-	for batch := range slices.Chunk(transactions, maxOutcomes) {
+	for batch := range slices.Chunk(transactions, maxBatchSize) {
 		payments := make([]*apiv1.PaymentOutcome, len(batch))
 		for i, id := range batch {
 			payments[i] = &apiv1.PaymentOutcome{TransactionId: id}

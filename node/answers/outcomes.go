@@ -20,15 +20,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxOutcomes is the maximum number of outcomes in one message.
-const maxOutcomes = 1_000
+// Before a payment, an institution asks a node for advice. The node stores its answer, and the API
+// calls that record a decision. Later, the institution reports how the payment ended. That report
+// is called an outcome.
+
+// maxBatchSize is the maximum number of outcomes or transaction ids in one message.
+const maxBatchSize = 1_000
 
 // ReportOutcomes records the outcomes of payments, such as charged_back, at all nodes of the
-// institution. Transaction ids are not unique, so this node first finds the specific answers that
-// each outcome refers to. It then forwards the outcomes with the ids of those answers, a form that
-// nodes of earlier releases understand too.
+// institution. Transaction ids are not unique, so this node first finds the stored answers for each
+// outcome's payment. It then forwards the outcomes with the ids of those answers, a form that nodes
+// of earlier releases understand too.
 func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
-	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.Asker(ctx, req.Institution, req.ThisNode) // identifies and authorizes the caller
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +87,8 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 }
 
 func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {
-	if len(req.Outcomes) > maxOutcomes {
-		return fmt.Errorf("outcomes: %d are given; at most %d are allowed in one message", len(req.Outcomes), maxOutcomes)
+	if len(req.Outcomes) > maxBatchSize {
+		return fmt.Errorf("outcomes: %d are given; at most %d are allowed in one message", len(req.Outcomes), maxBatchSize)
 	}
 	err := wire.KnownFieldsOnly(req)
 	for _, o := range req.Outcomes {
@@ -192,7 +196,7 @@ func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode
 		}
 	}
 	for len(siblings) > 0 && len(forwarded) > 0 {
-		batchSize := min(len(forwarded), maxOutcomes)
+		batchSize := min(len(forwarded), maxBatchSize)
 		request := &apiv1.ReportOutcomesRequest{Outcomes: forwarded[:batchSize], ThisNode: true, Institution: institution}
 		responses, failedNodes, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ReportOutcomesResponse, error) {
 			return c.ReportOutcomes(ctx, request)
@@ -239,8 +243,8 @@ func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsReque
 	if err != nil {
 		return nil, err
 	}
-	if err = wire.KnownFieldsOnly(req); err == nil && len(req.TransactionIds) > maxOutcomes {
-		err = fmt.Errorf("transaction_ids: %d are given; at most %d are allowed in one message", len(req.TransactionIds), maxOutcomes)
+	if err = wire.KnownFieldsOnly(req); err == nil && len(req.TransactionIds) > maxBatchSize {
+		err = fmt.Errorf("transaction_ids: %d are given; at most %d are allowed in one message", len(req.TransactionIds), maxBatchSize)
 	}
 	if err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)

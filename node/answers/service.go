@@ -27,14 +27,16 @@ import (
 // answers to checks.
 var ErrDecisionsOff = status.Error(codes.FailedPrecondition, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
 
-// Asker describes the caller of a Service method.
+// Asker describes the caller of a Service method, and what that caller may see. The method
+// [Service.Asker] returns it.
 type Asker struct {
 	Institution  string // the caller sees only decisions of this institution
 	OnlyThisNode bool   // do not ask other nodes
 	IsNode       bool   // the caller is a node of the same institution
 }
 
-// Asker identifies the caller. Only a node may pass an institution other than its own.
+// Asker identifies and authorizes the caller. Only a node may pass an institution other than its
+// own.
 func (s *Service) Asker(ctx context.Context, institution string, onlyThisNode bool) (Asker, error) {
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleNode {

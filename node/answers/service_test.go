@@ -57,20 +57,20 @@ func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Servi
 }
 
 // A node can serve several institutions. Each must see only its own stored answers, even if another
-// node asks on its behalf.
+// node asks on its behalf. Here "acme" runs the node, and the node also serves "guest".
 func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme", "guest")
 	for name, c := range map[string]struct {
 		caller                                 context.Context
 		institution, wantInstitution, wantCode string
 	}{
-		"the node's own institution":            {callerContext(t, "acme", identity.RoleMember), "", "acme", ""},
-		"an operator":                           {callerContext(t, "acme", identity.RoleOperator), "", "acme", ""},
-		"an institution that the node serves":   {callerContext(t, "guest", identity.RoleMember), "", "guest", ""},
-		"another node for itself":               {callerContext(t, "acme", identity.RoleNode), "", "acme", ""},
-		"another node for a served institution": {callerContext(t, "acme", identity.RoleNode), "guest", "guest", ""},
-		"a guest asks for the host's decisions": {callerContext(t, "guest", identity.RoleMember), "acme", "", "PermissionDenied"},
-		"the host asks for a guest's decisions": {callerContext(t, "acme", identity.RoleMember), "guest", "", "PermissionDenied"},
+		"the node's own institution":                     {callerContext(t, "acme", identity.RoleMember), "", "acme", ""},
+		"an operator":                                    {callerContext(t, "acme", identity.RoleOperator), "", "acme", ""},
+		"an institution that the node serves":            {callerContext(t, "guest", identity.RoleMember), "", "guest", ""},
+		"another node for itself":                        {callerContext(t, "acme", identity.RoleNode), "", "acme", ""},
+		"another node for a served institution":          {callerContext(t, "acme", identity.RoleNode), "guest", "guest", ""},
+		"a served institution asks for acme's decisions": {callerContext(t, "guest", identity.RoleMember), "acme", "", "PermissionDenied"},
+		"acme asks for a served institution's decisions": {callerContext(t, "acme", identity.RoleMember), "guest", "", "PermissionDenied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			page, err := s.ListDecisions(c.caller, &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true, Institution: c.institution})

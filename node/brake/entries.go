@@ -7,23 +7,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IDs of inbox entries. localEntryID covers the institution's own nodes. membersEntryID covers all
+// If a new rule stops too many good payments, the node goes back to the previous version of that
+// rule. The rule is then called braked.
+
+// IDs of inbox entries. localEntryID covers the institution's own nodes. allInstitutionsEntryID covers all
 // institutions, and exists only at the hub, which publishes the rules.
 const (
-	localEntryID   = "rules-braked"
-	membersEntryID = "members-braked"
+	localEntryID           = "rules-braked"
+	allInstitutionsEntryID = "members-braked"
 )
 
-var entryKinds = map[string]string{localEntryID: "rules_braked", membersEntryID: "members_braked"}
+var entryKinds = map[string]string{localEntryID: "rules_braked", allInstitutionsEntryID: "members_braked"}
 
 const (
 	doneState    = "done"  // the state of a closed entry
 	endedOutcome = "ended" // the rule set is no longer active
 )
 
-// updateEntry creates or updates an inbox entry from a report of braked rules. A rule is braked
-// when the node reverts it to its version in the previous rule set. reportedAt is in Unix
-// milliseconds.
+// updateEntry creates or updates an inbox entry from a report of braked rules. reportedAt is in
+// Unix milliseconds.
 //
 // The entry is marked as needing action if the report adds a rule, concerns a different rule set,
 // or reopens the entry.

@@ -185,5 +185,5 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 		combined.Rules, combined.AtMs = union(combined.Rules, memberReport.Rules), min(combined.AtMs, memberReport.AtMs)
 	}
 	slices.Sort(combined.Rules)
-	return k.updateEntry(membersEntryID, combined, k.Now().UnixMilli(), institutionCount)
+	return k.updateEntry(allInstitutionsEntryID, combined, k.Now().UnixMilli(), institutionCount)
 }

@@ -26,6 +26,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// The brake reverts a new rule that stops too many good payments.
+
 // testNode is a node with in-memory state and a fake clock.
 type testNode struct {
 	*Keeper
@@ -123,7 +125,9 @@ func (node *testNode) changeRules(change func(*check.Batch)) {
 	node.updateOnce()
 }
 
-// correctedBatch returns a copy of the batch with CorrectFormerSet applied.
+// correctedBatch returns a copy of the batch with the right FormerSet. FormerSet is the earlier
+// rule set with which a new set is compared. The method CorrectFormerSet replaces it if it contains
+// a faulty rule.
 func (node *testNode) correctedBatch() check.Batch {
 	node.t.Helper()
 	batch := node.batch
@@ -274,7 +278,10 @@ func TestInboxEntryFollowsActiveRuleSet(t *testing.T) {
 	wantEntry("new 2 [new]")
 }
 
-func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
+// The brake watches a rule set during the first day on which the set is active. It counts only
+// payers that the node already knows, so that invented payers cannot trigger it. Payers who first
+// appear on that day become known only when the day ends.
+func TestNewPayersCountOnlyFromTheNextDay(t *testing.T) {
 	node := newTestNode(t)
 	node.simulateAllowedPayments(0, 100)
 	for _, restart := range []bool{false, true} {
@@ -387,7 +394,8 @@ func TestHubRecordsBrakedRulesOfMembers(t *testing.T) {
 		wantErr bool
 		want    string
 	}{
-		{"bank", 0, nil, false, "[] 0"}, // probe for a hub node
+		// Nodes send an empty report with version 0 to find out which nodes belong to the hub.
+		{"bank", 0, nil, false, "[] 0"},
 		{"bank", 2, []string{"other"}, true, "[] 0"},
 		{"bank", 4, []string{"large"}, true, "[] 0"},
 		{"bank", 2, slices.Repeat([]string{"large"}, 100_000), true, "[] 0"}, // too large to store

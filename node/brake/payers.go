@@ -31,7 +31,8 @@ const (
 	firstSaveDelay = time.Minute
 	// forgetCycleDays is how many days it takes to clear the whole table of payers, at one part per
 	// day. A payer may be remembered for at most check.IdleMillis after their last payment. The
-	// cycle is slightly shorter, because a payer may enter the table up to a day late.
+	// cycle is two days shorter than that. One day is needed because a new payer may wait up to a
+	// day before being added to the table. The other day is a safety margin.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -62,7 +63,7 @@ type payers struct {
 // token, the keyed hash of its full identifier. Any further tokens hash only part of the identifier
 // or use a different key.
 func subjectKey(s *check.Subject) uint64 {
-	if len(s.Asked) == 0 {
+	if len(s.Asked) == 0 { // Asked lists the subject's tokens
 		return 0
 	}
 	return brake.TokenKey(s.Asked[0].Kind, &s.Asked[0].Token)
@@ -82,7 +83,8 @@ func (p *payers) prefetch(q *check.Query) {
 	}
 }
 
-// add remembers the payer of a payment.
+// add remembers the payer of a payment. It skips queries from other institutions, because their
+// payers are not this institution's customers. Such queries have q.Foreign set.
 func (p *payers) add(q *check.Query) {
 	payer := q.PayerIndex()
 	if payer < 0 || q.Foreign != nil || !isPayment(&q.Payment) {

@@ -18,20 +18,21 @@ import (
 
 // Prefixes of record IDs. The comment on each gives the rest of the ID and what the record holds.
 // HASH and VERSION identify a rule set. A braked rule is a rule that the node has reverted to its
-// previous version. memberPrefix is used only on the hub's nodes.
+// previous version. memberPrefix is used only on the hub's nodes. A report tells the hub which
+// rules were braked. Its type is NoteBrakedRequest.
 const (
 	brakedPrefix = "braked/"   // NODE/HASH: a BrakeRecord
 	offPrefix    = "off/"      // HASH: the brake is switched off for this set
-	unsentPrefix = "untold/"   // VERSION: a NoteBrakedRequest queued for the hub
-	memberPrefix = "reported/" // VERSION/INSTITUTION: a NoteBrakedRequest
+	unsentPrefix = "untold/"   // VERSION: a report queued for the hub
+	memberPrefix = "reported/" // VERSION/INSTITUTION: a received report
 )
 
-// switchRetention is how long an offPrefix record is kept. It exceeds the longest downtime after
-// which a node can rejoin with its data.
-const switchRetention = 180 * 24 * time.Hour
+// offRecordRetention is how long nodes remember that the brake was switched off. It exceeds the
+// longest downtime after which a node can rejoin with its data.
+const offRecordRetention = 180 * 24 * time.Hour
 
 func (k *Keeper) openRecords(records *shared.Store) (err error) {
-	k.records, err = records.Open(shared.Kind{Name: "brake", MaxRecords: 100_000, MaxBytes: 32 << 20, RemovedRetention: switchRetention, OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
+	k.records, err = records.Open(shared.Kind{Name: "brake", MaxRecords: 100_000, MaxBytes: 32 << 20, RemovedRetention: offRecordRetention, OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
 	return err
 }
 
@@ -63,7 +64,7 @@ func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	newSetRecord, formerSetRecord := k.findRecord(sha256.Sum256(b.Rules[0].Text)), k.findRecord(sha256.Sum256(b.FormerSet.Text))
 	switch {
 	case newSetRecord != nil && b.FormerSet.Version == 0: // the hub rolled back to this set
-		b.StopLimit = newSetRecord.MayStop
+		b.StopLimit = newSetRecord.MayStop // the stop limit when the rule was braked
 	case formerSetRecord != nil:
 		b.StopLimit = max(b.StopLimit, formerSetRecord.MayStop)
 	}

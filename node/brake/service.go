@@ -15,7 +15,8 @@ import (
 )
 
 // GetBrake returns the state of the brake at this node. The brake reverts new rules that stop too
-// many legitimate payments.
+// many legitimate payments. It counts only payers who have paid at this node before. NoPayers in
+// the response means that the node knows no such payer yet.
 func (k *Keeper) GetBrake(context.Context, *apiv1.GetBrakeRequest) (*apiv1.BrakeStatus, error) {
 	watched, now := k.watched.Load(), k.Now().UnixMilli()
 	resp := &apiv1.BrakeStatus{RulesVersion: watched.version, State: watched.state(now), NoPayers: k.payers.known.Load().IsEmpty()}
@@ -23,6 +24,8 @@ func (k *Keeper) GetBrake(context.Context, *apiv1.GetBrakeRequest) (*apiv1.Brake
 		return resp, nil
 	}
 	figures := watched.counter.Figures()
+	// MayStop is the share of payments that the new set may stop beyond those that the old set
+	// stops.
 	resp.SinceMs, resp.UntilMs, resp.FormerVersion, resp.MayStop = watched.activeSince, watched.firstDayEnd(), watched.formerVersion, watched.stopLimit
 	resp.Payments, resp.Stopped = figures.Payments, figures.Stopped
 	k.mu.Lock()
@@ -56,7 +59,7 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 	}
 	record := shared.Record{ID: offPrefix + watched.hash.String(), IsRemoved: !req.Off}
 	if req.Off {
-		record.EndsAt = k.Now().Add(switchRetention).UnixMilli()
+		record.EndsAt = k.Now().Add(offRecordRetention).UnixMilli()
 	}
 	if err := k.records.Put(record); err != nil {
 		return nil, err

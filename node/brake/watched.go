@@ -10,6 +10,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
+// The brake compares a new rule set with the previous set for one day. If the new set stops too
+// many additional payments, the brake reverts the responsible rules.
+
 // watchedSet is the active rule set together with the payment counts of its first day. Only the
 // counter is mutable. To change any other field, replace the whole watchedSet.
 type watchedSet struct {
@@ -17,7 +20,7 @@ type watchedSet struct {
 	formerVersion uint32    // the set to compare with; 0 if none
 	hash          risk.Hash // zero until the state is open
 	activeSince   int64     // in Unix ms; 0 if there is no set to compare with
-	stopLimit     uint32    // see StopLimit of check.Batch
+	stopLimit     uint32    // tolerated additional stops per million payments
 	counter       *brake.DayCounter
 	isOff         bool // the institution has switched the brake off for this set
 }

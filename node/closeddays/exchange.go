@@ -100,6 +100,7 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, exchange 
 		}
 		exchange.hasFetched = true
 	}
+	// EarlierTotalsDate is the earliest date that a closed day can have.
 	files, err := k.days.latestVersions(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 	if stored := f.read(file); stored != nil && stored.ClosedAtMs >= day.ClosedAtMs {
 		return false, nil
 	}
-	if len(day.Sealed) == 0 {
+	if len(day.Sealed) == 0 { // Sealed is the encrypted content
 		return true, nil
 	}
 	dir := filepath.Join(f.dir(), file.folder)

@@ -29,13 +29,13 @@ type State interface {
 	DayCommitments(visit func(*risk.ClosedDay)) error
 }
 
-// Keeper stores closed days and serves the Figures API.
+// Keeper stores closed days and serves the API for them. That API is named Figures.
 type Keeper struct {
 	apiv1.UnimplementedFiguresServer
 	*env.Env
 	state      State
 	days       *dayFiles
-	closeLock  sync.Mutex
+	submitLock sync.Mutex    // serializes the days that users submit
 	wakeSignal chan struct{} // capacity 1; wakes Run
 	hasNewDays atomic.Bool   // days were closed here since the last exchange
 	exchanges  map[risk.ID]*exchangeState
@@ -56,7 +56,11 @@ const (
 	maxResponseBytes = 2 << 20
 )
 
-// KeepDays stores days of the caller's institution. Only the hub's nodes store days of other institutions.
+// KeepDays stores days of the caller's institution. Only the hub's nodes store days of other
+// institutions.
+//
+// Another node may offer a day without its content. The response's Wanted field then lists the days
+// whose content this node still needs.
 func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*apiv1.KeepDaysResponse, error) {
 	localInstitution, caller := k.Institution(), k.Caller(ctx)
 	if caller.Institution != localInstitution && !k.IsHubNode() {
@@ -71,8 +75,8 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 		}
 	}
 	if caller.Role != identity.RoleNode {
-		k.closeLock.Lock() // two users may close the same day concurrently
-		defer k.closeLock.Unlock()
+		k.submitLock.Lock() // two users may close the same day concurrently
+		defer k.submitLock.Unlock()
 		if err := k.days.validateNew(caller.Institution, req.Days); err != nil {
 			return nil, err
 		}

@@ -29,8 +29,8 @@ type Service struct {
 	localStatus   func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
 	backupMu      sync.Mutex // one backup at a time
 	backups       *backupTracker
-	departures    departureIndex
-	countTimedOut atomic.Bool // the last count of listings timed out
+	departures    departureIndex // events that concern institutions that have left
+	countTimedOut atomic.Bool    // the last count of listings timed out
 }
 
 // New returns a Service. localStatus must return the status of this node.
@@ -115,6 +115,9 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.PutNode) *apiv1.StatusRo
 	row.Role, row.Size, row.Root, row.Digest = nodeStatus.Role, nodeStatus.Size, nodeStatus.Root, nodeStatus.Digest
 	row.AgeMs, row.Listings, row.RulesVersion = nodeStatus.AgeMs, nodeStatus.Listings, nodeStatus.RulesVersion
 	row.LedgerFrom, row.TokenEpochs = nodeStatus.LedgerFrom, nodeStatus.TokenEpochs
+	// An exception is an institution's custom advice for one identifier. ExceptionsLeftBehind
+	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
+	// the node has not yet been able to fetch exceptions from its institution's other nodes.
 	row.CertificateExpiresAtMs, row.ExceptionsLeftBehind = nodeStatus.CertificateExpiresAtMs, nodeStatus.ExceptionsLeftBehind
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing

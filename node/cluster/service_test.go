@@ -46,7 +46,7 @@ func TestStatusListsAllNodes(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	chain.Found([32]byte{1})
+	chain.Found([32]byte{1}) // founds a new network
 	sizes := map[string]uint64{"behind": 7, "down": 0}
 	for i, name := range []string{"self", "behind", "down"} {
 		chain.Apply(chain.Hub, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: name, Institution: "hub", Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
@@ -70,6 +70,8 @@ func TestStatusListsAllNodes(t *testing.T) {
 			t.Errorf("%s: got role %s, size %d, lag %d; want %s, %d, %d", row.Name, row.Role, row.Size, row.Lag, wantRow.Role, wantRow.Size, wantRow.Lag)
 		}
 	}
+	// The test network's hub needs all of its signing keys for a command, so it cannot afford to
+	// lose a key. The status must warn about that.
 	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "Add a spare key") {
 		t.Errorf("got warnings %q, want one about a spare key", got.Warnings)
 	}

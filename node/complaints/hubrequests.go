@@ -100,6 +100,7 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
+	// A risk.PutNode is the membership record of a node.
 	type probeResult struct {
 		node *risk.PutNode
 		err  error
@@ -206,8 +207,9 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 	return &apiv1.PassToHubResponse{Node: s.Config.Name}, nil
 }
 
-// PassedToHub returns the oldest pending requests whose topic is req.About. It also deletes from
-// all hub nodes the requests in req.Drop, which the caller has already decrypted.
+// PassedToHub lets the hub's staff fetch the requests that other institutions have sent. It returns
+// the oldest pending requests whose topic is req.About. It also deletes from all hub nodes the
+// requests in req.Drop, which the caller has already decrypted.
 func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest) (*apiv1.PassedToHubResponse, error) {
 	s.hubRequests.Refresh(ctx)
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })

@@ -131,10 +131,12 @@ func TestOnlyHubGetsRequest(t *testing.T) {
 	if !slices.Equal(network.receivers, []string{"hub", "hub"}) {
 		t.Errorf("got receivers %q, want only the hub", network.receivers)
 	}
+	// PassedToHub lists the requests that the hub has received.
 	resp, err := network.nodes["hub"].PassedToHub(t.Context(), &apiv1.PassedToHubRequest{})
 	if err != nil || len(resp.Passed) != 1 || string(resp.Passed[0].Sealed) != "sealed" || resp.Passed[0].Institution != "member-1" {
 		t.Errorf("got %v, %v; want the complaint from member-1", resp, err)
 	}
+	// The inbox has one entry per topic. "products_asked" is the entry for topicPermit.
 	if got := slices.Sorted(maps.Keys(network.nodes["hub"].inbox.(fakeInbox))); !slices.Equal(got, []string{"complaints_passed", "products_asked"}) {
 		t.Errorf("got inbox entries %q, want complaints_passed and products_asked", got)
 	}

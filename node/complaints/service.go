@@ -42,6 +42,7 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 	RecordPassedComplaints(complaints, listings []string) error
 	RecordProductRequest(product, acquirer string) error
+	// PassedComplaints returns the complaints that this institution has forwarded to the hub.
 	PassedComplaints() (complaints map[risk.ID]bool, waiting map[string]bool)
 }
 
@@ -137,6 +138,7 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 		result.Basis = complaint.Basis.String()
 	}
 	if !state.Closed() {
+		// complaint.By is the deadline of the party that must act next.
 		result.DueMs, result.EndsMs, result.Late = complaint.Due(now), complaint.Ends, now >= complaint.By
 	}
 	for i, step := range complaint.Steps {
@@ -148,9 +150,9 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 		}
 		result.Steps = append(result.Steps, message)
 	}
-	// The hub always sees who filed the complaint. Other callers see the filer unless it is the
-	// hub. The ledger reveals those filers anyway, and the reporter must know the filer to encrypt
-	// its reply.
+	// The hub always sees who filed the complaint. If the hub filed it, nobody else sees the filer.
+	// Any other filer is shown to everyone, because the ledger reveals it anyway. The reporter also
+	// needs the filer to encrypt its reply.
 	network, err := s.state.Network()
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleHub || err == nil && network != nil && complaint.Filer != network.Hub {

@@ -17,16 +17,16 @@ type Decisions struct {
 	// oldest answers are deleted early. `allow` answers never displace other answers. See [Earlier
 	// answers](decisions.md#how-long-answers-are-kept) for how many bytes you need.
 	Bytes int64 `yaml:"bytes"`
-	// Maximum number of `allow` answers that are stored per second. All other answers are always
-	// stored. Storing an answer takes about 2 microseconds of CPU time. Skipped answers are
-	// counted, and look-ups report their number.
+	// Rate limit for storing answers whose advice is `allow`, in answers per second. All other
+	// answers are always stored. Storing an answer takes about 2 microseconds of CPU time. Skipped
+	// answers are counted, and look-ups report their number.
 	Allowed int `yaml:"allowed"`
 }
 
 // ResponseCodes: the response code (ISO 8583, data element 39) of an answer for each advice, two
 // digits or capital letters. A payment host that reads only this code can neither verify a payer
 // nor hold money back. So by default, all advice except `allow` and `observe` stops the payment. If
-// your host also reads the advice, set these codes to `00`.
+// your host also reads the advice, you can set every code except `deny` to `00`.
 type ResponseCodes struct {
 	// Approved.
 	Allow string `yaml:"allow"`
@@ -65,6 +65,7 @@ func (d *Decisions) validate() error {
 	if d.Bytes != 0 && d.Bytes < minDecisionBytes {
 		return fmt.Errorf("decisions.bytes: %d is too little; give %d or more, or 0 to keep none", d.Bytes, minDecisionBytes)
 	}
+	// Allowed is the number of "allow" answers stored per second.
 	if d.Allowed < 0 || d.Allowed > maxAllowedPerSecond {
 		return fmt.Errorf("decisions.allowed: %d; give 0 to %d", d.Allowed, maxAllowedPerSecond)
 	}

@@ -202,7 +202,8 @@ redis:
 words:
   # Custom payment channels. Case is ignored.
   #channel: []
-  # Custom payment scenes. Case is ignored.
+  # Custom values of payment.scene, the business scenario of a payment, such as domestic
+  # or inbound. Case is ignored.
   #scene: []
   # Currency codes that are not in ISO 4217, such as for loyalty points. Each is three
   # capital letters.
@@ -222,15 +223,15 @@ decisions:
   # the oldest answers are deleted early. allow answers never displace other answers. See
   # [Earlier answers](decisions.md#how-long-answers-are-kept) for how many bytes you need.
   #bytes: 4294967296
-  # Maximum number of allow answers that are stored per second. All other answers are
-  # always stored. Storing an answer takes about 2 microseconds of CPU time. Skipped
-  # answers are counted, and look-ups report their number.
+  # Rate limit for storing answers whose advice is allow, in answers per second. All other
+  # answers are always stored. Storing an answer takes about 2 microseconds of CPU time.
+  # Skipped answers are counted, and look-ups report their number.
   #allowed: 5000
 
 # The response code (ISO 8583, data element 39) of an answer for each advice, two digits
 # or capital letters. A payment host that reads only this code can neither verify a payer
 # nor hold money back. So by default, all advice except allow and observe stops the
-# payment. If your host also reads the advice, set these codes to 00.
+# payment. If your host also reads the advice, you can set every code except deny to 00.
 response_codes:
   # Approved.
   #allow: 00

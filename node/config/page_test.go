@@ -215,6 +215,8 @@ func envVarName(key string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
 }
 
+// example.yaml must match the settings. "go generate ./docs" rewrites the file by running the tests
+// that have PageOf in their name.
 func TestPageOfExampleIsCurrent(t *testing.T) {
 	file := &strings.Builder{}
 	file.WriteString("# The configuration of a node. A key after # has its default, or shows an example.\n" +

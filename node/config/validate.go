@@ -21,7 +21,8 @@ const maxSubjects = 1 << 21
 // maxPayments is the maximum of dynamics.payments. It corresponds to 8 GiB of memory.
 const maxPayments = 1 << 30
 
-// maxHabits is the maximum of dynamics.habits. It corresponds to 5.9 GB of memory.
+// maxHabits is the maximum of dynamics.habits. That setting is the number of customers whose usual
+// amounts the node remembers. The maximum corresponds to 5.9 GB of memory.
 const maxHabits = 1 << 27
 
 func (c *Config) resolvePaths(dir string) {
@@ -186,7 +187,8 @@ func (r *Raft) validate() error {
 	return nil
 }
 
-// maxTrailingBytes is small enough to be multiplied by four without overflow.
+// maxTrailingBytes is the maximum of raft.trailing_bytes. A follower keeps up to four times that
+// many bytes of log, and the product must not overflow.
 const maxTrailingBytes = 1 << 60
 
 const (

@@ -13,7 +13,8 @@ import (
 type Words struct {
 	// Custom payment channels. Case is ignored.
 	Channel []string `yaml:"channel"`
-	// Custom payment scenes. Case is ignored.
+	// Custom values of `payment.scene`, the business scenario of a payment, such as domestic or
+	// inbound. Case is ignored.
 	Scene []string `yaml:"scene"`
 	// Currency codes that are not in ISO 4217, such as for loyalty points. Each is three capital
 	// letters.

@@ -32,7 +32,7 @@ import (
 
 // Config holds the components shared with the gRPC server for the same services.
 type Config struct {
-	Before grpc.UnaryServerInterceptor // wraps each method
+	Before grpc.UnaryServerInterceptor // runs after a request is read, and calls the method
 	Arrive tap.ServerInHandle          // runs before a request is read; may be nil
 	Codec  encoding.CodecV2
 	// AuthInfo converts TLS state the same way as the gRPC server's credentials.
@@ -173,10 +173,10 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 		return nil, status.Error(codes.InvalidArgument, "request: is empty; send {} for a message without fields")
 	}
 	message := m.requestType.New().Interface()
-	if err := rejectMajorUnits(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
+	if err := rejectAmountsInYuan(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
 		return nil, err
 	}
-	body = replaceMissingIDs(body)
+	body = clearPlaceholderTransactionIDs(body)
 	if err := protojson.Unmarshal(body, message); err != nil {
 		return nil, explainJSONError(body, message.ProtoReflect().Descriptor(), err)
 	}

@@ -18,8 +18,8 @@ var (
 	strictServices     = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
 )
 
-// rejectMajorUnits rejects amounts that appear to be in yuan instead of fen.
-func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
+// rejectAmountsInYuan rejects amounts that appear to be in yuan instead of fen.
+func rejectAmountsInYuan(path string, body []byte, message protoreflect.MessageDescriptor) error {
 	for _, service := range strictServices {
 		if !strings.HasPrefix(path, service) {
 			continue
@@ -44,8 +44,8 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 // missingIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
 var missingIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
 
-// replaceMissingIDs replaces such IDs with null. protojson would otherwise reject them, because the
+// clearPlaceholderTransactionIDs replaces such IDs with null. protojson would otherwise reject them, because the
 // field is a string.
-func replaceMissingIDs(body []byte) []byte {
+func clearPlaceholderTransactionIDs(body []byte) []byte {
 	return missingIDPattern.ReplaceAll(body, []byte("${1}null${2}"))
 }

@@ -9,9 +9,11 @@ import (
 )
 
 // Once a day, the hub (the institution that administers the network) asks how many payments the
-// active rules refused. The reply is called a daily answer. Daily answers share a log with the
-// hub's other questions. They have their own index key, so that they do not count towards the hub's
-// question limit.
+// active rules refused. The reply is called a daily answer.
+//
+// The Questions log stores each question from the hub together with its reply, as an AskedQuestion.
+// Daily answers are stored there too. They have their own index key, so that they do not count
+// towards the hub's limit of questions.
 var dailyAnswerKey = hashKey('q', "daily answer")
 
 // RecordDailyAnswer stores a daily answer and reports whether it succeeded.

@@ -116,7 +116,7 @@ func (e *encoder) writeSubject(s *check.Subject) {
 	start := e.beginMessage(7)
 	e.writeText(1, s.Kind.String())
 	e.writeText(2, s.Role.String())
-	for i := range s.Asked {
+	for i := range s.Asked { // Asked lists the subject's hashed identifiers
 		e.writeToken(s.Kind, &s.Asked[i])
 	}
 	e.endMessage(start)
@@ -189,7 +189,7 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(21, uint64(counters.Mean))
 	e.writeNumber(22, uint64(counters.Spread))
 	e.writeNumber(23, uint64(counters.Excess))
-	e.writeNumber(24, uint64(counters.Signs))
+	e.writeNumber(24, uint64(counters.Signs)) // recent days with evidence of a stolen card
 	e.endMessage(start)
 }
 

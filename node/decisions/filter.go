@@ -31,7 +31,7 @@ type Filter struct {
 	institution   string
 	transactionID string // transaction id, truncated like the stored ids
 	from, to      int64  // Unix ms: from <= time < to
-	after         string // only ids below this one; empty for all
+	belowID       string // only ids below this one; empty for all
 	advice        risk.Advice
 	limit         int
 	requiredTexts [][]byte // substrings that every matching record contains
@@ -44,18 +44,18 @@ const noOutcome = "none"
 // ParseFilter parses a request for an institution's decisions. A subject in the request must be
 // given as tokens (keyed hashes).
 func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, error) {
-	f := &Filter{req: req, transactionID: truncate(req.TransactionId), institution: institution, from: req.FromMs, to: cmp.Or(req.ToMs, math.MaxInt64), after: req.After, limit: Limit(req)}
+	f := &Filter{req: req, transactionID: truncate(req.TransactionId), institution: institution, from: req.FromMs, to: cmp.Or(req.ToMs, math.MaxInt64), belowID: req.After, limit: Limit(req)}
 	if err := f.parseCriteria(); err != nil {
 		return nil, err
 	}
-	if f.after != "" {
-		id, err := ParseID(f.after)
-		if err != nil || id.String() != f.after {
+	if f.belowID != "" {
+		id, err := ParseID(f.belowID)
+		if err != nil || id.String() != f.belowID {
 			return nil, bilingual.Errorf("翻页位置无法识别，请完整复制上一页给出的内容", "after: is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
 		}
 		f.to = min(f.to, id.Time()+1)
 	}
-	if f.from >= f.to && f.after == "" {
+	if f.from >= f.to && f.belowID == "" {
 		return nil, bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: must be later than from_ms")
 	}
 	for _, text := range []string{institution, f.transactionID, req.Rule, req.Listing} {
@@ -128,7 +128,7 @@ func (f *Filter) mayMatch(record []byte) bool {
 
 // matches reports whether a decision matches the filter. It ignores the filter's outcome.
 func (f *Filter) matches(d *apiv1.Decision) bool {
-	return d.Institution == f.institution && f.from <= d.AtMs && d.AtMs < f.to && (f.after == "" || d.Id < f.after) &&
+	return d.Institution == f.institution && f.from <= d.AtMs && d.AtMs < f.to && (f.belowID == "" || d.Id < f.belowID) &&
 		(f.transactionID == "" || d.Payment.GetTransactionId() == f.transactionID) &&
 		(f.req.Phase == "" || d.Payment.GetPhase() == f.req.Phase) &&
 		f.matchesAdvice(d.Answer) && f.matchesReason(d.Answer) && f.matchesSubject(d.Subjects)
@@ -139,8 +139,9 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 		return true
 	}
 	advice, err := risk.ParseAdvice(answer.GetAdvice())
-	settlement, _ := risk.ParseAdvice(answer.GetSettlement()) // zero if the answer has none
-	return err == nil && max(advice, settlement) >= f.advice
+	// An answer can have a second advice, about paying out the money to the payee.
+	payoutAdvice, _ := risk.ParseAdvice(answer.GetSettlement()) // zero if the answer has none
+	return err == nil && max(advice, payoutAdvice) >= f.advice
 }
 
 // matchesReason reports whether the answer's reasons include the rule and the listing (blacklist

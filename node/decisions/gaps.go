@@ -48,7 +48,7 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	ticker := time.NewTicker(gapInterval)
 	defer ticker.Stop()
 	start := now().UnixMilli()
-	allowed, advised := &gapRecorder{log: r.logs.Allowed, from: start}, &gapRecorder{log: r.logs.Advised, from: start}
+	allowed, stricter := &gapRecorder{log: r.logs.Allowed, from: start}, &gapRecorder{log: r.logs.Advised, from: start} // Advised holds the answers stricter than "allow"
 	for done := false; !done; {
 		select {
 		case <-ctx.Done():
@@ -57,7 +57,7 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 		}
 		to := now().UnixMilli()
 		allowed.record(to, r.skippedSinceGap.Swap(0))
-		advised.record(to, 0)
+		stricter.record(to, 0)
 	}
 	return nil
 }

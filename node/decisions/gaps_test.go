@@ -17,6 +17,7 @@ import (
 func TestAnswersLostToFullDiskAreCounted(t *testing.T) {
 	var isDiskFull atomic.Bool
 	now := time.UnixMilli(startTime)
+	// The option Hold suspends writing while it returns an error.
 	logs, err := Open(t.TempDir(), Options{Keep: 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return now }, Hold: func() error {
 		if isDiskFull.Load() {
 			return errors.New("the disk is full")
@@ -27,7 +28,7 @@ func TestAnswersLostToFullDiskAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer logs.Close()
-	recorder := &gapRecorder{log: logs.Advised, from: startTime}
+	recorder := &gapRecorder{log: logs.Advised, from: startTime} // Advised holds the answers stricter than "allow"
 	storeAnswer := func() {
 		t.Helper()
 		if !logs.Advised.Append(startTime, [2]uint64{1, 2}, []byte{kindDecision}) {

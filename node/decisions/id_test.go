@@ -21,6 +21,7 @@ func TestIDContainsNodeAndTime(t *testing.T) {
 	}
 }
 
+// A Gap is a log record that counts the answers that could not be stored during a period.
 func TestGapRoundTrip(t *testing.T) {
 	want := Gap{From: 1_790_000_000_000, To: 1_790_000_010_000, Count: 123_456}
 	if got, isGap, err := ReadGap(want.append(nil)); got != want || !isGap || err != nil {

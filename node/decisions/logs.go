@@ -22,13 +22,14 @@ type Options struct {
 	KeepAllowed time.Duration
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
-	Hold        func() error // returns an error if the disk is full
+	Hold        func() error // suspends writing while it returns an error
 }
 
 // Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
-// Advised stores all stricter answers. An "allow" that results from the payer's identity check also
-// goes to Advised. Outcomes stores how payments ended. Questions stores queries about past payments
-// from the hub, which operates the network, together with the replies.
+// Advised stores all stricter answers. There is one special case. If a payer proves their identity,
+// a stricter answer can become "allow". Such an answer is stored in Advised instead of Allowed.
+// Outcomes stores how payments ended. Questions stores queries about past payments from the hub,
+// which operates the network, together with the replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 
@@ -80,7 +81,7 @@ func (l *Logs) unusedBytes() (bytes int64) {
 	return bytes
 }
 
-func (l *Logs) openLogs() []*recordlog.Log {
+func (l *Logs) allLogs() []*recordlog.Log {
 	var logs []*recordlog.Log
 	for _, log := range []*recordlog.Log{l.Allowed, l.Advised, l.Outcomes, l.Questions} {
 		if log != nil {
@@ -93,7 +94,7 @@ func (l *Logs) openLogs() []*recordlog.Log {
 // Run writes new records to disk until the context ends.
 func (l *Logs) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for _, log := range l.openLogs() {
+	for _, log := range l.allLogs() {
 		group.Go(func() error { return log.Run(ctx) })
 	}
 	return group.Wait()
@@ -102,7 +103,7 @@ func (l *Logs) Run(ctx context.Context) error {
 // Close closes the logs.
 func (l *Logs) Close() error {
 	var errs []error
-	for _, log := range l.openLogs() {
+	for _, log := range l.allLogs() {
 		errs = append(errs, log.Close())
 	}
 	return errors.Join(errs...)

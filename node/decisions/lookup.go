@@ -16,6 +16,10 @@ import (
 
 // Archive searches the decisions stored on one node. A decision is the answer to a check, together
 // with its inputs. Every lookup is restricted to one institution.
+//
+// Decisions are kept in two logs. Allowed holds the "allow" answers, and Advised holds the stricter
+// answers. Both logs also contain gaps. A gap is a record that counts answers that could not be
+// stored.
 type Archive struct {
 	logs *Logs
 	node string // name of the node
@@ -255,7 +259,7 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 	ids, recordCount := map[string]ID{}, 0
 	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(s.req.Outcome), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
 		recordCount++
-		if o := readOutcome(record); o != nil && (s.after == "" || o.DecisionId < s.after) {
+		if o := readOutcome(record); o != nil && (s.belowID == "" || o.DecisionId < s.belowID) {
 			if id, err := ParseID(o.DecisionId); err == nil && s.from <= id.Time() && id.Time() < s.to {
 				ids[o.DecisionId] = id
 			}

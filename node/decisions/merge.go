@@ -31,6 +31,9 @@ func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDeci
 		merged.Next = max(merged.Next, p.Next)
 		merged.Decisions = append(merged.Decisions, p.Decisions...)
 		merged.LeftOut += p.LeftOut
+		// These three times say how far back answers are still stored. KeptFromMs covers all
+		// requested answers, AllowedFromMs the "allow" answers, and AdvisedFromMs the stricter
+		// answers.
 		merged.KeptFromMs = max(merged.KeptFromMs, p.KeptFromMs)
 		merged.AllowedFromMs = max(merged.AllowedFromMs, p.AllowedFromMs)
 		merged.AdvisedFromMs = max(merged.AdvisedFromMs, p.AdvisedFromMs)

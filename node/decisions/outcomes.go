@@ -16,6 +16,13 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
+// A node stores its answer to each payment check as a decision. Later, the institution reports
+// outcomes, which say how the payment ended. The first outcome is usually "approved" or "declined".
+// A finding is a later outcome, such as "confirmed_fraud".
+//
+// Some answers cannot be stored, for example under high load. Records called gaps count these
+// missing answers.
+
 // validResults lists the results that an institution can report as the outcome of a payment.
 var validResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
 
@@ -27,8 +34,8 @@ func validateResult(field, result string) error {
 }
 
 const (
-	// dayMillis is one day. A search for outcomes starts this much earlier than the answer, in case
-	// the clock was set back between the answer and its outcome.
+	// dayMillis is one day. A search for a decision's outcomes starts one day before the time of
+	// the decision, in case the clock was set back in between.
 	dayMillis = int64(24 * 60 * 60 * 1000)
 	// maxPaymentAgeMillis is how far back to search for the payment that an outcome refers to. Card
 	// schemes accept chargebacks for up to 180 days.
@@ -254,8 +261,9 @@ func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcom
 	identifiesPaymentExactly := reported.DecisionId != "" || len(reported.Subjects) > 0 || hasPaymentTime(reported)
 	for _, existing := range d.Outcomes {
 		isLatest := existing == authorization || existing == finding
-		// Earlier releases did not set PaidFromMs, and may have attached an outcome to the wrong
-		// payment. Such an outcome does not make the reported one a duplicate.
+		// Earlier releases may have attached an outcome to the wrong payment, so their outcomes do
+		// not count as duplicates. They can be recognised because they lack the payment's time,
+		// PaidFromMs.
 		if identifiesPaymentExactly && existing.PaidFromMs == 0 {
 			continue
 		}

@@ -9,6 +9,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
+// A node stores its answer to each payment check as an apiv1.Decision. Later, the institution
+// reports an outcome, which says how the payment ended.
+
 // identifiesPayment reports whether an outcome is specific enough to be recorded while another node
 // is unreachable. For a fraud report, a transaction id alone is not enough: the unreachable node
 // may have checked a different payment with the same id, and the wrong payee could be blamed.
@@ -18,9 +21,9 @@ func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 
 func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }
 
-// FindAnswersOf picks the answers that an outcome refers to, from all answers with the outcome's
-// transaction id. If several payments share that id, the outcome must specify the payment's time or
-// subjects.
+// FindAnswersOf returns the answers for an outcome's payment. The given answers must all have the
+// outcome's transaction id. If several payments share that id, the outcome must specify the
+// payment's time or subjects.
 func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
 	isContradicted := func(d *apiv1.Decision) bool {
 		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.MatchSubject(s); return hasOtherSubject })

@@ -16,16 +16,17 @@ const (
 	kindDecision           = 'd' // a Decision without its outcomes
 	kindGap                = 'g' // a Gap: From, To and Count as varints
 	kindOutcome            = 'o' // a PaymentOutcome with its decision id and transaction id
-	kindQuestion           = 'q' // an AskedQuestion
-	kindCompressedQuestion = 'Q' // a long AskedQuestion, compressed with DEFLATE
+	kindQuestion           = 'q' // the hub's query about past payments, and the reply
+	kindCompressedQuestion = 'Q' // a long kindQuestion, compressed with DEFLATE
 )
 
 // TransactionKey returns the index key for a transaction id, or zero for an empty id. Keys can
 // collide, so a lookup must compare the ids too.
 func TransactionKey(id string) uint64 { return hashKey('t', id) }
 
-// NumberKey is like [TransactionKey], but also returns zero if id is a placeholder such as "null",
-// which does not identify a payment.
+// NumberKey returns the index key for a transaction id, which is also called the payment's number.
+// Unlike [TransactionKey], it also returns zero if id is a placeholder such as "null", which does
+// not identify a payment.
 func NumberKey(id string) uint64 {
 	if token.IsMissingNumber(id) {
 		return 0

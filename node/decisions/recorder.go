@@ -17,9 +17,9 @@ import (
 // rate limited. All other answers are always stored. Each goroutine that answers checks needs its
 // own [RequestState].
 type Recorder struct {
-	node           NodePart
-	logs           *Logs // nil if this node keeps no decisions
-	grantCostNanos int64 // see reservedUntil
+	node           NodePart // the bytes of an id that identify this node
+	logs           *Logs    // nil if this node keeps no decisions
+	grantCostNanos int64    // see reservedUntil
 
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.
@@ -29,15 +29,15 @@ type Recorder struct {
 	// grant is permission to store grantSize such answers. Each grant advances reservedUntil by
 	// grantCostNanos, and is denied if the result would lie in the future.
 	reservedUntil   atomic.Int64
-	skippedSinceGap atomic.Uint64 // "allow" answers skipped since the last Gap
+	skippedSinceGap atomic.Uint64 // skipped "allow" answers not yet noted in the log
 	skippedTotal    atomic.Uint64 // "allow" answers skipped in total
 }
 
 // NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. It
-// stores at most allowedPerSecond "allow" answers per second, because storing more would slow down
+// stores at most allowAnswersPerSecond "allow" answers per second, because storing more would slow down
 // the checks.
-func NewRecorder(node NodePart, logs *Logs, allowedPerSecond int) *Recorder {
-	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowedPerSecond)))}
+func NewRecorder(node NodePart, logs *Logs, allowAnswersPerSecond int) *Recorder {
+	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowAnswersPerSecond)))}
 	r.lastCounter.Store(rand.Uint64())
 	return r
 }

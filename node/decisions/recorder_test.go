@@ -17,7 +17,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const allowedPerSecond = 20_000
+// A recorder writes "allow" answers to the log Allowed, and stricter answers to the log Advised.
+
+const allowAnswersPerSecond = 20_000
 
 var nodeID = risk.ID{0xde, 0xad, 0xbe, 0xef}
 
@@ -64,7 +66,7 @@ func newAnsweredQuery(tb testing.TB) (*check.Query, *apiv1.CheckResponse) {
 	}
 	payerFacts := &q.Facts().ByRole[risk.RolePayer]
 	payerFacts.Listed, payerFacts.Codes, payerFacts.Level, payerFacts.Advice = true, []uint16{4, 300}, 2, risk.Deny
-	payerFacts.Moves.Count[1], payerFacts.Moves.Amount[5] = 12, 1<<40
+	payerFacts.Moves.Count[1], payerFacts.Moves.Amount[5] = 12, 1<<40 // counters of recent payments
 	return q, &apiv1.CheckResponse{Advice: "deny", Size: 7, Reasons: []*apiv1.Reason{{Rule: "night", Advice: "deny", Subject: -1, Text: "why"}}}
 }
 
@@ -78,7 +80,7 @@ func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) 
 func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
 	var req RequestState
 	var buffer IDText
 	now := time.UnixMilli(1_790_000_000_123)
@@ -115,7 +117,7 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 }
 
 func TestDecisionIDsAreUnique(t *testing.T) {
-	r := NewRecorder(NodePartOf(nodeID), nil, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), nil, allowAnswersPerSecond)
 	seen := map[string]bool{}
 	now := time.Now()
 	for range 3 {
@@ -137,7 +139,7 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
 	var req RequestState
 	now := time.Now()
 	const answerCount = 50_000 // answers of each kind, in one second
@@ -159,7 +161,7 @@ func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 	if err := errors.Join(logs.Allowed.Flush(), logs.Advised.Flush()); err != nil {
 		t.Fatal(err)
 	}
-	if stored := logs.Allowed.Stats().Records; uint64(stored)+skipped != answerCount || skipped < answerCount-2*allowedPerSecond || skipped > answerCount-allowedPerSecond {
+	if stored := logs.Allowed.Stats().Records; uint64(stored)+skipped != answerCount || skipped < answerCount-2*allowAnswersPerSecond || skipped > answerCount-allowAnswersPerSecond {
 		t.Errorf("allow answers: got %d stored and %d skipped, which does not match the rate limit", stored, skipped)
 	}
 	if s := logs.Advised.Stats(); s.Records != answerCount || s.Lost != 0 {
@@ -189,7 +191,7 @@ func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 func BenchmarkRecord(b *testing.B) {
 	logs := startLogs(b)
 	q, answer := newAnsweredQuery(b)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowedPerSecond)
+	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
 	for name, allowed := range map[string]bool{"allow, rate limited": true, "deny, all stored": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

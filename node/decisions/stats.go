@@ -14,13 +14,15 @@ type Stats struct {
 	LeftOut uint64    // "allow" answers that were not stored
 	Lost    uint64    // stricter answers and outcomes that were not stored
 
+	// Reach is the age of the oldest answer that is stricter than "allow".
+	//
 	// Deprecated: Reach is Advised.Now.
 	Reach time.Duration
 }
 
 // StoredAge describes how far back a log reaches.
 type StoredAge struct {
-	Now time.Duration // age of the oldest answer
+	Now time.Duration // current age of the oldest answer
 	// Expected is the age that the oldest answer will eventually have if the load stays the same.
 	// It is limited by both the retention period and the disk quota.
 	Expected time.Duration

@@ -29,7 +29,7 @@ func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 		}
 	})
 	node.Archive = NewArchive(logs, "n1", func() int64 { return node.now }, func(string) bool { return false })
-	return node, NewRecorder(NodePartOf(risk.ID{1}), logs, allowedPerSecond)
+	return node, NewRecorder(NodePartOf(risk.ID{1}), logs, allowAnswersPerSecond)
 }
 
 // recordAnswers stores perHour answers of 10,000 bytes in each of the next hours.
@@ -40,7 +40,7 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 			node.recordAnswer(t, node.now+int64(i), "acme", "", advice, func(decision *apiv1.Decision) { decision.Program = strings.Repeat("x", 10_000) })
 		}
 		node.now += hourMillis
-		for _, log := range node.logs.openLogs() {
+		for _, log := range node.logs.allLogs() {
 			if err := log.Flush(); err != nil {
 				t.Fatal(err)
 			}
@@ -57,6 +57,8 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	node.recordAnswers(t, 30, 500, "allow") // 5 MB an hour
 
 	stats := recorder.Stats(time.UnixMilli(node.now))
+	// stats.Advised describes the answers stricter than "allow". Its field Now is the current age
+	// of the oldest answer. Reach is a deprecated copy of that age.
 	if stats.Reach != stats.Advised.Now || stats.Advised.Now != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
 		t.Errorf("stricter answers: got unexpected age %+v", stats.Advised)
 	}

@@ -11,15 +11,15 @@ import (
 )
 
 // Walk holds the parameters of [Archive.Walk], which reads one institution's stored answers in a
-// time range.
+// time range. A stored answer is called a decision.
 type Walk struct {
 	Institution string
 	From, To    int64 // Unix ms: From <= time < To
-	// See is called for each decision, roughly newest first. The decisions' Outcomes are not filled
-	// in.
+	// The callback See receives each decision, roughly newest first. The decisions' Outcomes are
+	// not filled in.
 	See func(*apiv1.Decision) error
-	// More is called periodically, once all answers back to since have been read. If it returns
-	// false, the walk ends.
+	// The callback More is called periodically. Its argument is the time back to which all answers
+	// have been read. If More returns false, the walk ends.
 	More func(since int64) bool
 
 	sawOtherInstitution bool // set once the walk meets another institution's answer

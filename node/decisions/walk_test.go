@@ -10,11 +10,12 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// walkTransactions walks until isDone returns true. It returns the transaction ids that it saw,
-// sorted, and the result of Walk.
-func (node *testNode) walkTransactions(t *testing.T, from int64, isDone func(since int64) bool) (seen []string, since int64) {
+// walkTransactions reads the stored answers backwards in time, until it reaches the start time or
+// isDone returns true. It returns the sorted transaction ids that it saw. It also returns the time
+// back to which it has read every answer.
+func (node *testNode) walkTransactions(t *testing.T, start int64, isDone func(since int64) bool) (seen []string, since int64) {
 	t.Helper()
-	w := &Walk{Institution: "acme", From: from, To: node.now + 1, More: func(since int64) bool { return !isDone(since) },
+	w := &Walk{Institution: "acme", From: start, To: node.now + 1, More: func(since int64) bool { return !isDone(since) },
 		See: func(decision *apiv1.Decision) error { seen = append(seen, decision.Payment.TransactionId); return nil }}
 	since, err := node.Walk(t.Context(), w)
 	if err != nil {

@@ -59,9 +59,11 @@ const (
 // command.
 const signatureDomain = "risknet/v1 drafts\x00"
 
-// KeepDrafts optionally removes one draft and adds another, and then returns all drafts.
+// KeepDrafts is the single call with which clients add, remove and list drafts. A request can
+// remove one draft and add one draft. The response always lists all drafts.
 func (k *Keeper) KeepDrafts(ctx context.Context, req *apiv1.KeepDraftsRequest) (*apiv1.KeepDraftsResponse, error) {
 	call := &apiv1.DraftsCall{}
+	// "drafts are" begins the error message "drafts are only for holders of …".
 	if err := hubcall.Read(k.keys, k.Now(), signatureDomain, "drafts are", req, call); err != nil {
 		return nil, err
 	}

@@ -102,9 +102,9 @@ func (node *testNode) wantDrafts(step, want string, key ed25519.PrivateKey, chan
 
 func TestDraftsAreSharedAmongHubKeys(t *testing.T) {
 	node := newTestNode(t)
-	node.wantDrafts("Ann adds a draft", "a", node.hubKey1, node.putDraft("a", 2*time.Hour, 10))
-	node.wantDrafts("Bea adds a draft that expires sooner", "b a", node.hubKey2, node.putDraft("b", time.Hour, 10))
-	node.wantDrafts("Bea adds her signature to the first draft", "b a", node.hubKey2, node.putDraft("a", 2*time.Hour, 20))
+	node.wantDrafts("the first signer adds a draft", "a", node.hubKey1, node.putDraft("a", 2*time.Hour, 10))
+	node.wantDrafts("the second signer adds a draft that expires sooner", "b a", node.hubKey2, node.putDraft("b", time.Hour, 10))
+	node.wantDrafts("the second signer signs the first draft", "b a", node.hubKey2, node.putDraft("a", 2*time.Hour, 20))
 	node.restart(node.keeper.Config.Data)
 	node.wantDrafts("after a restart", "b a", node.hubKey1, nil)
 	node.now = node.now.Add(time.Hour)
@@ -116,7 +116,7 @@ func TestDraftsAreSharedAmongHubKeys(t *testing.T) {
 
 func TestOtherKeysCannotReadDrafts(t *testing.T) {
 	node := newTestNode(t)
-	node.wantDrafts("Ann adds a draft", "a", node.hubKey1, node.putDraft("a", time.Hour, 10))
+	node.wantDrafts("the first signer adds a draft", "a", node.hubKey1, node.putDraft("a", time.Hour, 10))
 	for name, c := range map[string]struct {
 		key    ed25519.PrivateKey
 		change func(*apiv1.DraftsCall)
@@ -145,7 +145,7 @@ func TestInvalidDraftsAreRefused(t *testing.T) {
 		change func(*apiv1.DraftsCall)
 		want   string
 	}{
-		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "at most 64 and 8388608 are"},
+		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "at most 64 and 8388608 are"}, // maxDrafts and maxTotalBytes
 		"a draft that lasts two days": {node.putDraft("a", 48*time.Hour, 1), "put.ends_at_ms: must be within the next day"},
 		"an expired draft":            {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: must be within the next day"},
 		"a path as the id":            {func(c *apiv1.DraftsCall) { node.putDraft("a", time.Hour, 1)(c); c.Put.Id = "../../anchor" }, "put.id: "},

@@ -10,6 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A risk.PutNode is the membership record of a node.
+
 // FindHubNodes returns the reachable nodes of the hub, the institution that operates the network.
 // The ledger does not record which nodes these are, so FindHubNodes calls probe for the nodes of
 // all other institutions. probe must make a call that only a node of the hub accepts. If nodes of

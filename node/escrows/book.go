@@ -28,15 +28,15 @@ type book struct {
 	// can be recognised as foreign.
 	firstCursor uint64
 
-	mu            sync.Mutex
-	byRecord      map[string]*escrow.Event
-	escrows       map[string]*storedEscrow // by id
-	orders        map[string]*storedOrder  // by number; an order is in one escrow at most
-	staleOrders   map[string]bool          // numbers of orders whose state must be computed again
-	unsaved       map[string]bool          // numbers of orders with unsaved events about holds
-	holdsPosition uint64
-	cursor        uint64
-	changed       chan struct{} // closed when an order next changes
+	mu             sync.Mutex
+	byRecord       map[string]*escrow.Event
+	escrows        map[string]*storedEscrow // by id
+	orders         map[string]*storedOrder  // by number; an order is in one escrow at most
+	staleOrders    map[string]bool          // numbers of orders whose state must be computed again
+	unsaved        map[string]bool          // orders whose refunds saveRefundEvents must still store
+	lastHoldChange uint64                   // the last change of a hold that was processed
+	cursor         uint64
+	changed        chan struct{} // closed when an order next changes
 }
 
 type storedEscrow struct {
@@ -136,7 +136,7 @@ func (b *book) lock() {
 		return
 	}
 	var numbers []string
-	numbers, b.holdsPosition = b.holds.OrdersWithChangedHolds(b.holdsPosition)
+	numbers, b.lastHoldChange = b.holds.OrdersWithChangedHolds(b.lastHoldChange)
 	for _, number := range numbers {
 		if b.orders[number] != nil {
 			b.staleOrders[number] = true

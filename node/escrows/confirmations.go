@@ -97,7 +97,7 @@ func (s *Service) findAcquirer(input string) (string, error) {
 // ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.
 func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliveriesRequest) (*apiv1.ListConfirmationsResponse, error) {
 	acquirer, err := s.findAcquirer(req.Partner)
-	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.validateLive()); err != nil {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.requireAdmittedInstitution()); err != nil {
 		return nil, withStatus(err)
 	}
 	s.confirmations.Refresh(ctx)
@@ -208,7 +208,7 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 }
 
 func (s *Service) signPending(ids []string) (req *apiv1.SendConfirmationsRequest, pending []*apiv1.DeliveryConfirmation, err error) {
-	origin, err := s.Origin()
+	origin, err := s.Origin() // the ledger's name, which also names the signing key
 	if err != nil {
 		return nil, nil, err
 	}

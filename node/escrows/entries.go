@@ -87,6 +87,7 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 // entry (listing) ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
+	// ByDecision means that a person ended the escrow.
 	if v.State != escrow.Ended || v.EndReason == escrow.ByDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
 		return nil
 	}
@@ -129,7 +130,8 @@ func (s *Service) updateSuggestions() error {
 }
 
 // isAboutWatchedSubject reports whether e concerns a merchant or customer of this institution.
-// Entries about payments and holds do not qualify, because a buyer's institution gets those too.
+// Entries about payments do not qualify. They can concern another institution's merchant that one
+// of our customers has paid.
 func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
@@ -176,5 +178,6 @@ func (s *Service) isOpenOrEndedManually(tokens []*apiv1.AskedToken) bool {
 			last = state
 		}
 	}
+	// The Reference of an end event holds the reason for the end.
 	return last != nil && (last.End == nil || last.End.Reference == escrow.ByDecision)
 }

@@ -20,10 +20,14 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
+// s.book holds the state of all escrows and their orders in memory. Each change of an escrow is
+// stored as an event. The Words field of a request or event is free text from a person. It holds
+// the contract clause when an escrow starts, and the reason for a later decision.
+
 // StartEscrow starts an escrow for one of the institution's merchants, if the merchant's blacklist
 // entries (listings) permit one.
 func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
-	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.validateLive()); err != nil {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.requireAdmittedInstitution()); err != nil {
 		return nil, withStatus(err)
 	}
 	clause := mask.Text(strings.TrimSpace(req.Clause))
@@ -52,6 +56,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
 				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
+		// listings.Code returns the risk type of the most severe listing.
 		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.Code(), size
 		return []*escrow.Event{event}, nil
 	})
@@ -103,6 +108,7 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 				"merchant: the listings of this number do not permit an escrow; check the number, and if it is right, end the escrow (risknet escrow end)")
 		}
 	}
+	// Merchants.Code returns the acquirer's current institution code.
 	if event.Tokens = state.NewTokens(event.Tokens); len(event.Tokens) == 0 && s.Merchants.Code(state.Acquirer) == state.Acquirer {
 		return nil, nil
 	}
@@ -132,7 +138,7 @@ func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowReque
 	}
 	event.Escrow, event.What = req.Id, req.Change
 	s.refresh(ctx)
-	if err := s.followEscrow(req.Id); err != nil {
+	if err := s.updateFromListings(req.Id); err != nil {
 		return nil, err
 	}
 	if err := s.change(func() ([]*escrow.Event, error) { return s.decide(event, req.Orders) }); err != nil {
@@ -228,7 +234,7 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 		return v
 	}
 	v = proto.CloneOf(v)
-	v.NeedsMerchant = s.needsMerchant(stored.state)
+	v.NeedsMerchant = s.mustReenterMerchantNumber(stored.state)
 	// An error is ignored here, because followListings reads the same listings and reports it.
 	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
 		v.ExpiresAtMs = listings.ExpireAt()

@@ -29,6 +29,10 @@ const day = 24 * time.Hour
 
 // testNode is a node of the acquirer "bank" with one blacklisted merchant. It also serves as the
 // fake implementation of Merchants and Holds.
+//
+// An escrow is the acquirer's own decision to pay the merchant only after delivery. It needs
+// blacklist entries (listings) from two reporters. A hold is another institution's request not to
+// pay out one order.
 type testNode struct {
 	*Service
 	t       *testing.T
@@ -174,6 +178,7 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // older releases let a person close this entry
 	n.must(err)
 	n.advanceAndExpect(10*day, "running 2000 escrow_decide")
+	// Words is the reason that the person gives.
 	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
 	_, err = n.ChangeEscrow(t.Context(), keep)
 	n.wantError(err, "at most 90 days ahead")
@@ -194,7 +199,7 @@ func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli(), 1: n.clock.Add(25 * day).UnixMilli()}
 	n.advanceAndExpect(12*day, "running 2000")
 	n.advanceAndExpect(day, "running 2000 escrow_expiring")
-	n.states = append(n.states, risk.Active) // with a third listing, the escrow lasts until the second expiry
+	n.states = append(n.states, risk.Active) // now two listings remain after the first one expires
 	n.advanceAndExpect(0, "running 2000")
 	n.advanceAndExpect(8*day, "running 2000 escrow_expiring")
 	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
@@ -219,6 +224,8 @@ func TestDecisionIsAllowedAfterExpiryWarning(t *testing.T) {
 	n.must(n.changeOrders(escrow.PaidOut, "", "T-2"))
 }
 
+// An institution watches its own merchants. If one of them is blacklisted, the inbox gets a
+// "subject_listed" entry. Other kinds of entry can concern other institutions' merchants.
 func TestEscrowIsSuggestedOnlyForWatchedMerchants(t *testing.T) {
 	n := newTestNode(t)
 	for kind, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {

@@ -28,9 +28,9 @@ func (s *Service) followListings() error {
 	return errors.Join(errs...)
 }
 
-// followEscrow is like followListings, but for a single escrow. It keeps an API call from acting on
+// updateFromListings is like followListings, but for a single escrow. It keeps an API call from acting on
 // an escrow whose listing has just ended.
-func (s *Service) followEscrow(id string) error {
+func (s *Service) updateFromListings(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)
 	if err != nil {
@@ -75,10 +75,11 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 		}
 	case listings.AreSuspended() && !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
-	case s.needsMerchant(state):
-		// The listings may not really have ended. After a key change, the merchant's number has a
-		// new hash, and reporters withdraw the listings under the old hash. Wait until a person
-		// enters the number again, so that the escrow gets the new hash.
+	case s.mustReenterMerchantNumber(state):
+		// The listings may not really have ended. Merchant numbers are hashed with a key that is
+		// sometimes replaced. The number then has a new hash, and reporters withdraw the listings
+		// under the old hash. Wait until a person enters the number again, so that the escrow gets
+		// the new hash.
 		return nil, nil
 	case listings.AreSuspended():
 		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
@@ -90,8 +91,9 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	return event, nil
 }
 
-// saveHoldEvents stores the events that record refunds to buyers whose payments were put on hold.
-func (s *Service) saveHoldEvents() error {
+// saveRefundEvents stores events for the refunds that result from holds. A hold is a request from the
+// buyer's institution not to pay out an order. It can end with the money going back to the buyer.
+func (s *Service) saveRefundEvents() error {
 	return s.change(func() (events []*escrow.Event, err error) {
 		for number := range s.book.unsaved {
 			for _, e := range s.book.order(number).Unsaved {

@@ -29,8 +29,8 @@ func (s *Service) FindCustomerOrders(ctx context.Context, req *apiv1.ListCustome
 	return s.customerOrders(ctx, s.Caller(ctx).Institution, req.After), nil
 }
 
-// customerOrders returns a page of the open orders paid by an institution's customers. It omits everything that the
-// buyer's institution does not need, such as the escrow of an order.
+// customerOrders returns a page of the open orders paid by an institution's customers. It omits
+// everything that the buyer's institution does not need, such as the id of the escrow.
 func (s *Service) customerOrders(ctx context.Context, institution, after string) *apiv1.ListCustomerOrdersResponse {
 	s.events.Refresh(ctx)
 	s.book.lock()

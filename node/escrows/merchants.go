@@ -24,7 +24,8 @@ import (
 // merchants. [Network] implements it.
 type Merchants interface {
 	// Identify returns the tokens of the merchant in a request, and the acquirer's code as the
-	// caller wrote it.
+	// caller wrote it. scopesVersion is the version of the hashing settings that the caller used
+	// for its tokens.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
@@ -54,6 +55,7 @@ type Network struct {
 const maxTokens = 128
 
 func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
+	// Unread is an error text. The caller sets it if it could not parse the merchant number.
 	if merchant.GetKind() != risk.KindMerchant.String() || merchant.Unread != "" || merchant.Value == "" && len(merchant.Tokens) == 0 || len(merchant.Tokens) > maxTokens || len(merchant.Acquirer) > risk.MaxInstitutionNameBytes {
 		return nil, "", status.Error(codes.InvalidArgument, `merchant: must be one merchant, such as {"kind": "merchant", "value": "0102/4711"}`)
 	}
@@ -88,11 +90,11 @@ func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer s
 }
 
 func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
-	view, reader, openEpochs := n.Checker.Load(), n.Store.Reader(), n.openEpochs()
+	view, reader, epochsInUse := n.Checker.Load(), n.Store.Reader(), n.epochsInUse()
 	listings, seen := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
 	for _, t := range tokens {
-		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || seen[risk.Token(t.Token)] {
-			continue // checks ignore closed epochs too
+		if len(t.Token) != len(risk.Token{}) || !slices.Contains(epochsInUse, risk.Epoch(t.Epoch)) || seen[risk.Token(t.Token)] {
+			continue // checks ignore tokens of retired keys too
 		}
 		lookup := risk.TokenLookup{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
 		list, _, err := reader.StandingAt(view.Version, lookup.Kind, lookup.Token, listings.Now)
@@ -107,7 +109,9 @@ func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listi
 	return listings, view.Head.Size, nil
 }
 
-func (n *Network) openEpochs() []risk.Epoch {
+// epochsInUse returns the numbers of the token keys that are still in use, newest first. The number
+// of a key is called its epoch.
+func (n *Network) epochsInUse() []risk.Epoch {
 	if keys := n.Keys.Current(); keys != nil && keys.Ring != nil {
 		return keys.Ring.Epochs()
 	}
@@ -115,7 +119,7 @@ func (n *Network) openEpochs() []risk.Epoch {
 }
 
 func (n *Network) Position() (ledgerSize uint64, newestEpoch uint32) {
-	if epochs := n.openEpochs(); len(epochs) > 0 {
+	if epochs := n.epochsInUse(); len(epochs) > 0 {
 		newestEpoch = uint32(epochs[0])
 	}
 	return n.Checker.Load().Head.Size, newestEpoch
@@ -153,11 +157,11 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }
 
-// needsMerchant reports whether a person must enter an escrow's merchant again, because new
+// mustReenterMerchantNumber reports whether a person must enter an escrow's merchant again, because new
 // listings of the merchant would get a token that the escrow lacks. That happens when the token key
 // or the acquirer's primary code changes. The node cannot compute the new token itself, because it
 // does not store the merchant's identifier.
-func (s *Service) needsMerchant(state *escrow.State) bool {
+func (s *Service) mustReenterMerchantNumber(state *escrow.State) bool {
 	_, epoch := s.Merchants.Position()
 	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.Code(state.Acquirer) != state.Acquirer)
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
+// s.book holds the state of all escrows and their orders in memory.
+
 // AddEscrowOrders adds purchase orders to an escrow. If one order is rejected, none is added.
 func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
 	events, err := s.parseNewOrders(ctx, req)
@@ -26,7 +28,7 @@ func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrder
 		return nil, withStatus(err)
 	}
 	s.events.Refresh(ctx)
-	if err := s.followEscrow(req.Id); err != nil {
+	if err := s.updateFromListings(req.Id); err != nil {
 		return nil, err
 	}
 	response := &apiv1.AddEscrowOrdersResponse{}

@@ -105,8 +105,8 @@ type Service struct {
 
 	// Only Run uses the following fields.
 	inboxCursor uint64
-	// candidates holds the watched merchants that are listed. The key is the id of the merchant's
-	// "escrow_possible" inbox entry.
+	// candidates holds the institution's own merchants that are blacklisted, and so may need an
+	// escrow. The key is the id of the merchant's "escrow_possible" inbox entry.
 	candidates map[string]*candidate
 }
 
@@ -149,7 +149,7 @@ func (s *Service) tick() error {
 	if s.Ready() != nil { // old listings or a wrong clock must not end an escrow
 		return nil
 	}
-	return errors.Join(s.followListings(), s.saveHoldEvents(), s.removeExpired(), s.updateEntries(), s.updateSuggestions())
+	return errors.Join(s.followListings(), s.saveRefundEvents(), s.removeExpired(), s.updateEntries(), s.updateSuggestions())
 }
 
 func (s *Service) now() int64 { return s.Now().UnixMilli() }
@@ -199,7 +199,7 @@ func withStatus(err error) error {
 	return wire.Refuse(codes.InvalidArgument, err)
 }
 
-func (s *Service) validateLive() error {
+func (s *Service) requireAdmittedInstitution() error {
 	if !s.IsLive() {
 		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线或已退出网络，不能启动资金监管或确认送达",
 			"your institution is not live, or has left the network, so it can neither start an escrow nor confirm a delivery; ask the hub"))

@@ -49,14 +49,14 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	}
 	if expiresAt == 0 {
 		changes, wasVerified, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, subjects))
-		checks.sendToSiblings(ctx, changes)
+		checks.sendToInstitutionNodes(ctx, changes)
 		return &apiv1.IdentityCheckResponse{Changed: wasVerified}, err
 	}
 	changes, err := checks.add(keys, ledgerSize-1, expiresAt)
 	if err != nil {
 		return nil, err
 	}
-	checks.sendToSiblings(ctx, changes)
+	checks.sendToInstitutionNodes(ctx, changes)
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expiresAt}, nil
 }
 

@@ -26,6 +26,7 @@ func (fakePayers) Payer(_ identity.Identity, subjects []*apiv1.Subject) (payer [
 		}
 		subject := check.Subject{Kind: kind, Role: risk.RolePayer}
 		if s.Value != "unknown" {
+			// Asked lists the tokens that a check looks up.
 			subject.Asked = []risk.TokenLookup{{Kind: kind, Epoch: 1, Token: risk.Token([]byte((s.Value + strings.Repeat(" ", 16))[:16]))}}
 		}
 		payer = append(payer, subject)

@@ -129,8 +129,11 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 // contentKey returns a map key made of epoch and the fields of e that are the same in all epochs.
 // Tokens of different epochs cannot be compared, so equal content is the only evidence that two
 // tokens may belong to the same identifier.
+//
+// An exception can accompany one of the institution's blacklist entries, called a listing. Each new
+// import of the blacklist may extend such an exception, so its expiry is left out.
 func contentKey(e *check.Exception, epoch risk.Epoch) check.Exception {
-	if e.HasListing() { // omit the expiry, which every import changes
+	if e.HasListing() {
 		return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Reporter: e.Reporter}
 	}
 	return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Expires: e.Expires, Comment: e.Comment}

@@ -10,6 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An exception replaces the node's advice for one identifier, such as a phone number. The API calls
+// it an Override.
+
 // rotateEpoch rotates the key with which identifiers are hashed into tokens. The lifetime of a key
 // is called an epoch. rotateEpoch opens the next epoch, calls whileBothOpen, and closes the old
 // epoch.
@@ -43,8 +46,8 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 		}
 	}
 	wantAlarm("have no effect any more: 1, ")
-	if got := strings.Count(node.formatOverrides(), "\n"); got != 3 {
-		t.Errorf("got %d exceptions, want two in effect and one orphaned:\n%s", got, node.formatOverrides())
+	if got := strings.Count(node.formatExceptions(), "\n"); got != 3 {
+		t.Errorf("got %d exceptions, want two in effect and one orphaned:\n%s", got, node.formatExceptions())
 	}
 	for value, want := range map[string]string{"+8613800138000": "deny", "+8613800138001": "allow", "+8613800138002": "deny"} {
 		if got := node.checkPayee("phone", value); got.Advice.String() != want {
@@ -58,8 +61,8 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 	wantAlarm("have no effect any more: 1, ")
 	node.removeException(orphan)
 	wantAlarm("")
-	if got := strings.Count(node.formatOverrides(), "\n"); got != 1 {
-		t.Errorf("got %d exceptions, want one:\n%s", got, node.formatOverrides())
+	if got := strings.Count(node.formatExceptions(), "\n"); got != 1 {
+		t.Errorf("got %d exceptions, want one:\n%s", got, node.formatExceptions())
 	}
 
 	node.addException(risk.KindPhone, "+8613800138003", risk.Deny)

@@ -20,18 +20,18 @@ import (
 // hash of the payer and device is stored; see check.IdentityKeys.
 //
 // The records are stored and replicated with the same machinery as exceptions, but in a separate
-// sharedSet. This keeps them out of exception lists and counts, and out of the copies that clients
+// replicatedSet. This keeps them out of exception lists and counts, and out of the copies that clients
 // maintain.
 type IdentityChecks struct {
 	apiv1.UnimplementedAttestationsServer
-	*sharedSet
+	*replicatedSet
 	payers Payers
 }
 
 // NewIdentityChecks loads the identity checks from the node's data directory. A damaged file is not
 // fatal, since payers merely have to verify their identity again.
 func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*IdentityChecks, error) {
-	checks := &IdentityChecks{sharedSet: newSharedSet(e, checker, "identitychecks.log"), payers: payers}
+	checks := &IdentityChecks{replicatedSet: newReplicatedSet(e, checker, "identitychecks.log"), payers: payers}
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
 	now := checks.Now().UnixMilli()
 	if _, _, err := checks.loadFile(now); err != nil {
@@ -47,8 +47,8 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 // maxIdentityMillis is the longest time for which an identity check is valid.
 const maxIdentityMillis = int64(24 * time.Hour / time.Millisecond)
 
-// cancel revokes a payer's identity checks, and all earlier identity checks made on the same
-// device.
+// cancel revokes a payer's identity checks. It also stores a failure under deviceKeys. That entry
+// invalidates all earlier identity checks made on the same device.
 func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (changes []check.ExceptionChange, hadValidCheck bool, err error) {
 	if changes, err = checks.add(keys, 0, 0); err != nil {
 		return nil, false, err
@@ -58,9 +58,10 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 	return append(changes, deviceChanges...), hadValidCheck, err
 }
 
-// add records an identity check under keys and returns the changes that took effect. The identity
-// check does not excuse blacklist entries added after ledger index lastLeaf. If expiresAt is zero,
-// add instead revokes the identity checks stored under keys.
+// add records an identity check under keys and returns the changes that took effect. An identity
+// check can let a payment pass although the payer is blacklisted. That does not apply to blacklist
+// entries added after ledger index lastLeaf. If expiresAt is zero, add instead revokes the identity
+// checks stored under keys.
 func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expiresAt int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expiresAt, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
@@ -87,12 +88,12 @@ func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, exp
 	})
 }
 
-// sendTimeout bounds sendToSiblings. Nodes that miss a change fetch it later.
+// sendTimeout bounds sendToInstitutionNodes. Nodes that miss a change fetch it later.
 const sendTimeout = 200 * time.Millisecond
 
-// sendToSiblings pushes changes to the institution's other nodes without waiting for the periodic
+// sendToInstitutionNodes pushes changes to the institution's other nodes without waiting for the periodic
 // exchange. A payer typically retries right after verification, and the retry may reach any node.
-func (checks *IdentityChecks) sendToSiblings(ctx context.Context, changes []check.ExceptionChange) {
+func (checks *IdentityChecks) sendToInstitutionNodes(ctx context.Context, changes []check.ExceptionChange) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	var group sync.WaitGroup
@@ -124,9 +125,9 @@ func (checks *IdentityChecks) Run(ctx context.Context) error {
 		started := time.Now()
 		siblings, _ := checks.Siblings() // Keeper.Run reports the error
 		for _, sibling := range siblings {
-			_, sums := checks.currentWithSums()
+			_, checksums := checks.currentWithSums()
 			callCtx, cancel := context.WithTimeout(ctx, fetchTimeout)
-			err := checks.exchange(callCtx, sibling, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: sums}})
+			err := checks.exchange(callCtx, sibling, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: checksums}})
 			cancel()
 			if err != nil {
 				checks.Log.Debug("identity checks of another node of this institution could not be fetched", "node", sibling.Name, "error", err)
@@ -152,5 +153,5 @@ func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, strea
 	if req.Known == nil {
 		req.Known = &apiv1.ExceptionsRequest{}
 	}
-	return checks.sharedSet.AnswerPeer(req.Known, stream)
+	return checks.replicatedSet.AnswerPeer(req.Known, stream)
 }

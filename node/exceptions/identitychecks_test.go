@@ -10,6 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An identity check records that a payer has proven their identity on a device. It is stored under
+// keys that are derived from the payer and the device.
+
 // identityKeys returns the keys of a payer with two identifiers on one device.
 func identityKeys(institution string) []check.IdentityKey {
 	newSubject := func(kind risk.Kind, role risk.Role, number byte) check.Subject {
@@ -38,8 +41,8 @@ func (node *testNode) addIdentityChecks(keys []check.IdentityKey, expires int64)
 	return changes
 }
 
-// callPeer sends req to node as a peer would, and returns the response.
-func (node *testNode) callPeer(req *apiv1.IdentityChecksRequest) []*apiv1.ExceptionsPart {
+// handlePeerRequest makes node handle a request from a peer, and returns the response.
+func (node *testNode) handlePeerRequest(req *apiv1.IdentityChecksRequest) []*apiv1.ExceptionsPart {
 	node.t.Helper()
 	stream := &partCollector{}
 	if err := node.identities.AnswerPeer(req, stream); err != nil {
@@ -55,7 +58,7 @@ func TestIdentityChecksAreReplicated(t *testing.T) {
 	}
 	expiry := node.now.Add(time.Hour).UnixMilli()
 	for part := range encodeParts(node.addIdentityChecks(keys, expiry), nil) {
-		peer.callPeer(&apiv1.IdentityChecksRequest{News: part})
+		peer.handlePeerRequest(&apiv1.IdentityChecksRequest{News: part})
 	}
 	if peer.countValid(keys) != 4 {
 		t.Error("the peer did not store the pushed identity checks")
@@ -63,8 +66,8 @@ func TestIdentityChecksAreReplicated(t *testing.T) {
 
 	// A node that missed a change fetches it later, even if the change is a revocation.
 	node.addIdentityChecks(keys[:2], 0)
-	_, sums := peer.identities.currentWithSums()
-	for _, part := range node.callPeer(&apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: sums}}) {
+	_, checksums := peer.identities.currentWithSums()
+	for _, part := range node.handlePeerRequest(&apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: checksums}}) {
 		if err := peer.identities.merge(part); err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +88,7 @@ func TestIdentityChecksSurviveRestartAndExpire(t *testing.T) {
 		t.Error("identity checks were lost in a restart")
 	}
 	if changes := node.addIdentityChecks(identityKeys("bank"), 0); len(changes) != 0 {
-		t.Error("a failed identity check of an unknown payer caused changes")
+		t.Error("revoking the identity checks of an unknown payer caused changes")
 	}
 	path := node.identities.file.path
 	data, err := os.ReadFile(path)

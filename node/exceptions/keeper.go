@@ -34,9 +34,9 @@ type State interface {
 // Keeper stores the institution's exceptions and serves the Overrides API.
 type Keeper struct {
 	apiv1.UnimplementedOverridesServer
-	*sharedSet
+	*replicatedSet
 	state   State
-	contact peerContact // owned by Run, except for isAlone
+	contact peerContact // owned by Run, except for awaitsFirstResponse
 	orphans orphanedExceptions
 }
 
@@ -47,7 +47,7 @@ type Keeper struct {
 // It must reload the token keys, so that checks look up that scope. It is not called during New,
 // because the node loads the keys afterwards anyway.
 func New(e *env.Env, state State, checker *check.Checker, onNewScopes func()) (*Keeper, error) {
-	k := &Keeper{sharedSet: newSharedSet(e, checker, "exceptions.log"), state: state}
+	k := &Keeper{replicatedSet: newReplicatedSet(e, checker, "exceptions.log"), state: state}
 	k.publish, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onNewScopes
 	return k, k.load()
 }
@@ -117,7 +117,7 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 			return nil, err
 		}
 		changes[i] = check.ExceptionChange{Tokens: []risk.Token{risk.Token(id)}, Exception: check.Exception{Kind: kind, Epoch: risk.Epoch(o.Epoch),
-			Advice: advice, Expires: o.Expires, Comment: o.Comment, Keep: o.Expires}}
+			Advice: advice, Expires: o.Expires, Comment: o.Comment, Keep: o.Expires}} // Keep: when the record may be deleted
 	}
 	return changes, nil
 }
@@ -126,7 +126,7 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 // startup, because the exceptions may then be out of date. It returns nil if there are no other
 // nodes.
 func (k *Keeper) OutdatedAlarm() error {
-	if k.contact.isAlone.Load() {
+	if k.contact.awaitsFirstResponse.Load() {
 		return errMayBeOutdated
 	}
 	return nil

@@ -19,6 +19,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An exception replaces the node's advice for one identifier, such as a phone number. The API calls
+// it an override.
+
 // Two nodes of an institution change their exceptions while disconnected, and must converge once
 // they sync.
 func TestNodesConvergeToSameExceptions(t *testing.T) {
@@ -76,8 +79,8 @@ func TestNodesConvergeToSameExceptions(t *testing.T) {
 					t.Errorf("node %x: got %s, want %s", node.ID[:1], got.Advice, c.want)
 				}
 			}
-			if nodeA.formatOverrides() != nodeB.formatOverrides() {
-				t.Errorf("the nodes differ; first node:\n%ssecond node:\n%s", nodeA.formatOverrides(), nodeB.formatOverrides())
+			if nodeA.formatExceptions() != nodeB.formatExceptions() {
+				t.Errorf("the nodes differ; first node:\n%ssecond node:\n%s", nodeA.formatExceptions(), nodeB.formatExceptions())
 			}
 			if fetched := nodeA.fetchFrom(nodeB) + nodeB.fetchFrom(nodeA); fetched != 0 {
 				t.Errorf("got %d tokens fetched after convergence, want 0", fetched)
@@ -177,11 +180,11 @@ func TestExceptionsFileIsCompacted(t *testing.T) {
 func TestImportKeepsManualExceptions(t *testing.T) {
 	node := newTestNode(t)
 	manual := node.addException(risk.KindPhone, "+8613800138000", risk.Allow)
-	keeper := node
+	server := node
 	imported := &apiv1.Override{Kind: "phone", Tokens: manual.Tokens, Advice: "deny", Comment: "c", ExpiresAtMs: manual.ExpiresAtMs, Reporter: risk.ID{9}.String()}
 	batch := &apiv1.OverrideBatch{Overrides: []*apiv1.Override{imported}}
 	for name, call := range map[string]func(context.Context, *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error){
-		"put": keeper.PutOverrides, "remove": keeper.RemoveOverrides} {
+		"put": server.PutOverrides, "remove": server.RemoveOverrides} {
 		if response, err := call(t.Context(), batch); err != nil || response.Changed != 0 {
 			t.Errorf("%s: got %d changes (%v), want 0", name, response.GetChanged(), err)
 		}
@@ -190,7 +193,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 		t.Errorf("got %v, want allow with one reason", verdict)
 	}
 	node.removeException(manual)
-	if response, err := keeper.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
+	if response, err := server.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
 		t.Errorf("after removing the manual exception: got %d changes (%v), want 1", response.GetChanged(), err)
 	}
 }
@@ -220,7 +223,7 @@ func TestPutOverridesIsAtomic(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
-	if list := node.formatOverrides(); list != "" {
+	if list := node.formatExceptions(); list != "" {
 		t.Errorf("got exceptions from rejected batches:\n%s", list)
 	}
 }
@@ -287,12 +290,12 @@ func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 
 // A node that starts before the institution's other nodes may have outdated exceptions. It raises
 // an alarm until another node responds.
-func TestOutdatedAlarmUntilPeerResponds(t *testing.T) {
+func TestAlarmIsRaisedUntilPeerResponds(t *testing.T) {
 	type round struct{ contacted, answered int }
 	for name, c := range map[string]struct {
-		rounds     []round // a second apart
-		isAlone    bool    // at the end
-		wantAlarms int
+		rounds              []round // a second apart
+		awaitsFirstResponse bool    // at the end
+		wantAlarms          int
 	}{
 		"all other nodes are down":                 {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}}, true, 1},
 		"another node answers later":               {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 1}, {2, 0}}, false, 1},
@@ -307,8 +310,9 @@ func TestOutdatedAlarmUntilPeerResponds(t *testing.T) {
 				node.contact.update(node.env, r.contacted, r.answered)
 				node.now = node.now.Add(time.Second)
 			}
-			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.contact.isAlone.Load() != c.isAlone {
-				t.Errorf("got %d alarms and isAlone = %t", gotAlarms, node.contact.isAlone.Load())
+			// The alarm says that this node's exceptions may be out of date.
+			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.contact.awaitsFirstResponse.Load() != c.awaitsFirstResponse {
+				t.Errorf("got %d alarms and awaitsFirstResponse = %t", gotAlarms, node.contact.awaitsFirstResponse.Load())
 			}
 		})
 	}

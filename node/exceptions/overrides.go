@@ -17,9 +17,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An exception replaces the advice for one identifier at this institution. The API calls it an
+// override.
+//
+// An exception is stored under tokens, which are keyed hashes of the identifier. Each hash key has
+// a number, called its epoch. An epoch is open while its key is in use. An apiv1.AskedListing holds
+// one token and its epoch.
+
 const (
-	// maxOverrideBatch is the maximum number of exceptions in one message. An exception, which the
-	// API calls an override, replaces the advice for one identifier at this institution.
+	// maxOverrideBatch is the maximum number of exceptions in one message.
 	maxOverrideBatch = 1024
 	// maxOverridesListed is the maximum number of exceptions that ListOverrides returns.
 	maxOverridesListed = 10_000
@@ -62,7 +68,7 @@ func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse,
 		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
 		e.Reporter, _ = parseReporter(override)
-		e.Leaf = override.ListedAtLeaf
+		e.Leaf = override.ListedAtLeaf // the listing's index in the ledger
 		for _, t := range override.Tokens {
 			old := set.Lookup(tokenKey(e.Kind, t))
 			if !e.HasListing() || old == nil || !old.InForce(now) {
@@ -71,9 +77,9 @@ func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse,
 			if !old.HasListing() {
 				return false
 			}
-			e.Expires = max(e.Expires, old.Expires) // an import never shortens a listing
+			e.Expires = max(e.Expires, old.Expires) // an import never shortens an exception
 		}
-		e.Keep = e.Expires
+		e.Keep = e.Expires // when the record may be deleted
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
 		}

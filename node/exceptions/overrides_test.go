@@ -89,7 +89,8 @@ func TestLegacyExceptionWithoutScopeIsFound(t *testing.T) {
 }
 
 // An epoch is the lifetime of a hash key. An exception is stored only for the epochs that were open
-// when it was created.
+// when it was created. CountOldEpochOnly takes an older and a newer epoch. It counts the exceptions
+// that are stored only for the older epoch.
 func TestExceptionsOfOldEpochAreCounted(t *testing.T) {
 	node := newTestNode(t)
 	node.addException(risk.KindPhone, "+8613800138000", risk.Deny)

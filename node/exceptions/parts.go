@@ -18,6 +18,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 		scopes = scopes.union(scopeSet{wire.ScopeOf(scope)})
 	}
 	for _, group := range part.Groups {
+		// Keep is the time until which the record must be stored, even after it has expired.
 		e := check.Exception{Scope: wire.ScopeOf(group.Scope), Epoch: risk.Epoch(group.Epoch), Expires: group.ExpiresAtMs, Comment: group.Comment,
 			Changed: group.ChangedAtMs, By: group.ChangedBy, Keep: group.KeepUntilMs, Leaf: group.ListedAtLeaf}
 		if e.Kind, err = risk.ParseKind(group.Kind); err != nil {
@@ -118,7 +119,7 @@ func encodeParts(changes []check.ExceptionChange, scopes scopeSet) iter.Seq[*api
 
 // snapshotParts yields the contents of a compacted file: all scopes, and all changes that are still
 // within their retention time.
-func (s *sharedSet) snapshotParts(set *check.Exceptions, now int64) func(func(*apiv1.ExceptionsPart) error) error {
+func (s *replicatedSet) snapshotParts(set *check.Exceptions, now int64) func(func(*apiv1.ExceptionsPart) error) error {
 	return func(yield func(*apiv1.ExceptionsPart) error) error {
 		builder := newPartBuilder(s.scopesInUse())
 		for token, e := range set.All() {

@@ -20,6 +20,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An exception replaces the node's advice for one identifier. The API calls it an override.
+//
 // Every second, each node pulls missing exceptions from the other nodes of its institution.
 // Exceptions are keyed by token, a hash of the identifier that they apply to. Tokens are divided
 // into buckets, and a node fetches the buckets whose checksums differ. The exchange is stateless,
@@ -69,7 +71,7 @@ func computeSums(set *check.Exceptions, now int64) checksumCache {
 }
 
 // currentWithSums returns the set and its checksums. An empty set has no checksums.
-func (s *sharedSet) currentWithSums() (*check.Exceptions, []uint64) {
+func (s *replicatedSet) currentWithSums() (*check.Exceptions, []uint64) {
 	now := s.Now().UnixMilli()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,7 +82,7 @@ func (s *sharedSet) currentWithSums() (*check.Exceptions, []uint64) {
 }
 
 // AnswerPeer sends another node of the institution the exceptions that it may be missing.
-func (s *sharedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
+func (s *replicatedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	isRetained := func(e *check.Exception, now int64) bool { return e.Keep > now }
 	lastPart, _, err := s.sendDiffering(req, newPartBuilder(s.scopesInUse()), isRetained, stream.Send)
 	if err != nil {
@@ -109,7 +111,7 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 // sendDiffering sends the exceptions that satisfy isWanted and whose bucket checksum differs from
 // the checksum in req. The last part is returned instead of sent, and is empty if no checksum
 // differs.
-func (s *sharedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
+func (s *replicatedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -149,7 +151,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			err = errors.Join(err, fetchErr)
 		}
 		k.contact.update(k.Env, len(siblings), responded)
-		k.orphans.refresh(k)
+		k.orphans.refresh(k) // finds exceptions whose hash key was retired
 		pause = max(exchangeInterval, pauseFactor*time.Since(started))
 		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.
 		if code := status.Code(err); err != nil && code != codes.Unavailable && ctx.Err() == nil && err.Error() != lastWarning {
@@ -163,35 +165,35 @@ func (k *Keeper) Run(ctx context.Context) error {
 // peerContact tracks whether any other node of the institution has responded since startup. Until
 // then, this node may be missing changes made while it was down.
 type peerContact struct {
-	isAlone        atomic.Bool // peers exist, but none has responded yet
-	firstContactAt time.Time
-	hasResponse    bool
-	hasAlarmed     bool
+	awaitsFirstResponse atomic.Bool // peers exist, but none has responded yet
+	firstAttemptAt      time.Time
+	hasResponse         bool
+	hasAlarmed          bool
 }
 
 var errMayBeOutdated = errors.New("the own exceptions may be old: no other node of this institution has answered since this one started, so changes that were made there may be missing here; start another node, or compare risknet override list with your records")
 
-// aloneAlarmDelay is how long a node waits for a peer before raising an alarm. It gives nodes that
+// noResponseAlarmDelay is how long a node waits for a peer before raising an alarm. It gives nodes that
 // start together time to find each other.
-const aloneAlarmDelay = 5 * time.Second
+const noResponseAlarmDelay = 5 * time.Second
 
 // update records the outcome of one round of fetches.
 func (c *peerContact) update(e *env.Env, contacted, responded int) {
 	now := e.Now()
-	if contacted > 0 && c.firstContactAt.IsZero() {
-		c.firstContactAt = now
+	if contacted > 0 && c.firstAttemptAt.IsZero() {
+		c.firstAttemptAt = now
 	}
 	switch {
 	case c.hasResponse:
 	case responded > 0:
 		c.hasResponse = true
-		c.isAlone.Store(false)
+		c.awaitsFirstResponse.Store(false)
 		if c.hasAlarmed {
 			e.Log.Info("another node of this institution has answered; this node's exceptions are up to date")
 		}
 	case contacted > 0:
-		c.isAlone.Store(true)
-		if !c.hasAlarmed && now.Sub(c.firstContactAt) >= aloneAlarmDelay {
+		c.awaitsFirstResponse.Store(true)
+		if !c.hasAlarmed && now.Sub(c.firstAttemptAt) >= noResponseAlarmDelay {
 			c.hasAlarmed = true
 			e.Log.Error("alarm", "error", errMayBeOutdated)
 		}
@@ -219,7 +221,7 @@ func (k *Keeper) fetch(ctx context.Context, peer *risk.PutNode) error {
 }
 
 // mergeAll merges all parts that another node sends.
-func (s *sharedSet) mergeAll(stream grpc.ServerStreamingClient[apiv1.ExceptionsPart], err error) error {
+func (s *replicatedSet) mergeAll(stream grpc.ServerStreamingClient[apiv1.ExceptionsPart], err error) error {
 	for err == nil {
 		var part *apiv1.ExceptionsPart
 		if part, err = stream.Recv(); err == nil {
@@ -232,7 +234,7 @@ func (s *sharedSet) mergeAll(stream grpc.ServerStreamingClient[apiv1.ExceptionsP
 	return err
 }
 
-func (s *sharedSet) merge(part *apiv1.ExceptionsPart) error {
+func (s *replicatedSet) merge(part *apiv1.ExceptionsPart) error {
 	changes, scopes, err := decodePart(part)
 	if err != nil {
 		return err
@@ -245,7 +247,7 @@ func (s *sharedSet) merge(part *apiv1.ExceptionsPart) error {
 }
 
 // mergeScopes adds the scopes (IP prefix lengths and domain depths) in use at another node.
-func (s *sharedSet) mergeScopes(scopes scopeSet) error {
+func (s *replicatedSet) mergeScopes(scopes scopeSet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	current := s.scopesInUse()

@@ -7,6 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An exception replaces the node's advice for one identifier, such as an IP range or a domain. A
+// replicatedSet holds the exceptions, and copies them among the institution's nodes.
+
 // scopeSet is the set of scopes that this institution's exceptions have ever used. A scope is an IP
 // prefix length or the number of labels in a domain. Checks look up these scopes in addition to
 // those used by the shared blacklist. Otherwise an exception for a /24 would match only while the
@@ -57,7 +60,7 @@ func (s scopeSet) union(extra scopeSet) scopeSet {
 // ScopesInUse returns the scopes that checks must look up because of the exceptions.
 func (k *Keeper) ScopesInUse() []risk.Scope { return k.scopesInUse() }
 
-func (s *sharedSet) scopesInUse() scopeSet {
+func (s *replicatedSet) scopesInUse() scopeSet {
 	if scopes := s.scopes.Load(); scopes != nil {
 		return *scopes
 	}
@@ -66,7 +69,7 @@ func (s *sharedSet) scopesInUse() scopeSet {
 
 // addScopes makes checks look up additional scopes. It must be called before exceptions with these
 // scopes become visible to checks, or a check could miss them.
-func (s *sharedSet) addScopes(extra scopeSet) {
+func (s *replicatedSet) addScopes(extra scopeSet) {
 	old := s.scopesInUse()
 	if scopes := old.union(extra); len(scopes) > len(old) {
 		s.scopes.Store(&scopes)

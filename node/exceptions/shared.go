@@ -15,10 +15,10 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// sharedSet is a persistent set of exceptions, replicated among the nodes of one institution. An
+// replicatedSet is a persistent set of exceptions, replicated among the nodes of one institution. An
 // exception overrides the advice for one identifier, and is stored under hashes of the identifier,
 // called tokens.
-type sharedSet struct {
+type replicatedSet struct {
 	*env.Env
 	checker    *check.Checker
 	publish    func(*check.Exceptions) // makes a set visible to checks
@@ -33,9 +33,9 @@ type sharedSet struct {
 	sums checksumCache
 }
 
-// newSharedSet returns an empty set. loadFile fills it.
-func newSharedSet(e *env.Env, checker *check.Checker, fileName string) *sharedSet {
-	return &sharedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
+// newReplicatedSet returns an empty set. loadFile fills it.
+func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *replicatedSet {
+	return &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
 }
 
 // maxExceptions is the maximum number of tokens. It allows for a million identifiers with two
@@ -44,7 +44,7 @@ const maxExceptions = 3 << 20
 
 // loadFile loads the set from its file. It returns the scopes in use, and the size of an ignored
 // incomplete frame at the end of the file.
-func (s *sharedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, err error) {
+func (s *replicatedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, err error) {
 	s.set = s.checker.EmptyExceptions()
 	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
@@ -57,7 +57,7 @@ func (s *sharedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, er
 
 // change calls buildChanges with the current set and applies the result. It persists the changes
 // before publishing them, and returns the changes that took effect.
-func (s *sharedSet) change(buildChanges func(set *check.Exceptions, now int64) []check.ExceptionChange) ([]check.ExceptionChange, error) {
+func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int64) []check.ExceptionChange) ([]check.ExceptionChange, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.Now().UnixMilli()
@@ -91,9 +91,9 @@ func (s *sharedSet) change(buildChanges func(set *check.Exceptions, now int64) [
 }
 
 // nodeNumber returns this node's tiebreaker for changes with the same timestamp.
-func (s *sharedSet) nodeNumber() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
+func (s *replicatedSet) nodeNumber() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
 
-func (s *sharedSet) currentSet() *check.Exceptions {
+func (s *replicatedSet) currentSet() *check.Exceptions {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.set

@@ -20,8 +20,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// testNode is a node with an empty blacklist and a fake clock. Its checks depend only on its
-// exceptions and identity checks.
+// testNode is a node with an empty blacklist and a fake clock. Its advice depends only on its
+// exceptions, and on which payers have proven their identity. An exception replaces the advice for
+// one identifier. The API calls it an override.
 type testNode struct {
 	*Keeper
 	identities *IdentityChecks
@@ -159,8 +160,8 @@ func (node *testNode) removeException(override *apiv1.Override) {
 	}
 }
 
-// formatOverrides returns the node's exceptions as text, one per line.
-func (node *testNode) formatOverrides() string {
+// formatExceptions returns the node's exceptions as text, one per line.
+func (node *testNode) formatExceptions() string {
 	node.t.Helper()
 	list, err := node.ListOverrides(node.t.Context(), nil)
 	if err != nil {

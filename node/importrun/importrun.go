@@ -67,7 +67,7 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 	summary.Author = command.Author
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedParallel:
+		case risk.Created, risk.CreatedParallel: // the latter: beside a listing of the same reporter
 			summary.ReportedListings = append(summary.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
 		case risk.Revised, risk.WasRenewed, risk.WasResumed:
 			summary.ReportedListings = append(summary.ReportedListings, outcome.Target)

@@ -72,7 +72,7 @@ func (s *Service) FindPaid(ctx context.Context, req *apiv1.FindPaidRequest) (*ap
 		return nil, err
 	}
 	resp, err := s.findLocally(kind, tokens)
-	if err != nil || req.Alone {
+	if err != nil || req.Alone { // Alone: do not ask the other nodes
 		return resp, err
 	}
 	siblings, err := s.Siblings()
@@ -86,7 +86,7 @@ func (s *Service) FindPaid(ctx context.Context, req *apiv1.FindPaidRequest) (*ap
 	})
 	for i, siblingResp := range responses {
 		if errs[i] != nil {
-			resp.Silent = append(resp.Silent, siblings[i].Name)
+			resp.Silent = append(resp.Silent, siblings[i].Name) // nodes that did not answer
 			continue
 		}
 		mergeResponse(resp, siblingResp)

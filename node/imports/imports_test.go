@@ -83,12 +83,13 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	now := func() time.Time { return service.At }
 	checker, err := check.New(check.Config{Now: now})
 	must(err)
+	// OnCut is called after each transaction of the store.
 	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
 	must(err)
 	view, err := serving.WholeState(service.Store)
 	must(err)
 	checker.Begin(serving.Source(service.Store.Reader()), view)
-	service.Found([32]byte{1})
+	service.Found([32]byte{1}) // founds a new network
 	settings := config.Default()
 	settings.Data = t.TempDir()
 	e := &env.Env{Config: &settings, ID: risk.ID{1}, Identity: identity.Identity{Institution: "member"}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: service.Store.Nodes,
@@ -162,7 +163,7 @@ func TestInvalidFindPaidRequestsAreRefused(t *testing.T) {
 // and the ID of any inbox entry created.
 func (service *testService) importList(t *testing.T, list string, subjects, paid uint64, confirmed bool) (unusual bool, entryID string) {
 	t.Helper()
-	share := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: paid}
+	share := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: paid} // the list's name and its two counts
 	verdict, err := service.JudgeImport(t.Context(), share)
 	if err != nil {
 		t.Fatal(err)
@@ -176,18 +177,20 @@ func (service *testService) importList(t *testing.T, list string, subjects, paid
 	return verdict.Unusual, recorded.Entry
 }
 
+// If customers have recently paid many subjects of a blacklist, the list probably contains honest
+// merchants by mistake. Such an import is unusual.
 func TestUnusualImportsAreRecognised(t *testing.T) {
 	type step struct {
 		subjects, paid uint64
 		unusual        bool
 	}
 	for name, steps := range map[string][]step{
-		"a first import of honest merchants":    {{3000, 240, true}},
-		"a first import with few paid subjects": {{3000, 19, false}},
-		"a nightly list with a mistake":         {{300_000, 2, false}, {300_000, 3, false}, {300_000, 1, false}, {303_000, 240, true}},
-		"a nightly list with few paid subjects": {{300_000, 3, false}, {300_000, 3, false}, {300_000, 29, false}, {300_000, 20, false}},
-		"no paid subjects before":               {{500, 0, false}, {500, 20, true}},
-		"a list with mostly paid subjects":      {{20, 15, false}, {20, 15, false}, {140, 140, false}, {3000, 2900, true}},
+		"a first import with many paid subjects": {{3000, 240, true}},
+		"a first import with few paid subjects":  {{3000, 19, false}},
+		"a nightly list with a mistake":          {{300_000, 2, false}, {300_000, 3, false}, {300_000, 1, false}, {303_000, 240, true}},
+		"a nightly list with few paid subjects":  {{300_000, 3, false}, {300_000, 3, false}, {300_000, 29, false}, {300_000, 20, false}},
+		"no paid subjects before":                {{500, 0, false}, {500, 20, true}},
+		"a list with mostly paid subjects":       {{20, 15, false}, {20, 15, false}, {140, 140, false}, {3000, 2900, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := newTestService(t, nil)

@@ -34,7 +34,8 @@ const (
 	maxListName  = 64
 )
 
-// JudgeImport reports whether a planned import has unusually many paid subjects.
+// JudgeImport reports whether a planned import has unusually many paid subjects. An ImportShare
+// holds the name of the list, its number of subjects, and its number of paid subjects.
 func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
 	if err := validateShare(counts); err != nil {
 		return nil, err
@@ -99,6 +100,7 @@ func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
 
 // isConfirmed reports whether a user closed an unusual import's inbox entry as correct.
 func (s *Service) isConfirmed(entryID string) bool {
+	// FoundRight is the result "the user has found the import to be correct".
 	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundRight.String()
 }
 

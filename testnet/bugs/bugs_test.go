@@ -85,7 +85,7 @@ var bugs = map[string]bug{
 		"return fmt.Errorf(\"%s: server %q: is not this node\", e.from.Name, e.Server)", "return nil",
 		"node", "TestImpossibleAnswer"},
 	"a founder that lost its disks does not see that it founded": {"node/datacheck.go",
-		"r.setFounder(!r.wasFounded())", "r.setFounder(true)",
+		"r.setMayCreateNetwork(!r.wasFounded())", "r.setMayCreateNetwork(true)",
 		"testnet", "NetworkOfOne"},
 	"a founder with an empty disk takes silence for permission": {"node/founding.go",
 		"if len(silent) > 0 {", "if false {",
