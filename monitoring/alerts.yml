@@ -210,7 +210,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is empty and waits for other nodes."
-          log: "this node has no network yet; it was first started with a program older than the network's protocol"
+          log: "this node has no network yet; this node was first started with a program older than the network's protocol"
           runbook: docs/operations.md#alarms
       - alert: RisknetLastWords
         expr: risknet_alarm{alarm="last_words"} == 1

@@ -121,9 +121,9 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	if offset < 0 {
 		relation = "behind"
 	}
-	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Set it by NTP. Until then, answers carry the stale advice", offset.Abs().Round(time.Second), relation)
+	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Set it by NTP. Until then, every answer gives at least the advice set in stale.advice", offset.Abs().Round(time.Second), relation)
 	if leaderTime.clocks == 2 {
-		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, answers carry the stale advice", offset.Abs().Round(time.Second), relation)
+		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, every answer gives at least the advice set in stale.advice", offset.Abs().Round(time.Second), relation)
 	}
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new

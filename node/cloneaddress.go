@@ -134,7 +134,7 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	case resp.Raft == "" || resp.Raft == key.address:
 		return nil
 	}
-	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor. The other nodes ignore it", record.Name, resp.Raft, key.address, key.address)
+	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor directories. The other nodes ignore it", record.Name, resp.Raft, key.address, key.address)
 }
 
 // alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address

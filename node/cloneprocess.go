@@ -201,7 +201,7 @@ func runsTwiceError(record *risk.PutNode, recorded, second process, from net.Add
 	if err != nil {
 		host = from.String()
 	}
-	return fmt.Errorf("%s runs twice: a process started at %s answers at %s, as its record says, and one started at %s connects from %s. One is a copy of the other. Stop the one started at %s and delete its data and anchor. The other nodes ignore it",
+	return fmt.Errorf("%s runs twice: a process started at %s answers at %s, as its record says, and one started at %s connects from %s. One is a copy of the other. Stop the one started at %s and delete its data and anchor directories. The other nodes ignore it",
 		record.Name, recorded.startTime(), record.API, second.startTime(), host, second.startTime())
 }
 

@@ -55,19 +55,19 @@ var dashboard = []struct {
 			{`histogram_quantile(0.99, sum by (le, instance) (rate(risknet_check_seconds_bucket{}[$__rate_interval])))`, "{{instance}} 99 of 100"}}, "Inside the node, without the network."},
 		{"timeseries", "Time for one answer to Redis clients", "s", 8, []query{
 			{`histogram_quantile(0.99, sum by (le, instance) (rate(risknet_redis_seconds_bucket{}[$__rate_interval])))`, "{{instance}} 99 of 100"}}, "Inside the node; for a pipeline, its time divided by its answers."},
-		{"timeseries", "Age of the view", "s", 8, []query{{`risknet_view_age_seconds{}`, "{{instance}}"}, {`risknet_setting{name="stale.max_age",}`, "{{instance}} limit"}}, "Above the limit, answers have the stale advice."},
-		{"timeseries", "Free disk", "bytes", 8, []query{{`risknet_disk_free_bytes{}`, "{{instance}} data"}, {`risknet_anchor_free_bytes{}`, "{{instance}} anchor"}, {`risknet_setting{name="disk.reserve",}`, "{{instance}} reserve"}}, "Below the reserve, the node accepts no new commands."},
+		{"timeseries", "Age of the node's data", "s", 8, []query{{`risknet_view_age_seconds{}`, "{{instance}}"}, {`risknet_setting{name="stale.max_age",}`, "{{instance}} limit"}}, "Above the limit, every answer gives at least the advice set in stale.advice."},
+		{"timeseries", "Free disk", "bytes", 8, []query{{`risknet_disk_free_bytes{}`, "{{instance}} data"}, {`risknet_anchor_free_bytes{}`, "{{instance}} anchor"}, {`risknet_setting{name="disk.reserve",}`, "{{instance}} reserve"}}, "Below the reserve, the node accepts no new commands. The anchor is a separate directory in which the node records its last log position."},
 		{"timeseries", "Memory", "bytes", 8, []query{{`process_resident_memory_bytes{}`, "{{instance}}"}}, "Memory of the whole process."},
 		{"timeseries", "Processor", "percentunit", 8, []query{{`rate(process_cpu_seconds_total{}[$__rate_interval])`, "{{instance}}"}}, "1 is one core."},
 		{"timeseries", "How far back the node remembers", "s", 24, []query{
 			{`risknet_dynamics_reach_seconds{}`, "{{instance}} velocity"}, {`risknet_journal_reach_seconds{}`, "{{instance}} look-back alerts"}, {`risknet_decisions_reach_seconds{}`, "{{instance}} answers"}},
-			"Rules that count payments, alerts about earlier payments, and answers that can be looked up."},
+			"The curves show how far back rules can count payments, how far back a new listing raises alerts, and how long answers can be looked up."},
 	}},
 	{"What did it answer?", []panel{
 		{"timeseries", "Checks by advice", "reqps", 12, []query{{`sum by (advice) (rate(risknet_checks_total{}[$__rate_interval]))`, "{{advice}}"}}, "Checks in a second."},
-		{"timeseries", "Share above allow, by phase", "percentunit", 12, []query{
+		{"timeseries", "Answers stricter than allow, by phase", "percentunit", 12, []query{
 			{`sum by (phase) (rate(risknet_answers_total{advice!="allow",}[$__rate_interval])) / (sum by (phase) (rate(risknet_answers_total{}[$__rate_interval])) > 0)`, "{{phase}}"}}, "Share of the answers in each phase that were stricter than allow."},
-		{"timeseries", "What decided answers above allow", "reqps", 12, []query{{`sum by (reason) (rate(risknet_answers_decided_total{}[$__rate_interval]))`, "{{reason}}"}}, "A listing, a rule, an exception of the institution, or a problem such as old data."},
+		{"timeseries", "Causes of answers stricter than allow", "reqps", 12, []query{{`sum by (reason) (rate(risknet_answers_decided_total{}[$__rate_interval]))`, "{{reason}}"}}, "A listing, a rule, an exception of the institution, or a problem such as old data."},
 		{"timeseries", "Not answered", "reqps", 12, []query{
 			{`sum by (code, field) (rate(risknet_check_errors_total{}[$__rate_interval]))`, "{{code}} {{field}}"}, {`sum by (why) (rate(risknet_checks_refused_total{}[$__rate_interval]))`, "refused: {{why}}"}},
 			"Errors by code and field, and checks that were refused because of too much load."},
@@ -82,7 +82,7 @@ var dashboard = []struct {
 		{"name", "Leader", "none", 6, []query{{`risknet_raft_leader == 1`, "{{instance}}"}}, "Without a leader, the network accepts no new commands."},
 		{"stat", "Voters", "none", 6, []query{{`sum(risknet_raft_voter)`, "up"}}, "Voters that answer. They must be a majority of all voters."},
 		{"stat", "Listings", "short", 6, []query{{`max(risknet_filter_listings)`, "tokens"}}, "Number of listed tokens."},
-		{"timeseries", "Leaves that a node lacks", "short", 12, []query{{`max(risknet_size) - on () group_right () risknet_size`, "{{instance}}"}}, "Compared with the node that has the most leaves."},
+		{"timeseries", "Ledger entries that a node lacks", "short", 12, []query{{`max(risknet_size) - on () group_right () risknet_size`, "{{instance}}"}}, "Compared with the node that has the longest ledger."},
 		{"timeseries", "Commands by result", "reqps", 12, []query{{`sum by (result) (rate(risknet_commands_total[$__rate_interval]))`, "{{result}}"}}, "Commands are reports, rule sets and everything else that changes the shared data."},
 		{"timeseries", "Rule set in force", "none", 12, []query{{`risknet_rules_version`, "{{instance}}"}}, "The nodes differ only for a moment after a change."},
 		{"timeseries", "Whole states sent", "none", 12, []query{{`increase(risknet_raft_images_sent_total[1h])`, "{{instance}}"}}, "Copies of the whole data that were sent in the last hour, to nodes that were far behind."},

@@ -50,7 +50,7 @@ func decideStart(inAnchor, inData *incarnation, hasData, anchorHasNoPosition boo
 	case inAnchor == nil && !hasData:
 		return startPlan{number: next(inData.Number), startEmpty: true, reason: "the anchor is missing"}, nil
 	case inAnchor == nil:
-		return startPlan{number: next(0)}, &untrustedError{reason: "the anchor is missing, so it may be a copy or a backup"}
+		return startPlan{number: next(0)}, &untrustedError{reason: "the anchor is missing, so the data may be a copy or a backup"}
 	case !hasData && anchorHasNoPosition:
 		return startPlan{number: inAnchor.Number, startEmpty: true}, nil
 	case !hasData:

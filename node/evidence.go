@@ -280,7 +280,7 @@ func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity
 		number = max(number, seen.number)
 	}
 	r.self.Number = nextNumber(number, r.now())
-	r.log.Warn("the other nodes have all data, so this node is rebuilt from the other nodes", "server", r.self.server())
+	r.log.Warn("the other nodes have everything that this node had, so this node is rebuilt from the other nodes", "server", r.self.server())
 	if err := r.setMayCreateNetwork(false); err != nil {
 		return err
 	}

@@ -25,10 +25,10 @@ func (n *Node) openStore() (err error) {
 		return err
 	}
 	if raftLog.First != 1 {
-		n.recovery.setWaitReason(fmt.Errorf("it was first started with a program older than the network's protocol, which ignored all entries, and its log was truncated since. Stop it, delete %s, keep %s, and start it again. The others then restore it", n.cfg.Data, n.cfg.Anchor))
+		n.recovery.setWaitReason(fmt.Errorf("this node was first started with a program older than the network's protocol. That program ignored all log entries, and the oldest entries have since been deleted. Stop this node, delete %s, keep %s, and start it again. The other nodes then restore its data", n.cfg.Data, n.cfg.Anchor))
 		return nil
 	}
-	n.log.Warn("an older program has ignored the founding of the network, so this node applies its log again", "entries", raftLog.Last)
+	n.log.Warn("an older version of this program could not apply any commands, so this node applies its log again from the start", "entries", raftLog.Last)
 	emptyStore := n.store
 	n.store = nil
 	if err := emptyStore.CloseAndDiscardEmpty(); err != nil {

@@ -89,7 +89,7 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 	case isConfirmed && isStillConfirmed:
 		names := []string{r.nodeName(before.leader), r.nodeName(otherLeader)}
 		slices.Sort(names)
-		return fmt.Errorf("%w: %s lead at the same time, each with a majority. Each network lacks the commands of the other, so checks carry the stale advice. Choose the network that continues. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each of them, and start them",
+		return fmt.Errorf("%w: %s lead at the same time, each with a majority. Each network lacks the commands of the other, so every answer gives at least the advice set in stale.advice. Choose the network that continues. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each of them, and start them",
 			errTwoNetworks, strings.Join(names, " and "))
 	case before.leader == "" && r.isLeftOut(otherLeader):
 		return fmt.Errorf("this node is not part of the network now: %s leads, and %w; %s",

@@ -58,7 +58,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 	return nil
 }
 
-var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node does not know whether its institution is live, and its answers can be enforced in every stage; write the institution's reporting id there (risknet institution list) and restart the node")
+var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; write the institution's reporting id there (risknet institution list) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
 func (r *recovery) compareAddresses(ctx context.Context, record *risk.PutNode, uptime time.Duration, ready func() error) error {

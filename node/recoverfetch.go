@@ -152,7 +152,7 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 		return err
 	}
 	if info.Size != peerLedger.Size || info.Root != risk.Hash(peerLedger.Root) {
-		return fmt.Errorf("it sent a state of %d leaves with root %s, and other nodes have confirmed %d leaves with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
+		return fmt.Errorf("it sent a ledger of size %d with root %s, but other nodes have confirmed size %d with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
 	}
 	return nil
 }

@@ -64,7 +64,8 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 		return RejoinInfo{}, err
 	}
 	if lastRecord.isPending(&cfg) {
-		return RejoinInfo{}, errors.New("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again, and it lists the commands that your institution has to report again")
+		// The text begins with the name of the missing flag, --yes.
+		return RejoinInfo{}, errors.New("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again with --yes to list the commands that your institution has to report again")
 	}
 	if info, err := lastRejoinResult(&cfg, lastRecord); info != nil || err != nil {
 		return *cmp.Or(info, &RejoinInfo{}), err

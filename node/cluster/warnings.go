@@ -98,11 +98,11 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	case len(oldEpochs) == len(openEpochs):
 		tasks = append(tasks, "replace the token key, which it knows (risknet epoch new)")
 	case len(oldEpochs) > 0:
-		when := "when all lists are imported again"
+		when := "Wait until all lists have been imported again"
 		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {
-			when += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.FormatMillis(expiry)
+			when += ". Nobody else can import the institution's listings, so also wait until they have expired. The last one expires at " + apiv1.FormatMillis(expiry)
 		}
-		tasks = append(tasks, fmt.Sprintf("close epoch %s, whose key it knows, %s (risknet epoch close)", strings.Join(oldEpochs, " and "), when))
+		tasks = append(tasks, fmt.Sprintf("close epoch %s (risknet epoch close), because the institution knows its key. %s", strings.Join(oldEpochs, " and "), when))
 	}
 	return tasks
 }

@@ -141,7 +141,7 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 		// FailedPrecondition stops the client from retrying at another node, which would not help.
 		return nil, status.Errorf(codes.FailedPrecondition, "no node of the hub could be reached (%q did not answer); try again later%s", unreachable, fileHint(req))
 	}
-	return nil, status.Error(codes.FailedPrecondition, "no node says that it belongs to the hub, because its node.yaml lacks reporter; ask the hub to add it"+fileHint(req))
+	return nil, status.Error(codes.FailedPrecondition, "no node of the hub was found; ask the hub to set the key \"reporter\" in the node.yaml of its nodes"+fileHint(req))
 }
 
 // sendToNode sends a request to another node. Only hub nodes accept it.

@@ -1,4 +1,4 @@
-# The configuration of a node. A key after # has its default, or shows an example.
+# The configuration of a node. Commented-out keys show their default or an example.
 # File paths are relative to the directory of this file.
 
 # The name of the node, such as n1. It appears in logs and in cluster status.

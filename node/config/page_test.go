@@ -219,7 +219,7 @@ func envVarName(key string) string {
 // that have PageOf in their name.
 func TestPageOfExampleIsCurrent(t *testing.T) {
 	file := &strings.Builder{}
-	file.WriteString("# The configuration of a node. A key after # has its default, or shows an example.\n" +
+	file.WriteString("# The configuration of a node. Commented-out keys show their default or an example.\n" +
 		"# File paths are relative to the directory of this file.\n")
 	for _, s := range readSections(t) {
 		indent := ""

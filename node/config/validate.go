@@ -56,7 +56,7 @@ func (c *Config) validateIdentity() error {
 		}
 	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
-		return fmt.Errorf("network: %w; it is the id of the founding command", err)
+		return fmt.Errorf("network: %w; give the network's id, which is the hash of the command that created the network", err)
 	}
 	for _, file := range []struct{ key, path string }{{"token_keys", c.TokenKeys}, {"log_key", c.LogKey},
 		{"tls.ca", c.TLS.CA}, {"tls.certificate", c.TLS.Certificate}, {"tls.key", c.TLS.Key}} {
@@ -220,7 +220,7 @@ func (c *Config) validateOtherSettings() error {
 		return fmt.Errorf("journal.bytes: %d is too little; give %d or more, or 0 for no journal", c.Journal.Bytes, minJournalBytes)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Anchor); err == nil && filepath.IsLocal(relative) {
-		return fmt.Errorf("anchor: %s is inside data, so an old copy of data would have an old anchor; use another directory", c.Anchor)
+		return fmt.Errorf("anchor: %s is inside the data directory; use a directory outside of it, because the node needs the anchor directory to detect an old copy of its data", c.Anchor)
 	}
 	return nil
 }

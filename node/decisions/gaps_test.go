@@ -95,7 +95,7 @@ func TestGapsAreReadOnceForAllOutcomes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []string{"500 answers of allow were not stored", "this node was too busy then"} {
+	for i, want := range []string{`500 "allow" answers were not stored`, "this node was too busy then"} {
 		if got := results[i].Err; got == nil || !strings.Contains(got.Error(), want) {
 			t.Errorf("got %v, want %q", got, want)
 		}

@@ -249,7 +249,7 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactio
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
-		reason += fmt.Sprintf("; %d answers of allow were not stored, because this node was too busy", skipped)
+		reason += fmt.Sprintf("; %d \"allow\" answers were not stored, because this node was too busy", skipped)
 	}
 	return cmp.Or(err, error(&NotFoundError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
 }

@@ -34,7 +34,7 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
 	switch {
 	case len(candidates) == 0:
-		return nil, fmt.Errorf("subjects: the payment %q names others than these; correct the payer or payee, or the number", o.TransactionId)
+		return nil, fmt.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
 	case len(candidates) == len(answers) && apiv1.AreOnePayment(answers):
 		return answers, nil
 	}

@@ -36,7 +36,7 @@ func (o *orphanedExceptions) alarm() error {
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("own exceptions have no effect any more: %d, because their token key is closed; risknet override list marks them; put them again, then run risknet override remove --closed", n)
+	return fmt.Errorf("own exceptions have no effect any more: %d of the exceptions exist only under a token key that has been closed. They are marked in the output of `risknet override list`. Add them again with `risknet override put`, then run `risknet override remove --closed`", n)
 }
 
 // refresh calls update. It logs an error only if it differs from the last error logged.

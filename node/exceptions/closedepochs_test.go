@@ -45,7 +45,7 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 			t.Errorf("got alarm %v, want %q", alarm, want)
 		}
 	}
-	wantAlarm("have no effect any more: 1, ")
+	wantAlarm("have no effect any more: 1 of ")
 	if got := strings.Count(node.formatExceptions(), "\n"); got != 3 {
 		t.Errorf("got %d exceptions, want two in effect and one orphaned:\n%s", got, node.formatExceptions())
 	}
@@ -58,7 +58,7 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 	// Clients no longer have the old key, so they remove an exception by its new token only.
 	recreated.Tokens = slices.DeleteFunc(recreated.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch == 1 })
 	node.removeException(recreated)
-	wantAlarm("have no effect any more: 1, ")
+	wantAlarm("have no effect any more: 1 of ")
 	node.removeException(orphan)
 	wantAlarm("")
 	if got := strings.Count(node.formatExceptions(), "\n"); got != 1 {
@@ -67,7 +67,7 @@ func TestExceptionsOfClosedEpochRaiseAlarm(t *testing.T) {
 
 	node.addException(risk.KindPhone, "+8613800138003", risk.Deny)
 	node.rotateEpoch(func() {})
-	wantAlarm("have no effect any more: 2, ")
+	wantAlarm("have no effect any more: 2 of ")
 	node.now = node.now.Add(2 * time.Hour)
 	wantAlarm("")
 }

@@ -115,7 +115,7 @@ func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (droppedB
 			err = visit(part)
 		}
 		if err != nil {
-			return 0, fmt.Errorf("%s: byte %d: %w; replace the file by an earlier copy, or remove it; exceptions that other nodes of this institution have are fetched from them", f.path, f.size, err)
+			return 0, fmt.Errorf("%s: byte %d: %w; replace the file by an earlier copy, or remove it; this node then fetches any missing exceptions from the institution's other nodes", f.path, f.size, err)
 		}
 		f.size += size
 	}

@@ -73,7 +73,7 @@ func (k *Keeper) load() error {
 	if droppedBytes > 0 {
 		// An interrupted write was never acknowledged and is safe to drop. Warn anyway, because a
 		// corrupt last frame looks the same.
-		k.Log.Warn("the last change in the file of exceptions is incomplete and was dropped. If another node of this institution has it, it is fetched from there; if there is no other node, compare risknet override list with your records, and put missing exceptions again",
+		k.Log.Warn("the last change in the file of exceptions is incomplete and was dropped. If another node of this institution has it, it is fetched from there; if there is no other node, compare risknet override list with your records, and add any missing exceptions with `risknet override put`",
 			"file", k.file.path, "bytes", droppedBytes)
 	}
 	legacy, err := k.readLegacyOverrides()

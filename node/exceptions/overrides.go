@@ -211,7 +211,7 @@ func validateTokens(override *apiv1.Override) error {
 		return err
 	}
 	if len(override.Tokens) == 0 || len(override.Tokens) > risk.MaxLiveEpochs {
-		return fmt.Errorf("tokens: %d are given; give one for each open epoch", len(override.Tokens))
+		return fmt.Errorf("tokens: %d are given; give one for each token key that is in use", len(override.Tokens))
 	}
 	for _, t := range override.Tokens {
 		if err := wire.KnownFieldsOnly(t); err != nil {
