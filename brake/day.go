@@ -12,16 +12,19 @@ import (
 // that stop too many of them. It counts only payments of known payers, meaning those who have paid
 // before.
 //
+// The statistical test treats the evidence as the capital of a gambler, who bets that the set stops
+// too many payments. Each stop makes the capital grow; see evidence.go.
+//
 // A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 
 	mu               sync.Mutex
-	bets             bets    // tests whether the stop limit is exceeded
+	bets             bets    // the state of the statistical test
 	seenPayers       *Payers // payers with a stopped payment; each counts once
 	countedStops     []stop  // recent stops that count as evidence
 	passedAtLastStop uint64  // passedPayments at the last counted stop
-	carriedPasses    uint64  // passed payments left over from recount
+	carriedPasses    uint64  // passed payments to add to the next counted stop
 
 	blamed          []string
 	stoppedPayments uint64
@@ -39,9 +42,9 @@ type stop struct {
 const (
 	seenPayersCapacity = 1 << 17
 
-	// maxCountedStops is the minimum number of recent stops that are kept for finding the harmful
-	// rules. A few hundred suffice even if the set exceeds its limit by only 50%.
-	maxCountedStops = 1 << 13
+	// keptStopCount is the number of recent stops that are kept when older stops are discarded. A
+	// few hundred suffice to find the harmful rules, even if the set exceeds its limit by only 50%.
+	keptStopCount = 1 << 13
 )
 
 // NewDayCounter returns a counter for a new rule set. stopLimit is the share of all payments, in
@@ -102,8 +105,8 @@ func (d *DayCounter) canCount(payee uint64) bool {
 
 // addEvidence records a stop and returns the strength of the evidence so far; see evidence.go.
 func (d *DayCounter) addEvidence(s stop) (growth float64) {
-	if len(d.countedStops) == 2*maxCountedStops {
-		d.countedStops = slices.Clone(d.countedStops[maxCountedStops:])
+	if len(d.countedStops) == 2*keptStopCount {
+		d.countedStops = slices.Clone(d.countedStops[keptStopCount:])
 	}
 	d.countedStops = append(d.countedStops, s)
 	return d.bets.addStop(s.passedPayments, d.passedAtLastStop+d.stoppedPayments)

@@ -28,7 +28,7 @@ func countStopsUntilBraked(seed, earlierPayments uint64, stopShare, unknownShare
 
 // No rule is blamed until payments to ten different payees have been stopped, so ten stops is the
 // minimum.
-func TestSetThatRefusesEverythingIsBrakedBefore20Stops(t *testing.T) {
+func TestRuleThatStopsEverythingIsBlamedBefore20Stops(t *testing.T) {
 	const runs = 300
 	for _, earlierPayments := range []uint64{0, 4_000_000} {
 		for _, unknownShare := range []float64{0, 0.1} {
@@ -70,6 +70,7 @@ func TestHarmfulRuleIsFoundAtAnyTimeOfDay(t *testing.T) {
 	}
 }
 
+// Nine attackers try to get a good rule reverted by making many payments that it stops.
 func TestNinePayersDoNotTripTheBrake(t *testing.T) {
 	rng := newRandom(1)
 	known, counter := NewPayers(1<<16), NewDayCounter(onePercent)
@@ -79,10 +80,11 @@ func TestNinePayersDoNotTripTheBrake(t *testing.T) {
 		known.Add(accounts[i])
 	}
 	for range 100_000 {
+		// A made-up payer is not known, so its payments are not counted.
 		if payer := rng.Uint64(); known.Has(payer) {
 			t.Errorf("the made-up payer %x is in the table of known payers", payer)
 		}
-		// The attackers also pay from their real accounts, to a new payee each time.
+		// Only the nine real accounts count, even with a new payee for each payment.
 		if blamed := counter.Add(accounts[rng.IntN(len(accounts))], rng.Uint64(), []string{"good"}); blamed != nil {
 			t.Fatalf("nine payers have tripped the brake: %v", blamed)
 		}

@@ -1,9 +1,11 @@
 // Package brake finds rules that stop too many payments on the first day of a rule set.
 //
-// Each rule set has a stop limit (also called its bound): the share of all payments that it may
-// stop in addition to those that the previous set stops. The package counts payments, detects when
-// the set clearly exceeds that limit, and identifies the rules responsible. The node then "brakes"
-// these rules by reverting them to their previous version.
+// Each rule set has a stop limit, also called its bound. A new set may stop payments that the
+// previous set allowed. The limit is the largest permitted share of such payments.
+//
+// The package counts payments, detects when the set clearly exceeds its limit, and identifies the
+// rules responsible. The node then "brakes" these rules by reverting them to their previous
+// version.
 //
 // Only payments of known payers are counted (see [Payers]). A payer is known if the node allowed a
 // payment from that payer before the set became active. This keeps attackers from tripping the

@@ -16,10 +16,10 @@ import "math"
 // the probability above still holds.
 //
 // A single payee whose payments are rightly stopped must not trip the brake, so a payee counts only
-// once in any ten consecutive stops. Of n counted stops, at least 0.9(n-1) then involve payees
-// other than any given one. With r = p1/p0, a bet on those stops alone would grow by at least
-// r^(0.9(n-1)). To stay at or below that bet, each stop multiplies the capital by only r^0.9, and
-// the initial stake is divided by r^0.9.
+// once in any ten consecutive stops. So one payee causes about a tenth of the counted stops at
+// most. Of n counted stops, at least 0.9(n-1) remain without that payee. With r = p1/p0, a bet on
+// the remaining stops would grow by at least r^(0.9(n-1)). To stay at or below that bet, each stop
+// multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9.
 
 const (
 	// requiredGrowth is the factor by which the capital must grow to trip the brake. It limits
@@ -66,7 +66,8 @@ func newBets(stopLimit uint32) (result bets) {
 // addStop records a run of passed payments followed by one stopped payment, and returns the total
 // growth of the capital. totalPayments is the day's count so far, including the stopped payment.
 func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
-	// Each payment starts a new bet, with stake fractions that sum to 0.79. For simplicity, all
+	// Each payment starts a new bet with a fraction of the stake. The fraction shrinks with the
+	// payment's number, so that the sum over all payments stays below 1. For simplicity, all
 	// payments since the last stop use the smallest of their fractions.
 	paymentNumber := float64(totalPayments) + 3
 	stakeFraction := 1 / (paymentNumber * math.Log(paymentNumber) * math.Log(paymentNumber))

@@ -33,8 +33,9 @@ var harmlessDays = []harmlessDay{
 	{name: "half of the bound, and a merchant with 30% of all payments", shareOfBound: func(float64) float64 { return 0.5 }, merchantShare: 0.3},
 }
 
-// tripsBrake simulates the day and reports whether the brake tripped. For speed, it samples the gap
-// to the next candidate stop and counts the payments in between in one step.
+// tripsBrake simulates the day and reports whether the brake tripped, that is, whether a rule was
+// blamed for stopping too many payments. For speed, tripsBrake does not simulate every payment. It
+// draws the number of payments that pass before the next one that may be stopped.
 func (d harmlessDay) tripsBrake(rng *rand.Rand, stopLimit uint32, payments float64) bool {
 	counter := newTestCounter(stopLimit)
 	bound := float64(stopLimit) / 1e6
@@ -61,7 +62,7 @@ func (d harmlessDay) tripsBrake(rng *rand.Rand, stopLimit uint32, payments float
 
 // To simulate 50 payments a second, run with RISKNET_BRAKE_PAYMENTS=4320000 and -timeout 1h. That
 // takes ten minutes on one core, and produced no false alarm in 10,000 days.
-func TestSetWithinItsBoundIsNotBraked(t *testing.T) {
+func TestRuleSetWithinItsBoundDoesNotTripTheBrake(t *testing.T) {
 	const days = 10_000
 	payments := 10_000.0
 	if text := os.Getenv("RISKNET_BRAKE_PAYMENTS"); text != "" {

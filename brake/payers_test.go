@@ -123,7 +123,7 @@ func TestReadPayersRejectsDamagedFiles(t *testing.T) {
 		{"another file", "not a table", []byte("name: industry-starter\n")},
 		{"zero slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 0)},
 		{"too many slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 255)},
-		{"header larger than the file", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
+		{"header claims more slots than the file has", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
 	} {
 		if _, err := ReadPayers(bytes.NewReader(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got unexpected error %v", c.name, err)

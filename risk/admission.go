@@ -118,7 +118,7 @@ func joinStages(stages []Stage) string {
 	return strings.Join(names, " or ")
 }
 
-func (p *RecordApplication) apply(s *step) error {
+func (p *RecordApplication) apply(s *stateMachine) error {
 	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (p *RecordApplication) apply(s *step) error {
 	return s.newInstitution(&Institution{Reporter: p.Reporter, Role: p.Role, Commitment: p.Commitment, Stage: StageApplied}, p.Keys)
 }
 
-func (p *Advance) apply(s *step) error {
+func (p *Advance) apply(s *stateMachine) error {
 	inst := &Institution{Reporter: p.Reporter}
 	raw, err := s.load(inst.key(), inst.read)
 	switch {
@@ -184,7 +184,7 @@ func hasControlCharacter(text string) bool {
 	return slices.ContainsFunc([]rune(text), unicode.IsControl)
 }
 
-func (p *RevokeCertificate) apply(s *step) error {
+func (p *RevokeCertificate) apply(s *stateMachine) error {
 	r := &Revocation{Fingerprint: p.Fingerprint, At: s.now, Reason: p.Reason}
 	known, err := s.Record(r.key())
 	switch {

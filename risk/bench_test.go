@@ -34,8 +34,8 @@ func BenchmarkListings(b *testing.B) {
 	}
 }
 
-// newReportsEntry returns a command with n reports on new subjects. The command has not been
-// applied.
+// newReportsEntry returns a log entry with one Listings command, which reports n new phone numbers.
+// The entry has not been applied.
 func newReportsEntry(b *testing.B, network *testNetwork, n int) *Entry {
 	items, bodies := make([]Item, n), make([]Body, n)
 	for i := range items {

@@ -20,10 +20,12 @@ type CaseMember struct {
 // Case links a listing to the other listings of its case.
 //
 // In the listing's stored record, the case follows the [MeasureCounts] counters. If there is a
-// case, the counters are written even if they are all zero. The layout is:
+// case, the counters are written even if they are all zero. Three other optional values are stored
+// with the case. One of them is the cause, which is the ID of a text that says why the listing was
+// ended, suspended or resumed. The layout is:
 //
-//	u8 flags; flag 1 is Beside
-//	with flag 2, Says: u64 leaf | u16 item
+//	u8 flags; flag 1 marks a parallel listing (the field Beside)
+//	with flag 2, the ID of the overriding report (the field Says): u64 leaf | u16 item
 //	with flag 4, the listing's cause: u64 leaf | u16 item
 //	u8 number of members, and for each member: u64 leaf | u16 item | u8 kind
 //	with flag 8, the listing's [Dispute]

@@ -162,8 +162,9 @@ func TestCasesWithSharedIdentifierEndSeparately(t *testing.T) {
 	}
 }
 
-// The number of listings of one identifier is capped, so that a check stays fast even if many
-// merchants share a phone number.
+// One reporter can list an identifier in several cases. The additional listings are called parallel
+// listings. Their number is capped, so that a check stays fast even if many merchants share a phone
+// number.
 func TestParallelListingsAreCapped(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchantReports := func(n uint64) []report {
@@ -194,7 +195,7 @@ func TestRevisionOfOneIdentifierAppliesToTheCase(t *testing.T) {
 	phone.body.Note, phone.item.Level = "new", 1
 	network.publish(acquirer, 1, phone)
 	merchant := network.currentListings(KindMerchant, 1)[0]
-	body, err := (&step{State: network.state}).effectiveBody(merchant)
+	body, err := (&stateMachine{State: network.state}).effectiveBody(merchant)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -257,6 +258,7 @@ func TestOlderProtocolsRefuseCases(t *testing.T) {
 		item, body := r.sealed(t)
 		items, bodies = append(items, item), append(bodies, body)
 	}
+	// Leaf reports whether the command was added to the ledger.
 	if res := network.mustRefuse(network.command(acquirer, 1, &Listings{}, items...), bodies, Malformed); res.Leaf {
 		t.Error("the refused command was added to the ledger; older nodes would not add it")
 	}
@@ -285,7 +287,7 @@ func TestListingsOfACaseStayConsistent(t *testing.T) {
 			if overrideID := l.ContentItem(); overrideID != (ItemID{}) && !slices.ContainsFunc(l.Case.Members, func(m CaseMember) bool { return network.listing(m.Listing).Rev == overrideID }) {
 				rt.Fatalf("listing %s has the content of item %s, which belongs to no listing of its case", l.ID, overrideID)
 			}
-			if body, err := (&step{State: network.state}).effectiveBody(l); err != nil || body.Erased() {
+			if body, err := (&stateMachine{State: network.state}).effectiveBody(l); err != nil || body.Erased() {
 				rt.Fatalf("listing %s has no content: %v", l.ID, err)
 			}
 			if l.StateAt(network.now).Terminal() || len(l.Case.Members) == 0 || l.Case.Members[0].Listing != l.ID {
@@ -309,7 +311,7 @@ func (network *testNetwork) caseKey(l *Listing) string {
 			network.t.Fatal(err)
 		}
 		key := other.indexKey(content.Token)
-		key.Beside = ListingID{}
+		key.Beside = ListingID{} // Beside only tells apart listings of one identifier
 		keys = append(keys, string(key.AppendTo(nil)))
 	}
 	slices.Sort(keys)

@@ -1,17 +1,21 @@
 package risk
 
 // A listing is an entry in the shared blacklist. A command that ends, suspends or resumes listings
-// includes a free-text reason, called the cause. So does a command that ends the protection of a
-// subject against listing. One cause is stored per command, taken from the first accepted item that
-// has a reason. All listings changed by the command refer to that cause.
+// includes a free-text reason, called the cause. One cause is stored per command, taken from the
+// first accepted item that has a reason. All listings changed by the command refer to that cause.
+//
+// The network's operator can protect a subject, so that reports alone do not stop its payments. A
+// command that ends this protection also includes a cause.
 
 // firstProtocolWithCauses is the first protocol that stores causes.
 const firstProtocolWithCauses = 3
 
 // Cause is the record that tracks a stored reason. The text is stored separately, and Commitment is
-// its hash. Such records also track the encrypted texts of complaints. A cause is kept at least as
-// long as the listings that refer to it, unless [Erase] destroys it. The record's key and value
-// are:
+// its hash. A cause is kept at least as long as the listings that refer to it, unless [Erase]
+// destroys it.
+//
+// A listed subject can object to a listing with a complaint. The encrypted texts of a complaint are
+// not causes, but they use the same type of record. The record's key and value are:
 //
 //	key:   'C' | u64 leaf | u16 item
 //	value: commitment 32 | i64 until
@@ -36,8 +40,8 @@ func ReadCause(key, value []byte) (*Cause, error) {
 }
 
 // applyWithCause calls apply for an item whose body contains a reason. The apply function must call
-// [step.keepCauseUntil] if it changes a listing.
-func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item, Body) (Outcome, error)) (Outcome, error) {
+// [stateMachine.keepCauseUntil] if it changes a listing.
+func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item, Body) (Outcome, error)) (Outcome, error) {
 	if s.net.Protocol < firstProtocolWithCauses {
 		return apply(item, body)
 	}
@@ -54,7 +58,7 @@ func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item
 // id. It returns zero if the change has no cause, for example if a complaint ends a listing. Call
 // it only once the item is certain to be accepted, because the first accepted item provides the
 // cause.
-func (s *step) keepCauseUntil(until int64) ItemID {
+func (s *stateMachine) keepCauseUntil(until int64) ItemID {
 	if !s.itemHasCause {
 		return ItemID{}
 	}
@@ -62,7 +66,7 @@ func (s *step) keepCauseUntil(until int64) ItemID {
 	return s.cause.ID
 }
 
-func (s *step) saveCause() error {
+func (s *stateMachine) saveCause() error {
 	c := &s.cause
 	if c.Until == 0 {
 		return nil
@@ -76,7 +80,7 @@ func (s *step) saveCause() error {
 
 // extendCauseRetention ensures that a listing's cause is kept as long as the listing. It is needed
 // after the listing's expiry changes.
-func (s *step) extendCauseRetention(l *Listing) error {
+func (s *stateMachine) extendCauseRetention(l *Listing) error {
 	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // no cause, or one that saveCause has yet to save
 		return nil
 	}
@@ -91,7 +95,7 @@ func (s *step) extendCauseRetention(l *Listing) error {
 }
 
 // sweepCauses removes expired causes and destroys their texts.
-func (s *step) sweepCauses(now int64) error {
+func (s *stateMachine) sweepCauses(now int64) error {
 	keys, err := s.Due(tableCause, now, MaxRemovals)
 	if err != nil {
 		return err

@@ -2,9 +2,13 @@ package risk
 
 import "testing"
 
-// addReason returns item with a body that contains reason.
-func addReason(item Item, reason string) (Item, Body) {
-	body := bodyOf([]byte(reason))
+// A command that suspends, resumes or ends listings includes a free text that says why. The stored
+// text is called the cause, and Listing.Cause is its ID. Item.Reason is different: it is a code for
+// why a listing is ended.
+
+// addCause returns item with a body that contains the text of a cause.
+func addCause(item Item, text string) (Item, Body) {
+	body := bodyOf([]byte(text))
 	item.Commitment = body.Commit()
 	return item, body
 }
@@ -25,11 +29,11 @@ func TestCauseIsStoredAndExpires(t *testing.T) {
 	network.raiseProtocol(3)
 	network.publish(acquirer, 1, reportOn(KindIP, 1, network.now), reportOn(KindIP, 2, network.now))
 	firstID, secondID := ListingID{Leaf: network.lastLeaf(), Item: 0}, ListingID{Leaf: network.lastLeaf(), Item: 1}
-	changeListings := func(op ItemOp, reason string, ids ...ListingID) {
+	changeListings := func(op ItemOp, text string, ids ...ListingID) {
 		var items []Item
 		var bodies []Body
 		for _, id := range ids {
-			item, body := addReason(Item{Op: op, Target: id, Reason: LiftWithdrawn}, reason)
+			item, body := addCause(Item{Op: op, Target: id, Reason: LiftWithdrawn}, text)
 			if op != ItemLift {
 				item.Reason = 0
 			}
@@ -42,12 +46,12 @@ func TestCauseIsStoredAndExpires(t *testing.T) {
 		t.Fatalf("got causes %q and %q in %d records, want one shared cause", network.causeText(a), network.causeText(b), network.state.count(TableCauses))
 	}
 	changeListings(ItemResume, "cleared", firstID)
-	if reason := network.causeText(network.listing(firstID)) + ", " + network.causeText(network.listing(secondID)); reason != "cleared, looked at" {
-		t.Error(reason)
+	if causes := network.causeText(network.listing(firstID)) + ", " + network.causeText(network.listing(secondID)); causes != "cleared, looked at" {
+		t.Error(causes)
 	}
 	changeListings(ItemLift, "acquitted", firstID, secondID)
 	if network.state.count(TableCauses) != 3 {
-		t.Errorf("got %d stored reasons, want 3", network.state.count(TableCauses))
+		t.Errorf("got %d stored causes, want 3", network.state.count(TableCauses))
 	}
 	network.now = network.listing(firstID).Item.Expiry + RetentionMillis
 	for range 3 {

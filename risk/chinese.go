@@ -21,7 +21,7 @@ func (w *Weight) Chinese() string {
 	if w.Authority {
 		text = append(text, "，含有权机构"...)
 	}
-	if w.Named {
+	if w.Named { // the subject is identified only by its name
 		text = append(text, "，仅凭名称识别"...)
 	}
 	if w.ReviewDue {

@@ -29,10 +29,10 @@ const (
 	// is destroyed, the listing can still be looked up.
 	TokenDays = 30
 
-	remainsBytes = 16 + 4 + 2 // mark, reference and day
+	remainsLength = 16 + 4 + 2 // mark, reference and day
 
-	phaseToken = 1 // the body contains only the token
-	phaseMark  = 2 // the body contains only the mark
+	phaseOnlyToken = 1 // the body contains only the token
+	phaseOnlyMark  = 2 // the body contains only the mark
 )
 
 const tokenMillis = TokenDays * int64(24*time.Hour/time.Millisecond)
@@ -47,7 +47,7 @@ func computeMark(token Token, reporter ID, origin Origin) Token {
 }
 
 // remains computes the values that are kept when the listing is cleared.
-func (l *Listing) remains(body *ListingBody) (remains [remainsBytes]byte) {
+func (l *Listing) remains(body *ListingBody) (remains [remainsLength]byte) {
 	mark := computeMark(body.Token, l.Reporter, l.Item.Origin)
 	copy(remains[:], mark[:])
 	copy(remains[16:], referenceHash(body.Reference))
@@ -67,15 +67,15 @@ func fraudDay(body *ListingBody) uint16 {
 	return uint16(max(0, min(max(body.OccurredFrom, body.OccurredTo)/dayMillis, 1<<16-1)))
 }
 
-// clearedPhase returns phaseToken or phaseMark, or zero if the listing is not cleared. It
+// erasurePhase returns phaseOnlyToken or phaseOnlyMark, or zero if the listing is not cleared. It
 // recognises a cleared listing by the nine zero bytes at the end of its commitment. The commitment
 // of any other listing is a real hash, which does not end that way.
-func (l *Listing) clearedPhase() uint8 {
+func (l *Listing) erasurePhase() uint8 {
 	c := &l.Item.Commitment
-	if [9]byte(c[remainsBytes+1:]) != [9]byte{} {
+	if [9]byte(c[remainsLength+1:]) != [9]byte{} {
 		return 0
 	}
-	return c[remainsBytes]
+	return c[remainsLength]
 }
 
 // isNewEvidence reports whether body contains evidence that the cleared listing l lacked. New
@@ -98,7 +98,7 @@ func bareBody(token Token, epoch Epoch) Body {
 // MatchesBody reports whether b is the listing's body. It verifies b against the commitment, or
 // against the remains if the listing is cleared.
 func (l *Listing) MatchesBody(b *Body) bool {
-	phase := l.clearedPhase()
+	phase := l.erasurePhase()
 	if phase == 0 {
 		return !b.Erased() && b.Commit() == l.Item.Commitment
 	}
@@ -107,7 +107,7 @@ func (l *Listing) MatchesBody(b *Body) bool {
 		return false
 	}
 	mark := content.Token
-	if phase == phaseToken {
+	if phase == phaseOnlyToken {
 		mark = computeMark(content.Token, l.Reporter, l.Item.Origin)
 	}
 	bare := bareBody(content.Token, content.Epoch)
@@ -116,7 +116,7 @@ func (l *Listing) MatchesBody(b *Body) bool {
 
 // destroyCaseText destroys the text of an ended listing and of the other listings of its case. It
 // returns their concatenated remains, which go into the outcome.
-func (s *step) destroyCaseText(id ListingID) (allRemains string, err error) {
+func (s *stateMachine) destroyCaseText(id ListingID) (allRemains string, err error) {
 	l, _, err := s.loadTarget(id)
 	if err != nil {
 		return "", err
@@ -138,14 +138,14 @@ func (s *step) destroyCaseText(id ListingID) (allRemains string, err error) {
 // destroyText reduces the body of one listing to its token, and returns the listing's remains. In a
 // replay the body may be missing, so the remains are copied from the recorded outcome. That outcome
 // has remains for each listing of the case, and position is the index of l among them.
-func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remainsBytes]byte, err error) {
+func (s *stateMachine) destroyText(l *Listing, raw []byte, position int) (remains [remainsLength]byte, err error) {
 	body, err := s.Body(l.Rev)
 	if err != nil {
 		return remains, err
 	}
 	var content *ListingBody
 	if body.Erased() { // only in a replay
-		copy(remains[:], s.remains[min(len(s.remains), position*remainsBytes):])
+		copy(remains[:], s.recordedRemains[min(len(s.recordedRemains), position*remainsLength):])
 	} else if content, err = DecodeListingBody(body.Data); err != nil {
 		return remains, err
 	} else {
@@ -153,9 +153,9 @@ func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remai
 	}
 	var commitment Hash
 	copy(commitment[:], remains[:])
-	commitment[remainsBytes] = phaseToken
+	commitment[remainsLength] = phaseOnlyToken
 	if l.Case != nil {
-		l.Case.Says = ItemID{}
+		l.Case.Says = ItemID{} // the ID of the report that overrode the body
 	}
 	if err := s.destroyEarlierVersions(l); err != nil {
 		return remains, err
@@ -169,9 +169,9 @@ func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remai
 
 // destroyToken destroys the token of a cleared listing, so that only the mark remains. It needs no
 // body, so every replay writes the same record.
-func (s *step) destroyToken(l *Listing, raw []byte) error {
+func (s *stateMachine) destroyToken(l *Listing, raw []byte) error {
 	commitment := l.Item.Commitment
-	commitment[remainsBytes] = phaseMark
+	commitment[remainsLength] = phaseOnlyMark
 	mark := Token(commitment[:16])
 	bare := bareBody(mark, 0)
 	return s.replaceBodyWithBare(l, raw, commitment, &bare, mark)
@@ -180,7 +180,7 @@ func (s *step) destroyToken(l *Listing, raw []byte) error {
 // replaceBodyWithBare replaces the body of a listing, or removes it if body is nil. The new body is
 // stored under an item number of at least MaxItems. Real items have lower numbers, so the body
 // cannot be mistaken for part of a signed command.
-func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
+func (s *stateMachine) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
 	if err := s.unlink(l); err != nil {
 		return err
 	}
@@ -203,8 +203,8 @@ func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body
 
 // refuseRepeatedFalseReport refuses a report that repeats a false report by the same author, even
 // though the earlier listing's token has been destroyed. It finds that listing by its mark. See
-// [step.refuseRepeated].
-func (s *step) refuseRepeatedFalseReport(key ListingKey, item *Item, body Body) error {
+// [stateMachine.refuseWithoutNewEvidence].
+func (s *stateMachine) refuseRepeatedFalseReport(key ListingKey, item *Item, body Body) error {
 	if s.net.Protocol < firstProtocolWithComplaints {
 		return nil
 	}
@@ -215,19 +215,21 @@ func (s *step) refuseRepeatedFalseReport(key ListingKey, item *Item, body Body) 
 		}
 		s.authorHasFalseReports = new(r.Errors > 0)
 	}
-	if !*s.authorHasFalseReports && item.Origin.Kind != OriginLink { // Errors does not count false links
+	// A link extends a merchant's listing to its new number. False links are not counted in Errors,
+	// so a link always needs the lookup.
+	if !*s.authorHasFalseReports && item.Origin.Kind != OriginLink {
 		return nil
 	}
 	key.Token = computeMark(key.Token, key.Reporter, item.Origin)
-	id, linked, err := s.Find(key)
-	if err != nil || !linked {
+	id, found, err := s.Find(key)
+	if err != nil || !found {
 		return err
 	}
 	l, err := LoadListing(s, id)
 	if err != nil || l == nil {
 		return err
 	}
-	return s.refuseRepeated(l, item, body)
+	return s.refuseWithoutNewEvidence(l, item, body)
 }
 
 // Erase destroys the content of ended listings and of complaints, on every node. Its byte layout
@@ -265,7 +267,7 @@ func (p *Erase) read(r *reader) {
 	}
 }
 
-func (p *Erase) apply(s *step) error {
+func (p *Erase) apply(s *stateMachine) error {
 	if len(p.Listings)+len(p.Complaints) == 0 {
 		return refuse(BadField, "listings", "the command names neither a listing nor a complaint")
 	}
@@ -274,7 +276,7 @@ func (p *Erase) apply(s *step) error {
 		var out Outcome
 		var err error
 		if i < len(p.Listings) {
-			s.remains = s.recordedAt(i).Left
+			s.recordedRemains = s.recordedOutcome(i).Left
 			out, err = s.eraseListing(p.Listings[i])
 		} else {
 			out, err = s.eraseComplaint(p.Complaints[i-len(p.Listings)])
@@ -290,14 +292,14 @@ func (p *Erase) apply(s *step) error {
 	return nil
 }
 
-func (s *step) eraseListing(id ListingID) (Outcome, error) {
+func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	l, _, err := s.loadTarget(id)
 	switch {
 	case err != nil:
 		return Outcome{}, err
 	case !l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(BadField, "listings", "listing %s has not ended; lift it first", id)
-	case l.clearedPhase() == phaseMark:
+	case l.erasurePhase() == phaseOnlyMark:
 		return Outcome{}, refuse(NothingToDo, "listings", "listing %s is erased already", id)
 	}
 	if err := s.reserveChanges(l); err != nil {
@@ -307,7 +309,7 @@ func (s *step) eraseListing(id ListingID) (Outcome, error) {
 		return Outcome{}, err
 	}
 	remains := ""
-	if l.clearedPhase() == 0 {
+	if l.erasurePhase() == 0 {
 		if remains, err = s.destroyCaseText(id); err != nil {
 			return Outcome{}, err
 		}
@@ -324,8 +326,9 @@ func (s *step) eraseListing(id ListingID) (Outcome, error) {
 	return Outcome{Status: Erased, Target: id, Left: remains}, s.dropCause(l.Cause)
 }
 
-// dropCause removes a cause and destroys its text.
-func (s *step) dropCause(id ItemID) error {
+// dropCause destroys a stored text and removes its [Cause] record. The text is either the reason
+// for a change to a listing, or a text of a complaint.
+func (s *stateMachine) dropCause(id ItemID) error {
 	c := &Cause{ID: id}
 	raw, err := s.load(c.key(), c.read)
 	if err != nil || raw == nil {
@@ -337,7 +340,7 @@ func (s *step) dropCause(id ItemID) error {
 	return s.Put(Change{Key: c.key(), Old: raw, OldDue: c.Until})
 }
 
-func (s *step) eraseComplaint(id ID) (Outcome, error) {
+func (s *stateMachine) eraseComplaint(id ID) (Outcome, error) {
 	c, err := LoadComplaint(s, id)
 	if err != nil {
 		return Outcome{}, err

@@ -16,6 +16,9 @@ func (network *testNetwork) storedBody(id ListingID) *ListingBody {
 	return content
 }
 
+// A token is the hash of a listing's identifier. If the listing was a false report, its token is
+// destroyed after a month. The same report is still refused afterwards, with the result "cleared",
+// which means that the subject was found innocent.
 func TestFalseReportLosesItsToken(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	r.body.Note = "seen at the counter"
@@ -91,7 +94,7 @@ func TestHubCanEraseListingsAndComplaints(t *testing.T) {
 func TestComplaintTextsAreDestroyedAfter30Days(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	textID := network.complaint("one").Steps[0].Words
+	textID := network.complaint("one").Steps[0].Words // the ID of the body with the complaint's text
 	network.now += 5 * day
 	network.answerComplaint(wallet, "one", Cancel)
 	for _, c := range []struct {

@@ -90,7 +90,7 @@ func ReadClosedDay(key, value []byte) (*ClosedDay, error) {
 // never closed.
 func LoadClosedDay(st State, reporter ID, day uint32) (*ClosedDay, error) {
 	d := &ClosedDay{Reporter: reporter, DayCommitment: DayCommitment{Day: day}}
-	raw, err := (&step{State: st}).load(d.key(), d.read)
+	raw, err := (&stateMachine{State: st}).load(d.key(), d.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (d *DayCommitment) start() (int64, bool) {
 }
 
 // apply saves all days, or none if one of them is refused.
-func (p *CloseDays) apply(s *step) error {
+func (p *CloseDays) apply(s *stateMachine) error {
 	if len(p.Days) == 0 {
 		return refuse(NothingToDo, "days", "the command names no day")
 	}
@@ -150,7 +150,7 @@ func (p *CloseDays) apply(s *step) error {
 	return nil
 }
 
-func (d *DayCommitment) validate(s *step) error {
+func (d *DayCommitment) validate(s *stateMachine) error {
 	start, isValidDate := d.start()
 	isEarlierTotals := d.Day == EarlierTotalsDay && s.net.Protocol >= FirstProtocolWithEarlierTotals
 	switch {

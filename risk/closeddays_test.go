@@ -47,8 +47,9 @@ func TestCloseDays(t *testing.T) {
 	}
 }
 
-// Protocol 7 nodes refuse EarlierTotalsDay as an invalid date. Newer nodes must do the same until
-// the protocol is raised.
+// The network's operator (the hub) enters the totals of all payments from before the first daily
+// report. It stores them under a special day number, EarlierTotalsDay. Protocol 7 nodes refuse this
+// number as an invalid date. Newer nodes must do the same until the protocol is raised.
 func TestEarlierTotalsNeedHubAndProtocol8(t *testing.T) {
 	for _, c := range []struct {
 		name     string

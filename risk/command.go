@@ -37,7 +37,7 @@ type Params interface {
 
 	// apply changes the state. It refuses before its first write, and must do the same on every node:
 	// it uses no clock, no order of a map and no floating point.
-	apply(*step) error
+	apply(*stateMachine) error
 }
 
 // Encode returns the bytes to sign. It refuses a command that breaks a limit of the format, so that
@@ -144,7 +144,7 @@ func (c *Command) validate() error {
 			}
 		}
 	}
-	want := c.Params.Kind().spec().firstItem
+	want := c.Params.Kind().spec().mainItemOp
 	for i := range c.Items {
 		if itemOperations[c.Items[i].Op].comesWith != want {
 			return refuse(Malformed, fmt.Sprintf("items[%d]", i), "a %s command cannot carry this item", c.Params.Kind())

@@ -59,7 +59,7 @@ const (
 
 	// From protocol 8 on:
 	KindUndo           CommandKind = 35 // revert a reporter's changes to listings
-	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or set its automatic stop
+	KindStageRules     CommandKind = 36 // roll out a rule set, or limit how many payments it may stop
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy for weighing reports
 	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
 	KindExtend         CommandKind = 39 // extend listings without changing their content
@@ -75,12 +75,14 @@ type commandSpec struct {
 	chinese  string // the purpose in Chinese
 	params   func() Params
 	protocol uint32            // the protocol that introduced the command
-	authors  []InstitutionRole // roles that may send it; see also [step.authorize]
+	authors  []InstitutionRole // roles that may send it; see also [stateMachine.authorize]
 	// quorum is true if the command always needs signatures from several keys of the hub, the
 	// network's operator. The required number was set when the network was created. See also
-	// [step.needsQuorum].
-	quorum    bool
-	firstItem ItemOp // operation of the first item; zero if the command has no items
+	// [stateMachine.needsQuorum].
+	quorum bool
+	// Some commands carry a list of items, such as one item per report. Each item must have the
+	// operation mainItemOp, or one that may accompany it. Zero means that no items are allowed.
+	mainItemOp ItemOp
 }
 
 var (
@@ -99,8 +101,8 @@ var commands = [...]commandSpec{
 	KindRetireKey:     {name: "retire_key", purpose: "retire keys", chinese: "停用密钥", params: newParams[RetireKey], protocol: 1, authors: allRoles},
 	KindPutNode:       {name: "put_node", purpose: "enter nodes", chinese: "登记节点", params: newParams[PutNode], protocol: 1, authors: hubOnly},
 	KindRemoveNode:    {name: "remove_node", purpose: "remove nodes", chinese: "移除节点", params: newParams[RemoveNode], protocol: 1, authors: hubOnly},
-	KindListings:      {name: "listings", purpose: "report or end listings", chinese: "报送或解除名单记录", params: newParams[Listings], protocol: 1, authors: hubAndMembers, firstItem: ItemPublish},
-	KindPublishRules:  {name: "publish_rules", purpose: "publish rule sets", chinese: "发布规则集", params: newParams[PublishRules], protocol: 1, authors: hubOnly, firstItem: ItemDocument},
+	KindListings:      {name: "listings", purpose: "report or end listings", chinese: "报送或解除名单记录", params: newParams[Listings], protocol: 1, authors: hubAndMembers, mainItemOp: ItemPublish},
+	KindPublishRules:  {name: "publish_rules", purpose: "publish rule sets", chinese: "发布规则集", params: newParams[PublishRules], protocol: 1, authors: hubOnly, mainItemOp: ItemDocument},
 	KindActivateRules: {name: "activate_rules", purpose: "activate rule sets", chinese: "启用规则集", params: newParams[ActivateRules], protocol: 1, authors: hubOnly},
 	KindRollbackRules: {name: "rollback_rules", purpose: "roll rule sets back", chinese: "回退规则集", params: newParams[RollbackRules], protocol: 1, authors: hubOnly},
 	KindOpenEpoch:     {name: "open_epoch", purpose: "open token epochs", chinese: "启用令牌密钥", params: newParams[OpenEpoch], protocol: 1, authors: hubOnly, quorum: true},
@@ -114,7 +116,7 @@ var commands = [...]commandSpec{
 	KindSetPolicy:         {name: "set_policy", purpose: "set the policy", chinese: "设定共享策略", params: newParams[SetPolicy], protocol: 2, authors: hubOnly, quorum: true},
 	KindSetMaxLifetimes:   {name: "set_lives", purpose: "set how long listings live", chinese: "设定名单记录有效期", params: newParams[SetMaxLifetimes], protocol: 2, authors: hubOnly, quorum: true},
 	KindFeedback:          {name: "feedback", purpose: "report measures taken because of listings", chinese: "提交处置反馈", params: newParams[Feedback], protocol: 2, authors: hubAndMembers},
-	KindProtect:           {name: "protect", purpose: "protect subjects", chinese: "设定保护名单", params: newParams[Protect], protocol: 2, authors: hubOnly, quorum: true, firstItem: ItemProtect},
+	KindProtect:           {name: "protect", purpose: "protect subjects", chinese: "设定保护名单", params: newParams[Protect], protocol: 2, authors: hubOnly, quorum: true, mainItemOp: ItemProtect},
 
 	KindSetInstitutionCodes: {name: "set_institution_codes", purpose: "change the directory of institution codes", chinese: "变更机构代码目录", params: newParams[SetInstitutionCodes], protocol: 3, authors: hubOnly, quorum: true},
 
@@ -123,8 +125,8 @@ var commands = [...]commandSpec{
 	KindRestoreRules: {name: "restore_rules", purpose: "bring earlier rule sets back", chinese: "恢复历史规则集", params: newParams[RestoreRules], protocol: 5, authors: hubOnly},
 	KindSwitchRule:   {name: "switch_rule", purpose: "turn single rules off and on", chinese: "停用或恢复单条规则", params: newParams[SwitchRule], protocol: 5, authors: hubOnly},
 
-	KindComplain:         {name: "complain", purpose: "open complaints", chinese: "提出异议申诉", params: newParams[Complain], protocol: 6, authors: hubAndMembers, firstItem: ItemSealedText},
-	KindAnswerComplaints: {name: "answer_complaints", purpose: "answer complaints", chinese: "答复异议申诉", params: newParams[AnswerComplaints], protocol: 6, authors: hubAndMembers, firstItem: ItemSealedText},
+	KindComplain:         {name: "complain", purpose: "open complaints", chinese: "提出异议申诉", params: newParams[Complain], protocol: 6, authors: hubAndMembers, mainItemOp: ItemSealedText},
+	KindAnswerComplaints: {name: "answer_complaints", purpose: "answer complaints", chinese: "答复异议申诉", params: newParams[AnswerComplaints], protocol: 6, authors: hubAndMembers, mainItemOp: ItemSealedText},
 	KindSetHolidays:      {name: "set_closed_days", purpose: "set the days on which no deadline runs", chinese: "设定不计期限的日期", params: newParams[SetHolidays], protocol: 6, authors: hubOnly, quorum: true},
 	KindSetSealingKey:    {name: "set_sealing_key", purpose: "set their sealing key", chinese: "登记加密密钥", params: newParams[SetSealingKey], protocol: 6, authors: allRoles},
 	KindErase:            {name: "erase", purpose: "destroy the content of listings", chinese: "销毁内容", params: newParams[Erase], protocol: 6, authors: hubOnly, quorum: true},

@@ -7,7 +7,8 @@ package risk
 //	reporter 16 | u16 n { item | u32 length | data of the body }
 type Comparison struct {
 	Reporter ID
-	// Items and Bodies are the same as in a [Listings] command. The bodies need no salt.
+	// Items and Bodies are the same as in a [Listings] command. Body.Salt may be left empty,
+	// because the bodies are only compared and not stored.
 	Items  []Item
 	Bodies []Body
 }
@@ -60,7 +61,8 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 // entries. Run matches reports to listings as a [Listings] command does, except that earlier
 // reports do not affect later ones. A report that the network would refuse has no match.
 func (c *Comparison) Run(st State, size uint64, now int64) (Compared, error) {
-	s := &step{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
+	// leaf is the index that the next ledger entry would get.
+	s := &stateMachine{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
 	if err := s.loadTime(now); err != nil || s.net == nil {
 		return Compared{}, err
 	}
@@ -85,7 +87,7 @@ func (c *Comparison) Run(st State, size uint64, now int64) (Compared, error) {
 
 // findSameReport returns the listing with the same content and identifiers as a report, or nil if
 // there is none. The report consists of n items, starting at index first.
-func (s *step) findSameReport(first, n int) (*Listing, error) {
+func (s *stateMachine) findSameReport(first, n int) (*Listing, error) {
 	if n > 1 {
 		return s.findSameCase(ItemID{Leaf: s.leaf, Item: uint16(first)}, n)
 	}
@@ -108,7 +110,7 @@ func (s *step) findSameReport(first, n int) (*Listing, error) {
 	return l.Listing, nil
 }
 
-func (s *step) findSameCase(firstID ItemID, n int) (*Listing, error) {
+func (s *stateMachine) findSameCase(firstID ItemID, n int) (*Listing, error) {
 	parts, err := s.readParts(firstID, n)
 	if err == nil {
 		err = s.findCases(parts)

@@ -4,7 +4,8 @@ import "slices"
 
 // A complaint is an objection to a listing (a blacklist entry) and to the other listings from the
 // same report. The institution that opens it is the filer. The listing's reporter must answer. If
-// the reporter insists on the listing, the network's operator (the hub) decides.
+// the reporter insists on the listing, the network's operator (the hub) decides. The hub also
+// decides if the reporter is no longer live, for example because it is suspended.
 //
 // If the reporter or the hub misses a deadline, the action that the listing advises becomes milder.
 // No timer is involved. Instead, the deadlines are saved in the listing's record, and payment
@@ -93,7 +94,7 @@ const (
 	Open       ComplaintState = 1  // the reporter has to answer
 	MorePapers ComplaintState = 2  // the reporter waits for papers
 	Confirmed  ComplaintState = 3  // the reporter insists on the listing; the hub decides
-	Referred   ComplaintState = 4  // the reporter is not allowed to answer; the hub decides
+	Referred   ComplaintState = 4  // the reporter is not live, so the hub decides
 	Conceded   ComplaintState = 5  // the reporter agrees that the listing is wrong
 	Upheld     ComplaintState = 6  // the hub keeps the listing
 	Milder     ComplaintState = 7  // the hub reduced the advice or ruled the subject a victim
@@ -135,7 +136,10 @@ func (s ComplaintState) WaitsFor() string {
 }
 
 // Complaint is the stored record of a complaint. Its texts are sealed, that is, encrypted for the
-// institutions that may read them. They are stored separately; see [Cause]. The byte layout is:
+// institutions that may read them. They are stored separately; see [Cause].
+//
+// Listings and texts are identified by a leaf and an item. The leaf is the index of a command in
+// the ledger, and the item is a position within that command. The byte layout is:
 //
 //	key:   'K' | complaint 16
 //	value: u64 leaf | u16 item (of the listing) | reporter 16 | filer 16 |
@@ -149,17 +153,17 @@ type Complaint struct {
 	Ground   Ground
 	State    ComplaintState
 	Basis    Basis  // zero unless the reporter insists on the listing
-	By       int64  // deadline of the party that must act; zero once closed
+	By       int64  // the deadline for the next answer; zero once closed
 	Ends     int64  // when the listing ends if nobody answers; zero if never
 	Papers   int64  // deadline for papers; zero if none were requested
 	Next     int64  // when sweepComplaints reads the record again
-	Seen     uint16 // [Listing.Revisions] when the complaint was opened
+	Seen     uint16 // the listing's revision count when the complaint was opened
 	Steps    []ComplaintStep
 }
 
 // ComplaintStep is one event in a complaint's history. The first step is the filing.
 type ComplaintStep struct {
-	Words ItemID       // the command item that carries the sealed text
+	Words ItemID       // the ID of the sealed text
 	Act   ComplaintAct // zero for the filing, or if the complaint ended unanswered
 	At    int64
 }
@@ -220,7 +224,7 @@ func (c *Complaint) read(r *reader) {
 	}
 	c.Steps = make([]ComplaintStep, n)
 	for i := range c.Steps {
-		c.Steps[i] = ComplaintStep{Words: r.listing(), Act: ComplaintAct(r.u8()), At: r.i64()}
+		c.Steps[i] = ComplaintStep{Words: r.listing(), Act: ComplaintAct(r.u8()), At: r.i64()} // r.listing reads any ItemID
 	}
 }
 
@@ -249,7 +253,7 @@ func ReadComplaint(key, value []byte) (*Complaint, error) {
 // LoadComplaint reads a complaint. It returns nil if there is none with this id.
 func LoadComplaint(st State, id ID) (*Complaint, error) {
 	c := &Complaint{ID: id}
-	raw, err := (&step{State: st}).load(c.key(), c.read)
+	raw, err := (&stateMachine{State: st}).load(c.key(), c.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -338,8 +342,10 @@ func ParseComplaintAct(name string) (ComplaintAct, error) {
 type ComplaintAnswer struct {
 	Complaint ID
 	Act       ComplaintAct
-	Basis     Basis  // only for [Confirm]
-	AtMost    Advice // for [Amend]: the strongest advice allowed, or zero for a victim
+	Basis     Basis // only for [Confirm]
+	// AtMost is used only with [Amend]. It is the strictest advice that the listing may still give.
+	// Zero means that the hub rules instead that the subject is a victim, not a suspect.
+	AtMost Advice
 }
 
 // AnswerComplaints acts on complaints. The command's item i carries the sealed text of Answers[i].
@@ -418,7 +424,7 @@ func readPeriods(r *reader) []ClosedPeriod {
 // LoadHolidays reads the closed periods. There are none before protocol 6.
 func LoadHolidays(st State) (Holidays, error) {
 	d := Holidays{}
-	_, err := (&step{State: st}).load(d.key(), d.read)
+	_, err := (&stateMachine{State: st}).load(d.key(), d.read)
 	return d, err
 }
 
@@ -439,7 +445,7 @@ func (d *Holidays) AddDays(from int64, days int) int64 {
 	return t + remaining
 }
 
-func (p *SetHolidays) apply(s *step) error {
+func (p *SetHolidays) apply(s *stateMachine) error {
 	for i, period := range p.Periods {
 		switch {
 		case period.From < 0 || period.To > MaxTimeMillis || period.To <= period.From:

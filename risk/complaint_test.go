@@ -25,7 +25,7 @@ func (network *testNetwork) fileComplaint(author actor, id ListingID, name strin
 	return resultOf(network.signAndApply(network.command(author, 1, params, items...), bodies))
 }
 
-// sendAnswers sends acts on complaints and returns the status or the refusal.
+// sendAnswers sends an AnswerComplaints command and returns the status or the refusal.
 func (network *testNetwork) sendAnswers(c *Command) string {
 	network.t.Helper()
 	c.Items = emptyTexts(len(c.Params.(*AnswerComplaints).Answers))
@@ -76,7 +76,8 @@ func (network *testNetwork) countFalseReports(reporter actor) uint64 {
 // refused.
 var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "hub": hub, "auditor": auditor}
 
-// tryShare sends a Share action as the given role, and verifies that the complaint's state does not
+// tryShare sends a Share action, which gives another reader access to the complaint's encrypted
+// texts. It sends the action as the given role, and verifies that the complaint's state does not
 // change. The prepare function first moves the complaint into the given state.
 func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
 	t.Helper()
@@ -118,7 +119,7 @@ func TestComplaintTransitions(t *testing.T) {
 		{Upheld, func(network *testNetwork) {
 			runSteps(network, func() { network.answerComplaint(acquirer, "one", Confirm) }, func() { network.answerComplaint(hub, "one", Uphold) })
 		}, nil},
-		{Milder, func(network *testNetwork) {
+		{Milder, func(network *testNetwork) { // the state "amended"
 			runSteps(network, func() { network.answerComplaint(acquirer, "one", Confirm) }, func() { network.answerComplaint(hub, "one", Amend) })
 		}, nil},
 		{Overturned, func(network *testNetwork) {
@@ -241,7 +242,8 @@ func TestClosedComplaintRestoresExpiry(t *testing.T) {
 	}
 }
 
-func TestCuredComplaintIsNotPenalised(t *testing.T) {
+// The ground Cured means that the report was true, but the subject has since fixed the problem.
+func TestReporterIsNotPenalisedIfProblemWasCured(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", Cured)
 	network.answerComplaint(acquirer, "one", Concede)
@@ -261,6 +263,7 @@ func TestAskPapersPostponesDeadline(t *testing.T) {
 	}
 	network.now += 3 * day
 	network.answerComplaint(wallet, "one", SendPapers)
+	// Dispute.Late is the listing's copy of the complaint's deadline, c.By.
 	if c := network.complaint("one"); c.By < deadline+3*day-hour || c.By > deadline+3*day+hour || network.listing(id).Dispute.Late != c.By {
 		t.Errorf("after SendPapers: the deadline moved by %d h, want 3 days", (c.By-deadline)/hour)
 	}
@@ -343,23 +346,24 @@ func TestSecondComplaintNeeds90DaysOrRevision(t *testing.T) {
 func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
+	// The last SharesOfHub of the permitted Share actions are reserved for the hub.
 	for n := range MaxShares - SharesOfHub {
 		if got := network.answerComplaint(acquirer, "one", Share); got != "noted" {
 			t.Fatalf("share %d: got %s, want noted", n+1, got)
 		}
 	}
 	if got := network.answerComplaint(wallet, "one", Share); got != "too_many" {
-		t.Errorf("filer's share: got %s, want too_many", got)
+		t.Errorf("Share by the filer: got %s, want too_many", got)
 	}
 	network.answerComplaint(acquirer, "one", Confirm)
 	network.answerComplaint(hub, "one", Uphold)
 	network.now += (SealedTextDays - 1) * day
 	if got := network.answerComplaint(hub, "one", Share); got != "noted" {
-		t.Errorf("hub's share in time: got %s, want noted", got)
+		t.Errorf("Share by the hub in time: got %s, want noted", got)
 	}
 	network.now += 2 * day
 	if got := network.answerComplaint(hub, "one", Share); got != "ended" {
-		t.Errorf("hub's share after %d days: got %s, want ended", SealedTextDays, got)
+		t.Errorf("Share by the hub after %d days: got %s, want ended", SealedTextDays, got)
 	}
 	network.now += day
 	network.publish(acquirer, 1, reportOn(KindPhone, 7, network.now)) // any command removes expired texts
@@ -393,7 +397,7 @@ func TestOpenComplaintsAreLimited(t *testing.T) {
 	}
 }
 
-func TestClosedPeriodsDoNotCountForDeadlines(t *testing.T) {
+func TestHolidaysDoNotCountForDeadlines(t *testing.T) {
 	festival := Holidays{Periods: []ClosedPeriod{{foundingTime + 3*day, foundingTime + 10*day}, {foundingTime + 30*day, foundingTime + 31*day}}}
 	for _, c := range []struct{ from, days, want int64 }{{0, 2, 2}, {0, 3, 3}, {0, 7, 14}, {5, 7, 17}, {10, 7, 17}, {0, 24, 32}, {40, 7, 47}} {
 		if got := festival.AddDays(foundingTime+c.from*day, int(c.days)); got != foundingTime+c.want*day {
@@ -434,7 +438,7 @@ func TestRandomComplaintActsKeepStateConsistent(t *testing.T) {
 			}
 		}
 		f := &OpenComplaintCount{Filer: wallet.id}
-		if _, err := (&step{State: network.state}).load(f.key(), f.read); err != nil || int(f.Open) != wantOpen {
+		if _, err := (&stateMachine{State: network.state}).load(f.key(), f.read); err != nil || int(f.Open) != wantOpen {
 			t.Fatalf("%d complaints of the wallet are open, and %d are counted (%v)", wantOpen, f.Open, err)
 		}
 		network.replay(t, true, func(_ int, id ItemID) bool { _, kept := network.state.bodies[id]; return kept })

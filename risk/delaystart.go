@@ -56,7 +56,7 @@ func (s Status) canStartDelay() bool {
 
 // findDelayStarts finds the start of the delay for each of the n items of a report. Call it before
 // the report is applied, because the report may replace the earlier listings in the index.
-func (s *step) findDelayStarts(first ItemID, n int) (err error) {
+func (s *stateMachine) findDelayStarts(first ItemID, n int) (err error) {
 	report := &s.cmd.Items[first.Item]
 	if report.Op != ItemPublish || !EndangersPrepayments(report.Code) || s.net.Protocol < FirstProtocolWithSettlement {
 		return nil
@@ -69,7 +69,7 @@ func (s *step) findDelayStarts(first ItemID, n int) (err error) {
 	}
 	for i := int(first.Item); i < int(first.Item)+n && err == nil; i++ {
 		if s.recorded != nil {
-			s.delayStarts[i] = s.recordedAt(i).DelayFrom
+			s.delayStarts[i] = s.recordedOutcome(i).DelayFrom
 		} else {
 			s.delayStarts[i], err = s.findDelayStart(report, s.cmd.Items[i].Kind, s.entry.Signed.Bodies[i])
 		}
@@ -78,7 +78,7 @@ func (s *step) findDelayStarts(first ItemID, n int) (err error) {
 }
 
 // findDelayStart returns the start of the delay for one identifier of a report, or zero.
-func (s *step) findDelayStart(report *Item, kind Kind, body Body) (int64, error) {
+func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64, error) {
 	var content ListingBody
 	if isValid := kind.Valid() && content.decode(body.Data) == nil; !isValid {
 		return 0, nil // the item is refused later
@@ -87,8 +87,8 @@ func (s *step) findDelayStart(report *Item, kind Kind, body Body) (int64, error)
 	if s.policy.mayBeCredible(&content) {
 		from = min(max(s.now, content.Effective), MaxTimeMillis)
 	}
-	id, linked, err := s.Find(ListingKey{Kind: kind, Token: content.Token, Reporter: s.cmd.Author, List: report.List, Code: report.Code})
-	if err != nil || !linked {
+	id, found, err := s.Find(ListingKey{Kind: kind, Token: content.Token, Reporter: s.cmd.Author, List: report.List, Code: report.Code})
+	if err != nil || !found {
 		return from, err
 	}
 	previous, err := LoadListing(s, id)
@@ -110,16 +110,16 @@ func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	return b.Part != PartVictim && b.Action >= StepUp && b.Category != CategoryName && p.Tiers[tier] >= p.StepUp
 }
 
-// startDelay sets l.DelayFrom to the start that findDelayStarts found for the item, unless l has an
-// earlier start.
-func (s *step) startDelay(l *Listing, id ItemID) {
+// startSettlementDelay sets l.DelayFrom to the start that findDelayStarts found for the item,
+// unless l has an earlier start.
+func (s *stateMachine) startSettlementDelay(l *Listing, id ItemID) {
 	if s.delayStarts != nil {
 		l.DelayFrom = earlierStart(l.DelayFrom, s.delayStarts[id.Item])
 	}
 }
 
 // recordDelayStarts copies the start of each item's delay into the item's outcome.
-func (s *step) recordDelayStarts() {
+func (s *stateMachine) recordDelayStarts() {
 	for i := range s.outcomes {
 		out := &s.outcomes[i]
 		if out.DelayFrom = 0; s.delayStarts != nil && out.Status.canStartDelay() {
@@ -128,9 +128,9 @@ func (s *step) recordDelayStarts() {
 	}
 }
 
-// delayStartAfterUndo returns the listing's delay start after an undo. An undo can bring back an
-// ended listing in place of a newer one whose delay has already elapsed. To prevent a fresh delay,
-// an ended listing without a start gets its report time as the start.
+// delayStartAfterUndo returns the listing's delay start after an [Undo], the command that reverts a
+// reporter's changes. An undo can bring back a listing that has ended, and that must not start a
+// fresh delay. So if an ended listing has no delay start, its report time is used.
 func (l *Listing) delayStartAfterUndo(now int64) int64 {
 	if l.DelayFrom == 0 && EndangersPrepayments(l.Item.Code) && l.StateAt(now).Terminal() {
 		return l.ReportedAt

@@ -18,12 +18,15 @@ const EarlierVersionMillis = 7 * dayMillis
 //	key:   'B' | u64 leaf | u16 item (of the listing) | u64 leaf (of the command)
 //	value: i64 until | u8 has_words | the listing's record
 //
-// The listing's body is stored separately, under its [Listing.Rev].
+// The listing's body holds its hashed identifier and the details of the report. The body is stored
+// separately, under the ID [Listing.Rev].
 type EarlierVersion struct {
-	ID       ListingID
-	Leaf     uint64
-	Until    int64 // when the record can be removed
-	HasWords bool  // the command replaced the body; the old one is destroyed with this record
+	ID    ListingID
+	Leaf  uint64
+	Until int64 // when the record can be removed
+	// HasWords is set if the command replaced the listing's body. The old body is then destroyed
+	// together with this record.
+	HasWords bool
 	Listing  Listing
 }
 
@@ -61,9 +64,9 @@ const EarlierVersionKeyBytes = 1 + ItemIDBytes + 8
 // stored bodies.
 func EarlierVersionHasWords(value []byte) bool { return len(value) > 8 && value[8] != 0 }
 
-// startSavingVersions makes [step.saveListing] save the earlier version of each listing that it
-// changes, until the returned function is called.
-func (s *step) startSavingVersions() (stop func()) {
+// startSavingVersions makes [stateMachine.saveListing] save the earlier version of each listing
+// that it changes, until the returned function is called.
+func (s *stateMachine) startSavingVersions() (stop func()) {
 	s.savesEarlierVersions = s.net.Protocol >= firstProtocolWithEarlierVersions
 	return func() { s.savesEarlierVersions = false }
 }
@@ -71,7 +74,7 @@ func (s *step) startSavingVersions() (stop func()) {
 // saveListing saves a changed listing. raw is the listing's old record, and oldPurgeAt is that
 // record's removal time. If the change can be undone, saveListing also saves the earlier version.
 // Otherwise, if the listing has ended, it destroys all earlier versions.
-func (s *step) saveListing(l *Listing, raw []byte, oldPurgeAt int64) error {
+func (s *stateMachine) saveListing(l *Listing, raw []byte, oldPurgeAt int64) error {
 	var err error
 	if s.savesEarlierVersions {
 		err = s.saveEarlierVersion(l, raw)
@@ -84,7 +87,7 @@ func (s *step) saveListing(l *Listing, raw []byte, oldPurgeAt int64) error {
 	return s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()})
 }
 
-func (s *step) saveEarlierVersion(l *Listing, raw []byte) error {
+func (s *stateMachine) saveEarlierVersion(l *Listing, raw []byte) error {
 	version := &EarlierVersion{ID: l.ID, Leaf: s.leaf, Until: s.now + EarlierVersionMillis}
 	version.Listing.ID = l.ID
 	if err := readRecord(raw, version.Listing.read); err != nil {
@@ -105,7 +108,7 @@ func (s *step) saveEarlierVersion(l *Listing, raw []byte) error {
 
 // updateEarlierVersion handles a command that changes the same listing again. The version saved at
 // the first change is kept. A body that existed only between two changes is destroyed.
-func (s *step) updateEarlierVersion(secondChange *EarlierVersion) error {
+func (s *stateMachine) updateEarlierVersion(secondChange *EarlierVersion) error {
 	if !secondChange.HasWords {
 		return nil
 	}
@@ -123,7 +126,7 @@ func (s *step) updateEarlierVersion(secondChange *EarlierVersion) error {
 
 // loadEarlierVersions returns the versions of a listing saved at or after firstLeaf, newest first.
 // isComplete is false if some of them have been removed.
-func (s *step) loadEarlierVersions(l *Listing, firstLeaf uint64) (versions []*EarlierVersion, isComplete bool, err error) {
+func (s *stateMachine) loadEarlierVersions(l *Listing, firstLeaf uint64) (versions []*EarlierVersion, isComplete bool, err error) {
 	for leaf := l.VersionHistory.Leaf; leaf != 0 && leaf >= firstLeaf; {
 		version := &EarlierVersion{ID: l.ID, Leaf: leaf}
 		raw, err := s.load(version.key(), version.read)
@@ -138,7 +141,7 @@ func (s *step) loadEarlierVersions(l *Listing, firstLeaf uint64) (versions []*Ea
 
 // dropOldestVersions removes the oldest versions of a listing, so that another one can be saved,
 // and corrects the count in l.VersionHistory.
-func (s *step) dropOldestVersions(l *Listing) error {
+func (s *stateMachine) dropOldestVersions(l *Listing) error {
 	versions, _, err := s.loadEarlierVersions(l, 0)
 	if err != nil {
 		return err
@@ -155,11 +158,11 @@ func (s *step) dropOldestVersions(l *Listing) error {
 // reserveRemovals counts the earlier versions that would be destroyed if l and the other listings
 // of its [Case] ended. It refuses the change if the command's total would exceed
 // MaxRemovedVersions. Call it before the first write.
-func (s *step) reserveRemovals(l *Listing) error {
-	return s.reserveRemovalsFor(int(l.VersionHistory.Count) * len(l.members()))
+func (s *stateMachine) reserveRemovals(l *Listing) error {
+	return s.reserveVersionRemovals(int(l.VersionHistory.Count) * len(l.members()))
 }
 
-func (s *step) reserveRemovalsFor(n int) error {
+func (s *stateMachine) reserveVersionRemovals(n int) error {
 	if s.destroyedVersions+n > MaxRemovedVersions {
 		return refuse(TooMany, "items", "these listings have more than %d earlier versions; send fewer items in one command", MaxRemovedVersions)
 	}
@@ -168,7 +171,7 @@ func (s *step) reserveRemovalsFor(n int) error {
 }
 
 // destroyEarlierVersions destroys all earlier versions of a listing, with their bodies.
-func (s *step) destroyEarlierVersions(l *Listing) error {
+func (s *stateMachine) destroyEarlierVersions(l *Listing) error {
 	versions, _, err := s.loadEarlierVersions(l, 0)
 	if err != nil {
 		return err
@@ -184,7 +187,7 @@ func (s *step) destroyEarlierVersions(l *Listing) error {
 
 // dropEarlierVersion removes a version and destroys the body it owns. If the body's id is
 // restoredRev, an undo has made that body current again, and the body is kept.
-func (s *step) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) error {
+func (s *stateMachine) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) error {
 	if version.HasWords && version.Listing.Rev != restoredRev {
 		if err := s.DropBody(version.Listing.Rev); err != nil {
 			return err
@@ -195,7 +198,7 @@ func (s *step) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) e
 
 // sweepEarlierVersions removes expired records. Each command can remove more records than it adds,
 // so they do not pile up, even if an import revises many listings every night.
-func (s *step) sweepEarlierVersions(now int64) error {
+func (s *stateMachine) sweepEarlierVersions(now int64) error {
 	keys, err := s.Due(tableEarlier, now, MaxRemovals+s.savedVersions)
 	if err != nil {
 		return err

@@ -19,6 +19,8 @@ type Extend struct {
 	Size uint64
 	Time int64
 
+	// SourceDate is the date of the data on which the reports are based, such as the date of an
+	// imported list. A later Expiry needs a later SourceDate.
 	Expiry, SourceDate int64
 	// Listings holds up to [MaxItems] ids in ascending order. Extending one listing of a [Case]
 	// extends the whole case.
@@ -69,7 +71,7 @@ func (p *Extend) read(r *reader) {
 	}
 }
 
-func (p *Extend) apply(s *step) error {
+func (p *Extend) apply(s *stateMachine) error {
 	switch {
 	case len(p.Listings) == 0:
 		return refuse(BadField, "listings", "the command names no listing; specify the listings to extend")
@@ -100,7 +102,7 @@ func (p *Extend) apply(s *step) error {
 }
 
 // extendListing applies the new dates to p.Listings[i]. wasEpochClosed is passed to validateEpoch.
-func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, error) {
+func (p *Extend) extendListing(s *stateMachine, i int, wasEpochClosed bool) (Outcome, error) {
 	l, raw, err := s.loadTarget(p.Listings[i])
 	switch {
 	case err != nil:
@@ -127,7 +129,7 @@ func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, er
 			return Outcome{}, err
 		}
 	}
-	s.recordSuspended(l, ItemID{Leaf: s.leaf, Item: uint16(i)})
+	s.recordIfSuspended(l, ItemID{Leaf: s.leaf, Item: uint16(i)})
 	return out, nil
 }
 
@@ -141,7 +143,7 @@ func (p *Extend) mayHaveChanged(l *Listing) bool {
 // validateEpoch refuses a listing whose identifier was hashed with a key that is no longer in use.
 // The key's number, the epoch, is stored in the body. When the ledger is replayed, the body may be
 // missing. validateEpoch then relies on wasClosed, which comes from the recorded outcome.
-func (s *step) validateEpoch(l *Listing, wasClosed bool) error {
+func (s *stateMachine) validateEpoch(l *Listing, wasClosed bool) error {
 	body, err := s.Body(l.Rev)
 	if err != nil {
 		return err

@@ -18,8 +18,11 @@ func drawExtendParams(t *rapid.T) *Extend {
 	return p
 }
 
-// drawExtend draws an Extend command for random listings. Its comparison may be up to two ledger
-// entries old.
+// drawExtend draws an Extend command for random listings.
+//
+// Before it sends an Extend, a reporter compares its reports with the stored listings to find the
+// unchanged ones. Extend.Size is the size of the ledger at that comparison. Here the comparison may
+// be up to two ledger entries old.
 func drawExtend(t *rapid.T, network *testNetwork) *Command {
 	p := network.newExtend()
 	p.Size -= rapid.Uint64Range(0, 2).Draw(t, "age")
@@ -94,7 +97,7 @@ func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 		"beyond the code's maximum lifetime": {acquirer, func(network *testNetwork, r report, _ *Extend) {
 			network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{Code: r.item.Code, Days: 40}}}), nil)
 		}, "bad_expiry"},
-		"under a closed token key": {acquirer, func(network *testNetwork, _ report, _ *Extend) {
+		"hashed with the key of a closed epoch": {acquirer, func(network *testNetwork, _ report, _ *Extend) {
 			network.mustAccept(network.command(hub, 2, &OpenEpoch{Epoch: 2, Commitment: Hash{2}}), nil)
 			network.mustAccept(network.command(hub, 2, &CloseEpoch{Epoch: 1}), nil)
 		}, "epoch_closed"},
@@ -111,6 +114,8 @@ func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 			if l := network.listing(ids[0]); got != c.want || l.Item.Expiry != reports[0].item.Expiry {
 				t.Errorf("got outcome %s, want %s; listing: %+v", got, c.want, l)
 			}
+			// The ledger must also be replayable after the listings' contents (their bodies) were
+			// erased.
 			if replayed := network.replay(t, true, func(int, ItemID) bool { return false }); replayed.digest() != network.state.digest() {
 				t.Error("a replay without bodies produced a different state")
 			}

@@ -123,7 +123,7 @@ func ParseMeasureRecordKey(key []byte) (ListingID, ID) {
 }
 
 // apply handles each act by itself, so a refused act does not stop the others.
-func (p *Feedback) apply(s *step) error {
+func (p *Feedback) apply(s *stateMachine) error {
 	if len(p.Acts) == 0 {
 		return refuse(BadField, "acts", "the command names no listing; give the listings and the measures")
 	}
@@ -141,7 +141,7 @@ func (p *Feedback) apply(s *step) error {
 	return nil
 }
 
-func (s *step) applyAct(act Act) (Outcome, error) {
+func (s *stateMachine) applyAct(act Act) (Outcome, error) {
 	if !act.Action.Valid() {
 		return Outcome{}, refuse(BadField, "action", "must be one of allow … deny")
 	}
@@ -174,7 +174,7 @@ func (s *step) applyAct(act Act) (Outcome, error) {
 }
 
 // recordTaking records the measure that the author has taken because of one listing.
-func (s *step) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, error) {
+func (s *stateMachine) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, error) {
 	t := &MeasureRecord{Target: l.ID, Reporter: s.cmd.Author}
 	previous, err := s.load(t.key(), t.read)
 	switch {
@@ -193,13 +193,13 @@ func (s *step) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, err
 	if err := s.save(previous, t); err != nil {
 		return Outcome{}, err
 	}
-	return Outcome{Status: Noted, Target: l.ID}, s.saveWithSameDue(l, raw)
+	return Outcome{Status: Noted, Target: l.ID}, s.saveWithSamePurgeTime(l, raw)
 }
 
 // removeMeasureRecords removes the [MeasureRecord] records of a listing that is about to be removed, but no more
 // than removalsLeft. It subtracts their number from removalsLeft, and returns the listing's new
 // record.
-func (s *step) removeMeasureRecords(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
+func (s *stateMachine) removeMeasureRecords(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
 	n := min(l.Taken.Total(), *removalsLeft)
 	if n == 0 {
 		return raw, nil
@@ -220,5 +220,5 @@ func (s *step) removeMeasureRecords(l *Listing, raw []byte, removalsLeft *int) (
 		}
 	}
 	*removalsLeft -= n
-	return l.appendTo(nil), s.saveWithSameDue(l, raw)
+	return l.appendTo(nil), s.saveWithSamePurgeTime(l, raw)
 }

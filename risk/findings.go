@@ -53,8 +53,8 @@ func (f FindingResult) Valid() bool {
 // FoundRight, and of measures that are too severe to be a mere precaution. Milder measures, such as
 // suspending settlement, may be a reaction to the listing alone.
 func (f FindingResult) confirms() bool {
-	const contractEnded, terminalTakenBack, suspiciousTransaction FindingResult = 1, 9, 11 // see [HandlingResults]
-	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == suspiciousTransaction
+	const contractEnded, terminalTakenBack, reportedAsSuspicious FindingResult = 1, 9, 11 // see [HandlingResults]
+	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == reportedAsSuspicious
 }
 
 // ParseFindingResult parses "confirmed", "wrong", "clean", or the number of a handling result.
@@ -113,7 +113,7 @@ type FindingRecord struct {
 	Reporter ID // the author of the finding
 	Result   FindingResult
 	At       int64
-	Until    int64 // when [step.sweepFindings] checks if the listing still exists
+	Until    int64 // when [stateMachine.sweepFindings] checks if the listing still exists
 }
 
 func (f *FindingRecord) key() []byte {
@@ -134,7 +134,7 @@ func ReadFinding(key, value []byte) (*FindingRecord, error) {
 	return f, readRecord(value, f.read)
 }
 
-func (p *Findings) apply(s *step) error {
+func (p *Findings) apply(s *stateMachine) error {
 	if len(p.List) == 0 {
 		return refuse(BadField, "findings", "the command names no listing; give the listings and the findings")
 	}
@@ -152,7 +152,7 @@ func (p *Findings) apply(s *step) error {
 	return nil
 }
 
-func (s *step) applyFinding(f Finding) (Outcome, error) {
+func (s *stateMachine) applyFinding(f Finding) (Outcome, error) {
 	l, _, err := s.loadTarget(f.Target)
 	switch {
 	case err != nil:
@@ -172,6 +172,8 @@ func (s *step) applyFinding(f Finding) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	// Any change to the listing resets its count of clean findings. So an earlier clean finding may
+	// no longer be counted.
 	wasClean := previous != nil && l.isCountedClean(record)
 	if previous != nil && record.Result == f.Result && (f.Result != FoundClean || wasClean) {
 		return Outcome{Status: Unchanged, Target: l.ID}, nil
@@ -190,7 +192,7 @@ func (s *step) applyFinding(f Finding) (Outcome, error) {
 }
 
 // sweepFindings removes findings about listings that have been removed.
-func (s *step) sweepFindings(now int64) error {
+func (s *stateMachine) sweepFindings(now int64) error {
 	keys, err := s.Due(tableFinding, now, MaxRemovals)
 	if err != nil {
 		return err

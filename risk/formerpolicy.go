@@ -42,32 +42,32 @@ func (f *FormerPolicy) read(r *reader) {
 // has been set since protocol 8.
 func LoadFormerPolicy(st State) (*FormerPolicy, error) {
 	f := &FormerPolicy{}
-	raw, err := (&step{State: st}).load(f.key(), f.read)
+	raw, err := (&stateMachine{State: st}).load(f.key(), f.read)
 	if raw == nil {
 		f = nil
 	}
 	return f, err
 }
 
-// replacePolicy activates next and saves previous as the [FormerPolicy]. previousRaw is the stored
-// record of previous, or nil for the built-in policy.
-func (s *step) replacePolicy(previousRaw []byte, previous, next *Policy, isRollback bool) error {
+// replacePolicy activates next and saves the active policy as the [FormerPolicy]. activeRaw is the
+// stored record of active, or nil for the built-in policy.
+func (s *stateMachine) replacePolicy(activeRaw []byte, active, next *Policy, isRollback bool) error {
 	if s.net.Protocol >= firstProtocolWithFormerPolicy {
 		former := &FormerPolicy{}
 		raw, err := s.load(former.key(), former.read)
 		if err != nil {
 			return err
 		}
-		if err := s.save(raw, &FormerPolicy{RolledBack: isRollback, Policy: *previous}); err != nil {
+		if err := s.save(raw, &FormerPolicy{RolledBack: isRollback, Policy: *active}); err != nil {
 			return err
 		}
 	}
-	return s.save(previousRaw, next)
+	return s.save(activeRaw, next)
 }
 
-func (p *RollbackPolicy) apply(s *step) error {
-	previous := &Policy{}
-	previousRaw, err := s.load(previous.key(), previous.read)
+func (p *RollbackPolicy) apply(s *stateMachine) error {
+	active := &Policy{}
+	activeRaw, err := s.load(active.key(), active.read)
 	if err != nil {
 		return err
 	}
@@ -75,14 +75,14 @@ func (p *RollbackPolicy) apply(s *step) error {
 	switch {
 	case err != nil:
 		return err
-	case p.From != previous.Version:
-		return refuse(NothingToDo, "from", "policy %d is in force, not %d", previous.Version, p.From)
-	case previousRaw == nil:
+	case p.From != active.Version:
+		return refuse(NothingToDo, "from", "policy %d is in force, not %d", active.Version, p.From)
+	case activeRaw == nil:
 		return refuse(NothingToDo, "from", "policy 0, which is built in, is in force, and there was none before it")
 	case former == nil:
-		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; put its numbers in force with risknet policy set", previous.Version, previous.Version)
+		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; put its numbers in force with risknet policy set", active.Version, active.Version)
 	}
 	next := former.Policy
-	next.Version = previous.Version + 1
-	return s.replacePolicy(previousRaw, previous, &next, true)
+	next.Version = active.Version + 1
+	return s.replacePolicy(activeRaw, active, &next, true)
 }

@@ -149,7 +149,7 @@ func drawReports(t *rapid.T, network *testNetwork) *Signed {
 		item, body := drawReport(t, network)
 		items, bodies = append(items, item), append(bodies, body)
 		for i := range rapid.IntRange(-4, 3).Draw(t, "also") {
-			item, body := drawAlsoItem(t, network, []Kind{KindPerson, KindMerchant, KindPhone}[i])
+			item, body := drawExtraIdentifier(t, network, []Kind{KindPerson, KindMerchant, KindPhone}[i])
 			items, bodies = append(items, item), append(bodies, body)
 		}
 	}
@@ -186,8 +186,8 @@ func drawReport(t *rapid.T, network *testNetwork) (Item, Body) {
 	return r.sealed(network.t)
 }
 
-// drawAlsoItem draws one more identifier for the report before it.
-func drawAlsoItem(t *rapid.T, network *testNetwork, kind Kind) (Item, Body) {
+// drawExtraIdentifier draws one more identifier for the report before it.
+func drawExtraIdentifier(t *rapid.T, network *testNetwork, kind Kind) (Item, Body) {
 	r := reportOn(kind, rapid.Uint64Range(0, 2).Draw(t, "also subject"), network.now)
 	r.item.Op, r.body.Note = ItemAddIdentifier, rapid.SampledFrom([]string{"", "a"}).Draw(t, "also note")
 	return r.sealed(network.t)

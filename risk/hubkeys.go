@@ -32,7 +32,7 @@ type Consent struct {
 // Limits of [ReplaceHubKeys].
 const (
 	// MaxConsentMillis is the longest time for which the consent can be valid.
-	MaxConsentMillis = 7 * MaxNotAfterMillis
+	MaxConsentMillis = 7 * MaxNotAfterMillis // seven days
 	// MaxConsents is the largest number of nodes that can agree.
 	MaxConsents = 64
 )
@@ -97,7 +97,7 @@ func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 // command's signatures. Those signatures alone prove nothing, because the command supplies its own
 // keys. If the consent were verified later, anybody could have a refused command recorded in the
 // ledger under the hub's name.
-func (s *step) verifyConsent(p *ReplaceHubKeys) error {
+func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
 	var seen []ID
 	absentInstitution := ""
@@ -131,7 +131,7 @@ func (s *step) verifyConsent(p *ReplaceHubKeys) error {
 }
 
 // loadVoter reads a node. It refuses a node that is not a voter or is already in seen.
-func (s *step) loadVoter(id ID, seen []ID) (*PutNode, error) {
+func (s *stateMachine) loadVoter(id ID, seen []ID) (*PutNode, error) {
 	raw, err := s.Record((&PutNode{Node: id}).key())
 	if err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (s *step) loadVoter(id ID, seen []ID) (*PutNode, error) {
 
 // findNewHubKey returns the signer's key if the command introduces it as a new hub key, and nil
 // otherwise. A new key is not in the state yet.
-func (s *step) findNewHubKey(signer Signer) *AuthorKey {
+func (s *stateMachine) findNewHubKey(signer Signer) *AuthorKey {
 	p, ok := s.cmd.Params.(*ReplaceHubKeys)
 	if !ok || signer.Reporter != s.net.Hub {
 		return nil
@@ -166,8 +166,8 @@ func (s *step) findNewHubKey(signer Signer) *AuthorKey {
 	return nil
 }
 
-func (p *ReplaceHubKeys) apply(s *step) error {
-	hub, raw, err := s.loadOwned(s.net.Hub)
+func (p *ReplaceHubKeys) apply(s *stateMachine) error {
+	hub, raw, err := s.loadKeyOwner(s.net.Hub)
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (p *ReplaceHubKeys) apply(s *step) error {
 	return s.save(raw, hub)
 }
 
-func (s *step) refuseKnownKeys(keys []PublicKey) error {
+func (s *stateMachine) refuseKnownKeys(keys []PublicKey) error {
 	for _, key := range keys {
 		existing, _, err := s.authorKey(s.net.Hub, key.ID())
 		if err != nil {
@@ -220,7 +220,7 @@ func (s *step) refuseKnownKeys(keys []PublicKey) error {
 
 // loadKeysToRetire reads the hub keys with the given ids. The ids must cover all of the hub's
 // current keys, because any of those keys may have been stolen.
-func (s *step) loadKeysToRetire(hub *Institution, ids []ID) ([]*AuthorKey, error) {
+func (s *stateMachine) loadKeysToRetire(hub *Institution, ids []ID) ([]*AuthorKey, error) {
 	var keys []*AuthorKey
 	activeCount := 0
 	for i, id := range ids {

@@ -13,7 +13,7 @@ func newNetworkWithVoters(t *testing.T) (*testNetwork, []ed25519.PrivateKey) {
 	network.raiseProtocol(ProtocolVersion)
 	var keys []ed25519.PrivateKey
 	for i, institution := range []string{"hub", "hub", "acquirer", "wallet", "bank", "bank"} {
-		node := nodeNumber(i, Voter)
+		node := newNodeRecord(i, Voter)
 		if i == 5 {
 			node.Suffrage = NonVoter
 		}
@@ -30,7 +30,9 @@ func hubWithNewKeys() actor {
 }
 
 func newReplacement(network *testNetwork) *ReplaceHubKeys {
-	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publics(), Absent: []ID{nodeNumber(0, 0).Node, nodeNumber(1, 0).Node}}
+	// Absent lists the nodes whose consent is missing. That is allowed for the nodes of one
+	// institution, here the hub.
+	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publics(), Absent: []ID{newNodeRecord(0, 0).Node, newNodeRecord(1, 0).Node}}
 	for _, key := range hub.publics() {
 		p.Ended = append(p.Ended, key.ID())
 	}
@@ -39,7 +41,7 @@ func newReplacement(network *testNetwork) *ReplaceHubKeys {
 
 func (p *ReplaceHubKeys) addConsent(networkID Hash, keys []ed25519.PrivateKey, nodes ...int) *ReplaceHubKeys {
 	for _, i := range nodes {
-		p.Consent = append(p.Consent, Consent{Node: nodeNumber(i, 0).Node, Signature: [64]byte(ed25519.Sign(keys[i], p.ConsentBytes(networkID)))})
+		p.Consent = append(p.Consent, Consent{Node: newNodeRecord(i, 0).Node, Signature: [64]byte(ed25519.Sign(keys[i], p.ConsentBytes(networkID)))})
 	}
 	return p
 }
@@ -69,7 +71,7 @@ func TestInvalidHubKeyReplacementIsRefused(t *testing.T) {
 			p.addConsent(networkID, keys, 2, 3)
 		}, NeedsCosigner},
 		"with absent nodes of two institutions": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, networkID Hash) {
-			p.Absent = append(p.Absent, nodeNumber(2, 0).Node)
+			p.Absent = append(p.Absent, newNodeRecord(2, 0).Node)
 			p.addConsent(networkID, keys, 3, 4)
 		}, BadField},
 		"with a node that has no vote": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, networkID Hash) {
@@ -110,6 +112,7 @@ func TestInvalidHubKeyReplacementIsRefused(t *testing.T) {
 			before, p := network.state.clone(), newReplacement(network)
 			c.change(network, p, keys, networkRecord.ID)
 			res := network.mustRefuse(network.command(hubWithNewKeys(), 2, p), nil, c.want)
+			// Leaf reports whether the command was added to the ledger.
 			if res.Leaf && len(p.Consent) < 3 || !res.Leaf && network.state.digest() != before.digest() {
 				t.Errorf("the refused command was added to the ledger (%t) or changed the state", res.Leaf)
 			}
@@ -121,7 +124,7 @@ func TestInvalidHubKeyReplacementIsRefused(t *testing.T) {
 func TestMinorityCannotReplaceHubKeys(t *testing.T) {
 	network, keys := newNetworkWithVoters(t)
 	for _, i := range []int{3, 4} {
-		network.mustAccept(network.command(hub, 1, &RemoveNode{Node: nodeNumber(i, 0).Node}), nil)
+		network.mustAccept(network.command(hub, 1, &RemoveNode{Node: newNodeRecord(i, 0).Node}), nil)
 	}
 	networkRecord, err := LoadNetwork(network.state)
 	if err != nil {
@@ -165,7 +168,7 @@ func TestSuspensionIsReversibleForOneDay(t *testing.T) {
 // newReplacementForOneNode returns a ReplaceHubKeys command for a single-node network, with that
 // node's consent.
 func newReplacementForOneNode(network *testNetwork) *ReplaceHubKeys {
-	if node := nodeNumber(0, Voter); network.state.records[string(node.key())] == nil {
+	if node := newNodeRecord(0, Voter); network.state.records[string(node.key())] == nil {
 		network.mustAccept(network.command(hub, 1, node), nil)
 	}
 	networkRecord, err := LoadNetwork(network.state)
@@ -174,6 +177,6 @@ func newReplacementForOneNode(network *testNetwork) *ReplaceHubKeys {
 	}
 	p := newReplacement(network)
 	p.Absent = nil
-	p.Consent = []Consent{{Node: nodeNumber(0, 0).Node, Signature: [64]byte(ed25519.Sign(keyNamed("log"), p.ConsentBytes(networkRecord.ID)))}}
+	p.Consent = []Consent{{Node: newNodeRecord(0, 0).Node, Signature: [64]byte(ed25519.Sign(keyNamed("log"), p.ConsentBytes(networkRecord.ID)))}}
 	return p
 }

@@ -2,7 +2,9 @@ package risk
 
 import "encoding/binary"
 
-// Offsets of two fields in a listing's record; see [Listing].
+// Offsets of two fields in a listing's record; see [Listing]. The record begins with the reporter's
+// 16-byte ID. The item follows, without its operation byte. The item ends with two 8-byte times,
+// Expiry and SourceDate, and a hash. Then come Rev, the 2-byte revision count and the state.
 const (
 	listingExpiryOffset = 16 + itemBytes - 1 - len(Hash{}) - 2*8
 	listingStateOffset  = 16 + itemBytes - 1 + ItemIDBytes + 2

@@ -19,7 +19,8 @@ type InstitutionCodes struct {
 	List   []InstitutionCode
 }
 
-// InstitutionCode is one entry of the directory. Names[0] is the institution's code, which is used
+// InstitutionCode is the directory's entry for one institution. An institution can be known by
+// several codes and names, and Names holds all of them. Names[0] is the main code, which is used
 // for new listings. Payment checks look up listings under all of the names.
 type InstitutionCode struct {
 	Kinds KindSet // the kinds of identifiers that begin with its codes
@@ -176,7 +177,7 @@ func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCo
 // LoadInstitutionCodes reads the directory.
 func LoadInstitutionCodes(st State) (*InstitutionCodes, error) {
 	c := &InstitutionCodes{}
-	_, err := (&step{State: st}).load(c.key(), c.read)
+	_, err := (&stateMachine{State: st}).load(c.key(), c.read)
 	return c, err
 }
 
@@ -190,7 +191,7 @@ func LoadInstitutionCodesVersion(st State) (uint32, error) {
 	return readerOf("record", raw).u32(), nil
 }
 
-func (p *SetInstitutionCodes) apply(s *step) error {
+func (p *SetInstitutionCodes) apply(s *stateMachine) error {
 	previous := &InstitutionCodes{}
 	raw, err := s.load(previous.key(), previous.read)
 	switch {
@@ -208,6 +209,6 @@ func (p *SetInstitutionCodes) apply(s *step) error {
 	if err != nil {
 		return err
 	}
-	s.keyringChanged = true // clients need the new names to find all listings
+	s.tokenSettingsChanged = true // clients need the new names to find all listings
 	return s.save(raw, next)
 }

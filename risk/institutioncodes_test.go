@@ -14,7 +14,8 @@ func institutionCode(kinds KindSet, names ...string) InstitutionCode {
 	return code
 }
 
-// directoryCommand returns a command that changes the directory.
+// directoryCommand returns a command that changes the directory of institution codes. If closed is
+// true, the directory is declared complete, so imports refuse all other codes.
 func (network *testNetwork) directoryCommand(closed bool, list ...InstitutionCode) *Command {
 	network.t.Helper()
 	current, err := LoadInstitutionCodes(network.state)
@@ -121,6 +122,7 @@ func TestProtocol2RefusesInstitutionCodes(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(2)
 	before := network.state.digest()
+	// Leaf reports whether the command was added to the ledger.
 	if res := network.mustRefuse(network.directoryCommand(false, institutionCode(KindsWithCodes, "1")), nil, Malformed); res.Leaf || network.state.digest() != before {
 		t.Error("the refused command was added to the ledger or changed the state")
 	}

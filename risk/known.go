@@ -4,7 +4,7 @@ package risk
 // outcomes only until the command's not-after time. After this time, LookupOutcome returns an error if
 // there is no outcome.
 func LookupOutcome(st State, id Hash, notAfter int64) (*CommandOutcome, error) {
-	s := &step{State: st}
+	s := &stateMachine{State: st}
 	if err := s.loadTime(0); err != nil {
 		return nil, err
 	}

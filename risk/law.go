@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-func (s *step) authorize() error {
+func (s *stateMachine) authorize() error {
 	kind := s.cmd.Params.Kind()
 	if kind == KindFoundNetwork {
 		return nil
@@ -32,7 +32,7 @@ func (s *step) authorize() error {
 // needsQuorum reports whether the command needs the founding threshold of hub keys. This includes
 // changes of the hub's own keys, because a thief with one key could otherwise add more until they
 // reach the threshold.
-func (s *step) needsQuorum() bool {
+func (s *stateMachine) needsQuorum() bool {
 	switch p := s.cmd.Params.(type) {
 	case *AddKey:
 		return s.isHub() && p.Reporter == s.net.Hub
@@ -49,16 +49,16 @@ func (s *step) needsQuorum() bool {
 
 // hubKeysNeeded returns the founding threshold of hub keys. A protection needs at least
 // [ProtectionSigners].
-func (s *step) hubKeysNeeded() int {
+func (s *stateMachine) hubKeysNeeded() int {
 	if s.cmd.Params.Kind() == KindProtect {
 		return max(int(s.net.Threshold), ProtectionSigners)
 	}
 	return int(s.net.Threshold)
 }
 
-func (s *step) isHub() bool { return s.cmd.Author == s.net.Hub }
+func (s *stateMachine) isHub() bool { return s.cmd.Author == s.net.Hub }
 
-func (s *step) hubSigners() int {
+func (s *stateMachine) hubSigners() int {
 	n := 0
 	for _, signer := range s.cmd.Signers {
 		if signer.Reporter == s.net.Hub {
@@ -68,7 +68,7 @@ func (s *step) hubSigners() int {
 	return n
 }
 
-func (p *FoundNetwork) apply(s *step) error {
+func (p *FoundNetwork) apply(s *stateMachine) error {
 	switch {
 	case s.net != nil:
 		return refuse(AlreadyExists, "network", "this network has been founded")
@@ -98,7 +98,7 @@ func (p *FoundNetwork) apply(s *step) error {
 	if err := s.save(nil, s.net); err != nil {
 		return err
 	}
-	s.keyringChanged = true
+	s.tokenSettingsChanged = true
 	if err := s.save(nil, &Epochs{Live: []OpenEpoch{{Epoch: 1, Commitment: p.EpochKey}}}); err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func notInOrigin(r rune) bool {
 // apply admits an institution without the stages of [RecordApplication] and [Advance], for example when a
 // network is founded. Protocol 1 has no other way. From protocol 2 on, this needs the founding
 // threshold of hub keys.
-func (p *Admit) apply(s *step) error {
+func (p *Admit) apply(s *stateMachine) error {
 	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (p *Admit) apply(s *step) error {
 }
 
 // validateNew validates a new institution.
-func (s *step) validateNew(reporter ID, role InstitutionRole, keys []PublicKey) error {
+func (s *stateMachine) validateNew(reporter ID, role InstitutionRole, keys []PublicKey) error {
 	known, err := LoadInstitution(s, reporter)
 	switch {
 	case err != nil:
@@ -148,7 +148,7 @@ func refuseDuplicates(keys []PublicKey) error {
 	return nil
 }
 
-func (s *step) newInstitution(inst *Institution, keys []PublicKey) error {
+func (s *stateMachine) newInstitution(inst *Institution, keys []PublicKey) error {
 	for _, key := range keys {
 		if err := s.save(nil, &AuthorKey{Reporter: inst.Reporter, Public: key, From: s.now}); err != nil {
 			return err
@@ -158,9 +158,9 @@ func (s *step) newInstitution(inst *Institution, keys []PublicKey) error {
 	return s.save(nil, inst)
 }
 
-// loadOwned reads an institution whose keys the author may change: itself, or any institution if the
-// author is the hub.
-func (s *step) loadOwned(reporter ID) (*Institution, []byte, error) {
+// loadKeyOwner reads an institution whose keys the author may change: itself, or any institution if
+// the author is the hub.
+func (s *stateMachine) loadKeyOwner(reporter ID) (*Institution, []byte, error) {
 	if reporter != s.cmd.Author && !s.isHub() {
 		return nil, nil, refuse(NotPermitted, "reporter", "only the institution itself and the hub change its keys")
 	}
@@ -177,11 +177,11 @@ func (s *step) loadOwned(reporter ID) (*Institution, []byte, error) {
 
 // apply asks for the threshold of hub keys if the hub adds a key to another institution, because
 // the holder of that key can sign as the institution. To retire a stolen key one hub key is enough.
-func (p *AddKey) apply(s *step) error {
+func (p *AddKey) apply(s *stateMachine) error {
 	if p.Reporter != s.cmd.Author && s.isHub() && s.hubSigners() < int(s.net.Threshold) {
 		return refuse(NeedsCosigner, "signers", "to add a key of another institution takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
 	}
-	inst, raw, err := s.loadOwned(p.Reporter)
+	inst, raw, err := s.loadKeyOwner(p.Reporter)
 	if err != nil {
 		return err
 	}
@@ -201,8 +201,8 @@ func (p *AddKey) apply(s *step) error {
 	return s.save(nil, &AuthorKey{Reporter: p.Reporter, Public: p.Key, From: s.now})
 }
 
-func (p *RetireKey) apply(s *step) error {
-	inst, raw, err := s.loadOwned(p.Reporter)
+func (p *RetireKey) apply(s *stateMachine) error {
+	inst, raw, err := s.loadKeyOwner(p.Reporter)
 	if err != nil {
 		return err
 	}
@@ -233,7 +233,7 @@ func (p *RetireKey) apply(s *step) error {
 	return s.save(keyRaw, key)
 }
 
-func (p *PutNode) apply(s *step) error {
+func (p *PutNode) apply(s *stateMachine) error {
 	switch {
 	case p.Node.IsZero() || p.Name == "" || p.Institution == "":
 		return refuse(BadField, "node", "a node has an id, a name and an institution")
@@ -252,7 +252,7 @@ func (p *PutNode) apply(s *step) error {
 	return s.save(previous, p)
 }
 
-func (p *RemoveNode) apply(s *step) error {
+func (p *RemoveNode) apply(s *stateMachine) error {
 	key := (&PutNode{Node: p.Node}).key()
 	previous, err := s.Record(key)
 	if err != nil {
@@ -268,7 +268,7 @@ func (p *RemoveNode) apply(s *step) error {
 }
 
 // changeVoters updates the number of voters, and refuses to remove the last one.
-func (s *step) changeVoters(previous []byte, now Suffrage) error {
+func (s *stateMachine) changeVoters(previous []byte, now Suffrage) error {
 	before := NonVoter
 	if previous != nil {
 		node, err := ReadNode(previous)
@@ -292,7 +292,7 @@ func (s *step) changeVoters(previous []byte, now Suffrage) error {
 	return s.save(old, s.net)
 }
 
-func (p *OpenEpoch) apply(s *step) error {
+func (p *OpenEpoch) apply(s *stateMachine) error {
 	epochs, err := LoadEpochs(s)
 	if err != nil {
 		return err
@@ -306,11 +306,11 @@ func (p *OpenEpoch) apply(s *step) error {
 	}
 	old := epochs.appendTo(nil)
 	epochs.Live = append(epochs.Live, *p)
-	s.keyringChanged = true
+	s.tokenSettingsChanged = true
 	return s.save(old, &epochs)
 }
 
-func (p *CloseEpoch) apply(s *step) error {
+func (p *CloseEpoch) apply(s *stateMachine) error {
 	epochs, err := LoadEpochs(s)
 	if err != nil {
 		return err
@@ -320,11 +320,11 @@ func (p *CloseEpoch) apply(s *step) error {
 	}
 	old := epochs.appendTo(nil)
 	epochs.Live = epochs.Live[1:]
-	s.keyringChanged = true
+	s.tokenSettingsChanged = true
 	return s.save(old, &epochs)
 }
 
-func (p *RaiseProtocol) apply(s *step) error {
+func (p *RaiseProtocol) apply(s *stateMachine) error {
 	if p.Version <= s.net.Protocol {
 		return refuse(NothingToDo, "version", "protocol %d is in force", s.net.Protocol)
 	}
@@ -339,7 +339,7 @@ func (p *RaiseProtocol) apply(s *step) error {
 	return s.save(old, s.net)
 }
 
-func (p *ResetTime) apply(s *step) error {
+func (p *ResetTime) apply(s *stateMachine) error {
 	switch {
 	case p.Count != s.net.Resets:
 		return refuse(NothingToDo, "count", "there were %d resets before, not %d", s.net.Resets, p.Count)
@@ -355,7 +355,7 @@ func (p *ResetTime) apply(s *step) error {
 	if err := s.save(old, s.net); err != nil {
 		return err
 	}
-	if err := errors.Join(s.resetActivationTimes(p.Time), s.resetStagedRules(p.Time)); err != nil {
+	if err := errors.Join(s.resetActivationTimes(p.Time), s.capStageStartTime(p.Time)); err != nil {
 		return err
 	}
 	return s.setClock(Clock{Time: p.Time, Floor: max(s.clock.Floor, p.Time)})

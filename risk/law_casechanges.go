@@ -7,12 +7,16 @@ import (
 
 // A listing is a blacklist entry, and a case is the group of listings created by one report. If a
 // command changes one listing of a case, the other listings change in the same way. A listing can
-// end without the rest of its case in only two ways: through [step.leaveCase], or because a newer
-// report omits its identifier (see law_cases.go).
+// end without the rest of its case in only two ways: through [stateMachine.leaveCase], or because a
+// newer report omits its identifier (see law_cases.go).
+//
+// A listing's content is stored in a separate body, and Listing.Rev is the ID of that body. A later
+// report can override the content. Case.Says then holds the ID of the overriding body, and
+// [Listing.ContentItem] returns that ID.
 
 // loadMember reads a listing of a case. A missing record is an error, because the listings of a
 // case are always removed together.
-func (s *step) loadMember(id ListingID) (*Listing, []byte, error) {
+func (s *stateMachine) loadMember(id ListingID) (*Listing, []byte, error) {
 	l := &Listing{ID: id}
 	raw, err := s.load(l.key(), l.read)
 	if err == nil && raw == nil {
@@ -32,13 +36,13 @@ func (l *Listing) others() []CaseMember {
 // reserveChanges counts the listings that change together with l: the rest of its case, and the
 // listings that are linked to the case (see link.go). It returns an error if the command would
 // change too many listings. Call it before the first write.
-func (s *step) reserveChanges(l *Listing) error {
+func (s *stateMachine) reserveChanges(l *Listing) error {
 	return s.reserveCaseChanges(len(l.others()), l.members())
 }
 
-// reserveCaseChanges is like [step.reserveChanges], but counts n listings plus the listings that
-// are linked to members.
-func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
+// reserveCaseChanges is like [stateMachine.reserveChanges], but counts n listings plus the listings
+// that are linked to members.
+func (s *stateMachine) reserveCaseChanges(n int, members []CaseMember) error {
 	links, err := s.countLinks(members)
 	if err != nil {
 		return err
@@ -46,7 +50,7 @@ func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
 	return s.reserveChangesFor(n + links)
 }
 
-func (s *step) reserveChangesFor(n int) error {
+func (s *stateMachine) reserveChangesFor(n int) error {
 	if s.indirectChanges+n > MaxIndirectChanges {
 		return refuse(TooMany, "items", "the cases of these listings have more than %d further identifiers; send fewer items in one command", MaxIndirectChanges)
 	}
@@ -56,7 +60,7 @@ func (s *step) reserveChangesFor(n int) error {
 
 // updateOthers copies the shared fields of a changed listing to the other listings of its case. If
 // overrideID is not zero, they also take their content from the body with that ID; see [Case.Says].
-func (s *step) updateOthers(changed *Listing, overrideID ItemID) error {
+func (s *stateMachine) updateOthers(changed *Listing, overrideID ItemID) error {
 	for _, m := range changed.others() {
 		l, raw, err := s.loadMember(m.Listing)
 		if err != nil {
@@ -75,7 +79,7 @@ func (s *step) updateOthers(changed *Listing, overrideID ItemID) error {
 
 // leaveCase ends one listing of a case and keeps the others, for example when a phone number has a
 // new owner. If the others took their content from the ended listing, they revert to their own.
-func (s *step) leaveCase(l *Listing, raw []byte) error {
+func (s *stateMachine) leaveCase(l *Listing, raw []byte) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
@@ -103,7 +107,7 @@ func (s *step) leaveCase(l *Listing, raw []byte) error {
 
 // effectiveBody returns the listing's body, merged with the overriding body if there is one; see
 // [Listing.ContentItem]. If either body has been erased, so is the result.
-func (s *step) effectiveBody(l *Listing) (Body, error) {
+func (s *stateMachine) effectiveBody(l *Listing) (Body, error) {
 	ownBody, err := s.Body(l.Rev)
 	overrideID := l.ContentItem()
 	if err != nil || ownBody.Erased() || overrideID == (ItemID{}) {
@@ -126,10 +130,12 @@ func (s *step) effectiveBody(l *Listing) (Body, error) {
 }
 
 // removeCase removes a listing whose retention period is over. It also removes the other listings
-// of the case, because they may share a body. First it removes their [MeasureRecord] records, but
-// at most *removalsLeft of them. If any remain, removeCase returns false and a later command
-// continues the work.
-func (s *step) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
+// of the case, because they may share a body.
+//
+// Institutions report the measures that they took because of a listing. Each has a [MeasureRecord],
+// and Listing.Taken counts them. removeCase removes these records first, but at most *removalsLeft
+// of them. If any remain, it returns false and a later command continues the work.
+func (s *stateMachine) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
 	listings := []storedListing{{l, raw}}
 	for _, m := range l.others() {
 		other, raw, err := s.loadMember(m.Listing)

@@ -15,7 +15,7 @@ import "slices"
 //     because one imported file can spread a merchant over two rows.
 //   - If the report continues several cases, they are merged, with one listing per identifier.
 //   - A report with a single identifier withdraws nothing, but still changes the whole case; see
-//     [step.updateOthers].
+//     [stateMachine.updateOthers].
 //
 // Reports that only partly overlap are separate cases, and a shared identifier is listed once per
 // case. So the cases of two merchants with the same owner end independently. If too many cases
@@ -34,7 +34,7 @@ type reportPart struct {
 }
 
 // countReportItems returns the number of items in the report that starts at index firstItem.
-func (s *step) countReportItems(firstItem int) int {
+func (s *stateMachine) countReportItems(firstItem int) int {
 	n := 1
 	if s.cmd.Items[firstItem].Op == ItemPublish {
 		for firstItem+n < len(s.cmd.Items) && s.cmd.Items[firstItem+n].Op == ItemAddIdentifier {
@@ -44,10 +44,11 @@ func (s *step) countReportItems(firstItem int) int {
 	return n
 }
 
-// applyReport applies a report of several identifiers, and returns the outcome of each.
-func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
+// applyReport applies a report of several identifiers, and returns the outcome of each. When the
+// ledger is replayed, s.recorded holds the outcomes that the command had originally.
+func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 	bodies := s.entry.Signed.Bodies[firstID.Item:][:n]
-	if recorded := s.recordedAt(int(firstID.Item)); recorded.Status == Refused && slices.ContainsFunc(bodies, func(b Body) bool { return b.Erased() }) {
+	if recorded := s.recordedOutcome(int(firstID.Item)); recorded.Status == Refused && slices.ContainsFunc(bodies, func(b Body) bool { return b.Erased() }) {
 		return slices.Repeat([]Outcome{recorded}, n), nil
 	}
 	parts, err := s.readParts(firstID, n)
@@ -84,9 +85,10 @@ func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 // listings. Kind, Scope and Commitment come from each identifier's item. All other fields come from
 // the first item.
 //
-// A case may have only one identifier of each kind. Otherwise a reporter could bundle many
-// merchants into one case, and all of these listings would count as only one false report.
-func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
+// A case may have only one identifier of each kind. The reason is that a false case lowers its
+// reporter's reputation only once. A reporter must not escape the penalty by putting many merchants
+// into one case.
+func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	if n > MaxCaseIdentifiers {
 		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCaseIdentifiers)
 	}
@@ -119,7 +121,7 @@ func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 
 // createCase saves the listings of a new case. It increments the reporter's report count, unless
 // the reporter only passes on information from another source.
-func (s *step) createCase(parts []reportPart) error {
+func (s *stateMachine) createCase(parts []reportPart) error {
 	members := partsToMembers(parts)
 	for i := range parts {
 		l := &Listing{State: Active, ChangedAt: s.now}
@@ -146,11 +148,11 @@ func partsToMembers(parts []reportPart) []CaseMember {
 
 // createPart saves l as the new listing for one identifier. The caller must have set the fields
 // that all listings of the case share.
-func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error {
+func (s *stateMachine) createPart(p *reportPart, l *Listing, members []CaseMember) error {
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
-	l.Case = &Case{Beside: p.outcome.Status == CreatedParallel}
+	l.Case = &Case{Beside: p.outcome.Status == CreatedParallel} // another case lists the same identifier
 	l.setMembers(members)
-	s.startDelay(l, p.id)
+	s.startSettlementDelay(l, p.id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
@@ -166,12 +168,12 @@ func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error
 
 // continueCase applies a report that continues current listings. base is the first part that has a
 // current listing.
-func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
+func (s *stateMachine) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
 	var caseListings []CaseMember   // all listings of the cases that the report continues
 	caseCount, ownCaseCount := 0, 0 // all cases, and those with OriginOwn
 	for i := range parts {
 		if previous := parts[i].current; previous != nil {
-			s.recordSuspended(previous, parts[i].id)
+			s.recordIfSuspended(previous, parts[i].id)
 		}
 		if previous := parts[i].current; previous != nil && !hasMember(caseListings, previous.ID) {
 			caseListings = slices.Concat(caseListings, previous.members())
@@ -203,7 +205,7 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 	}
 	shared := *base.current // template for the fields that the case's listings share
 	shared.revise(&base.item, base.id, renewed, s.now)
-	s.startDelay(&shared, base.id)
+	s.startSettlementDelay(&shared, base.id)
 	for i := range parts {
 		if previous := parts[i].current; previous != nil && previous.State == Suspended {
 			shared.State, shared.Cause = Suspended, previous.Cause // only the hub can resume a listing
@@ -232,7 +234,7 @@ func hasMember(members []CaseMember, id ListingID) bool {
 }
 
 // hasSameContent reports whether the identifier's listing already has the content of the report.
-func (s *step) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
+func (s *stateMachine) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
 	if isReplay {
 		return p.outcome.Status == Unchanged || p.outcome.Status == Extended, nil
 	}
@@ -245,7 +247,7 @@ func (s *step) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
 
 // renewsCase reports whether the report renews the case rather than just revising it. A renewal
 // needs a newer date and a case that is due for review.
-func (s *step) renewsCase(base *reportPart, isReplay bool) (bool, error) {
+func (s *stateMachine) renewsCase(base *reportPart, isReplay bool) (bool, error) {
 	if isReplay {
 		renewed := base.outcome.Status == WasRenewed
 		if renewed && !s.renewable(base.current, &base.item) {
@@ -262,7 +264,7 @@ func (s *step) renewsCase(base *reportPart, isReplay bool) (bool, error) {
 
 // applyRepeatedReport handles a report that leaves the content of a case unchanged. Such a report can still
 // extend the expiry.
-func (s *step) applyRepeatedReport(parts []reportPart, base *reportPart, isReplay bool) error {
+func (s *stateMachine) applyRepeatedReport(parts []reportPart, base *reportPart, isReplay bool) error {
 	status := Unchanged
 	if base.current.extendedBy(&base.item) {
 		status = Extended
@@ -281,7 +283,7 @@ func (s *step) applyRepeatedReport(parts []reportPart, base *reportPart, isRepla
 }
 
 // saveParts revises or creates the listings of all identifiers in the report.
-func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMember, renewed bool) error {
+func (s *stateMachine) saveParts(parts []reportPart, shared *Listing, members []CaseMember, renewed bool) error {
 	status := Revised
 	if renewed {
 		status = WasRenewed
@@ -307,7 +309,7 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 		l.Item, l.Rev = p.item, p.id
 		l.copyShared(shared)
 		l.setMembers(members)
-		s.startDelay(l, p.id)
+		s.startSettlementDelay(l, p.id)
 		p.outcome = Outcome{Status: status, Target: l.ID}
 		if err := s.saveListing(l, p.record, oldPurgeAt); err != nil {
 			return err
@@ -325,7 +327,7 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 // restoreIndexEntry adds a listing to the index if it is missing there. This happens only in a replay of
 // the ledger. The index is keyed by the token in the listing's body, and that body may have been
 // missing when the listing was created.
-func (s *step) restoreIndexEntry(l *Listing, token Token) error {
+func (s *stateMachine) restoreIndexEntry(l *Listing, token Token) error {
 	key := l.indexKey(token)
 	if id, found, err := s.Find(key); err != nil || found && id == l.ID {
 		return err
@@ -336,7 +338,7 @@ func (s *step) restoreIndexEntry(l *Listing, token Token) error {
 // saveOmitted updates those listings of the case whose identifiers the report omits. If withdraw is
 // true, they end. Otherwise they stay, and the body of overrideID overrides their content; see
 // [Case.Says].
-func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraw bool, overrideID ItemID) error {
+func (s *stateMachine) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraw bool, overrideID ItemID) error {
 	for _, m := range omitted {
 		l, raw, err := s.loadMember(m.Listing)
 		if err != nil {
@@ -352,7 +354,7 @@ func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []Case
 		} else {
 			l.setMembers(members)
 			l.copyShared(shared)
-			l.Case.Says = overrideID
+			l.Case.Says = overrideID // the ID of the overriding body
 		}
 		if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 			return err

@@ -7,7 +7,7 @@ package risk
 // closeListingComplaint closes the open complaint about a listing that is being undone or lifted
 // (removed), and returns the updated listing. An undo, or a lift by the listing's reporter, counts
 // as conceding the complaint.
-func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
+func (s *stateMachine) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
 	if !l.Disputed() {
 		return l, raw, nil
 	}
@@ -37,10 +37,11 @@ func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) 
 	return s.loadTarget(l.ID)
 }
 
-// reserveChangesTwice is like [step.reserveChanges], but for an operation that changes l and its
-// case twice. It checks that both changes fit within the command's limit, but counts only the
-// first. The second is counted when it is made.
-func (s *step) reserveChangesTwice(l *Listing) error {
+// reserveChangesTwice is for an operation that changes l twice. Each change also affects the rest
+// of l's case, which is the group of listings from the same report. The function checks that both
+// changes fit within the command's limit, but counts only the first; see
+// [stateMachine.reserveChanges]. The second is counted when it is made.
+func (s *stateMachine) reserveChangesTwice(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {
 		return err
@@ -55,7 +56,7 @@ func (s *step) reserveChangesTwice(l *Listing) error {
 
 // moveComplaint reassigns an open complaint from l, which is leaving its case, to the listing
 // targetID.
-func (s *step) moveComplaint(l *Listing, targetID ListingID) error {
+func (s *stateMachine) moveComplaint(l *Listing, targetID ListingID) error {
 	if !l.Disputed() {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (s *step) moveComplaint(l *Listing, targetID ListingID) error {
 // sweepComplaints closes complaints whose listing has ended, and removes closed complaints after
 // their retention period. Payment checks do not depend on this sweep, because they read the
 // deadlines from the listing itself.
-func (s *step) sweepComplaints(now int64) error {
+func (s *stateMachine) sweepComplaints(now int64) error {
 	keys, err := s.Due(tableComplaint, now, MaxRemovals)
 	if err != nil {
 		return err
@@ -94,7 +95,7 @@ func (s *step) sweepComplaints(now int64) error {
 
 // closeIfListingEnded closes a complaint if its listing has ended. Otherwise it schedules the complaint's
 // next sweep.
-func (s *step) closeIfListingEnded(c *Complaint, complaintRaw []byte, now int64) error {
+func (s *stateMachine) closeIfListingEnded(c *Complaint, complaintRaw []byte, now int64) error {
 	l, err := LoadListing(s, c.Listing)
 	if err != nil {
 		return err
@@ -102,7 +103,7 @@ func (s *step) closeIfListingEnded(c *Complaint, complaintRaw []byte, now int64)
 	switch {
 	case l == nil || l.Dispute.Complaint != c.ID || l.State.Terminal():
 		return s.closeComplaint(c, complaintRaw, Void, now, ItemID{})
-	case c.Ends != 0 && l.endsByComplaint():
+	case c.Ends != 0 && l.endsByComplaint(): // Ends is when the listing ends without an answer
 		canAnswer, err := s.canAnswer(l.Reporter)
 		if canAnswer {
 			s.countLostComplaint(l, complaintPenalty(Lapsed, c.Ground, true))

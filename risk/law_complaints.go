@@ -46,14 +46,17 @@ func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint6
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
 // each. Because the texts are encrypted, only their length can be validated.
-func (s *step) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, error)) error {
+// A [Cause] record tracks where each text is stored and when it is destroyed.
+func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
 		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
 	}
 	return s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		if s.recorded != nil {
-			recorded := s.recordedAt(int(id.Item))
-			if s.remains = recorded.Left; recorded.Status == Refused && body.Erased() {
+			recorded := s.recordedOutcome(int(id.Item))
+			// Left holds the hashes that were kept when a listing's content was destroyed. A replay
+			// needs them, because it cannot compute them again.
+			if s.recordedRemains = recorded.Left; recorded.Status == Refused && body.Erased() {
 				return recorded, nil
 			}
 		}
@@ -72,13 +75,13 @@ func (s *step) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, er
 	})
 }
 
-func (p *Complain) apply(s *step) error {
+func (p *Complain) apply(s *stateMachine) error {
 	return s.applyWithTexts(len(p.Filings), func(i int, text *Cause) (Outcome, error) {
 		return s.fileComplaint(&p.Filings[i], text)
 	})
 }
 
-func (s *step) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
+func (s *stateMachine) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
 	l, raw, err := s.loadTarget(f.Listing)
 	if err == nil {
 		err = s.validateFiling(l, f)
@@ -106,7 +109,7 @@ func (s *step) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
 }
 
 // validateFiling validates a new complaint, except for its text.
-func (s *step) validateFiling(l *Listing, f *Filing) error {
+func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	existing, err := LoadComplaint(s, f.Complaint)
 	switch {
 	case err != nil:
@@ -144,7 +147,7 @@ func MayComplain(st State, author ID, listing ListingID, now int64) error {
 	if err != nil || net == nil {
 		return err
 	}
-	s := &step{State: st, net: net, cmd: &Command{Author: author}, now: now}
+	s := &stateMachine{State: st, net: net, cmd: &Command{Author: author}, now: now}
 	l, _, err := s.loadTarget(listing)
 	if err != nil {
 		return err
@@ -156,7 +159,7 @@ func MayComplain(st State, author ID, listing ListingID, now int64) error {
 // because a listing ends if a complaint about it goes unanswered. A flood of complaints could
 // otherwise end correct listings. The hub is exempt, because it reviews complaints before filing
 // them.
-func (s *step) addOpenComplaints(filer ID, delta int) error {
+func (s *stateMachine) addOpenComplaints(filer ID, delta int) error {
 	if filer == s.net.Hub {
 		return nil
 	}
@@ -173,14 +176,17 @@ func (s *step) addOpenComplaints(filer ID, delta int) error {
 }
 
 // canAnswer reports whether a reporter may answer complaints, which requires [StageLive].
-func (s *step) canAnswer(reporter ID) (bool, error) {
+func (s *stateMachine) canAnswer(reporter ID) (bool, error) {
 	inst, err := LoadInstitution(s, reporter)
 	return inst != nil && inst.Stage == StageLive, err
 }
 
-// enterState computes the deadlines for the complaint's new state, and saves the complaint and all
-// listings of the case.
-func (s *step) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
+// enterState computes the deadlines for the complaint's new state. It saves the complaint, the
+// listing, and the listing's case, which is the group of listings from the same report.
+//
+// A complaint has three times. By is the deadline for the next answer. Ends is when the listing
+// ends if the reporter does not answer. Next is when sweepComplaints looks at the complaint again.
+func (s *stateMachine) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
@@ -207,20 +213,20 @@ func (s *step) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []b
 }
 
 // saveCase saves a listing, and copies its shared fields to the other listings of the case.
-func (s *step) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error {
+func (s *stateMachine) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error {
 	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
 	return s.updateOthers(l, ItemID{})
 }
 
-func (p *AnswerComplaints) apply(s *step) error {
+func (p *AnswerComplaints) apply(s *stateMachine) error {
 	return s.applyWithTexts(len(p.Answers), func(i int, text *Cause) (Outcome, error) {
 		return s.answerComplaint(&p.Answers[i], text)
 	})
 }
 
-func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error) {
+func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error) {
 	c := &Complaint{ID: a.Complaint}
 	complaintRaw, err := s.load(c.key(), c.read)
 	if err == nil && complaintRaw == nil {
@@ -240,6 +246,8 @@ func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error)
 		err = s.validateAnswer(a, c, l)
 	}
 	if err == nil {
+		// A command may change only a limited number of listings. An answer can change the case
+		// twice: first to clear the deadlines, and then to end the listings.
 		err = s.reserveChangesTwice(l)
 	}
 	if err == nil {
@@ -268,7 +276,7 @@ func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error)
 
 // shareTexts gives more readers access to a complaint's encrypted texts. It is allowed in every
 // state, until [SealedTextDays] after the complaint ends, and does not change the state.
-func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
+func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
 		text.Until = c.Since() + SealedTextDays*dayMillis
@@ -294,7 +302,7 @@ func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte,
 }
 
 // validateAnswer refuses an act that is not valid or not allowed by [complaintTransitions].
-func (s *step) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listing) error {
+func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listing) error {
 	transition, known := complaintTransitions[a.Act]
 	state := c.StateAt(s.now)
 	canAnswer, err := s.canAnswer(l.Reporter)
@@ -332,7 +340,7 @@ func (s *step) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listing) erro
 
 // requireAuditor refuses the command unless a live auditor signed it. The hub needs that signature
 // to rule on its own listing.
-func (s *step) requireAuditor() error {
+func (s *stateMachine) requireAuditor() error {
 	for _, signer := range s.cmd.Signers {
 		inst, err := LoadInstitution(s, signer.Reporter)
 		if err != nil || inst != nil && inst.Role == RoleAuditor && inst.Stage == StageLive {
@@ -345,7 +353,7 @@ func (s *step) requireAuditor() error {
 // adjustDeadlinesForPapers handles requests for supporting documents (papers). AskPapers postpones
 // the complaint's deadlines by the time allowed for sending the papers. SendPapers brings the
 // deadlines forward again by the unused part of that time.
-func (s *step) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
+func (s *stateMachine) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
@@ -371,7 +379,7 @@ func (s *step) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, complain
 // closeComplaint ends a complaint and schedules the destruction of its texts. newTextID identifies
 // the current command's text, which is skipped because it is not saved yet. newTextID is zero if
 // the complaint ends without an answer.
-func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState ComplaintState, endedAt int64, newTextID ItemID) error {
+func (s *stateMachine) closeComplaint(c *Complaint, complaintRaw []byte, endState ComplaintState, endedAt int64, newTextID ItemID) error {
 	for _, step := range c.Steps {
 		if step.Words == newTextID || step.Words == (ItemID{}) {
 			continue
@@ -402,7 +410,7 @@ func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState Compla
 }
 
 // applyDecision applies the result of a closed complaint to the listing.
-func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, penalty uint64) (Outcome, error) {
+func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, penalty uint64) (Outcome, error) {
 	out := Outcome{Status: Noted, Target: l.ID}
 	if err := s.countComplaintEnd(l, c.State, penalty); err != nil {
 		return out, err
@@ -425,7 +433,7 @@ func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw [
 
 // endDisputed ends the listing after a successful complaint. If the ground is not_me (mistaken
 // identity), only this identifier is wrong, so the other listings of the case stay.
-func (s *step) endDisputed(c *Complaint, id ListingID) error {
+func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 	l, raw, err := s.loadTarget(id)
 	if err != nil {
 		return err
@@ -453,11 +461,11 @@ func (s *step) endDisputed(c *Complaint, id ListingID) error {
 
 // clearFreed resets [Dispute.Freed], the flag that says that a complaint ended the listing. It is
 // called for a listing that stays while another listing of its case ends.
-func (s *step) clearFreed(id ListingID) error {
+func (s *stateMachine) clearFreed(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {
 		return err
 	}
 	l.Dispute.Freed = false
-	return s.saveWithSameDue(l, raw)
+	return s.saveWithSamePurgeTime(l, raw)
 }

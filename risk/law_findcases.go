@@ -18,26 +18,28 @@ type storedListing struct {
 }
 
 // loadCurrent reads a listing, and reports whether it exists and has not ended.
-func (s *step) loadCurrent(id ListingID) (storedListing, bool, error) {
+func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 	l := &Listing{ID: id}
 	raw, err := s.load(l.key(), l.read)
 	return storedListing{l, raw}, err == nil && raw != nil && !l.StateAt(s.now).Terminal(), err
 }
 
-// findCases finds the existing listings that a report updates, and stores them in parts, which has
-// one element per identifier. For an identifier without such a listing, it sets the outcome.
+// findCases finds the cases that a report updates. A case is the group of listings from one earlier
+// report. findCases stores their listings in parts, which has one element per identifier. For an
+// identifier without such a listing, it sets the outcome. The outcome [Shared] means that the
+// identifier has too many listings already, so no new one is created.
 //
 // The local slices are indexed like parts. candidates holds the current listings of a part,
 // isIndexed says whether the index has any listing for it, and refusals holds an error if it
 // repeats a false report.
-func (s *step) findCases(parts []reportPart) error {
+func (s *stateMachine) findCases(parts []reportPart) error {
 	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
 	for i := range parts {
-		id, isLinked, err := s.Find(parts[i].key)
+		id, found, err := s.Find(parts[i].key)
 		if err != nil {
 			return err
 		}
-		if isIndexed[i] = isLinked; !isLinked {
+		if isIndexed[i] = found; !found {
 			if refusals[i], err = splitRefusal(s.refuseRepeatedFalseReport(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
 				return err
 			}
@@ -50,7 +52,7 @@ func (s *step) findCases(parts []reportPart) error {
 		if isCurrent {
 			candidates[i] = []storedListing{l}
 		} else if l.record != nil {
-			if refusals[i], err = splitRefusal(s.refuseRepeated(l.Listing, &parts[i].item, parts[i].body)); err != nil {
+			if refusals[i], err = splitRefusal(s.refuseWithoutNewEvidence(l.Listing, &parts[i].item, parts[i].body)); err != nil {
 				return err
 			}
 		}
@@ -106,7 +108,7 @@ func (s *step) findCases(parts []reportPart) error {
 //
 // findCases skips this call if there is no primary listing. A primary listing is removed only half
 // a year after it ends, and by then the parallel listings have usually ended too.
-func (s *step) loadParallel(key ListingKey) (list []storedListing, indexedCount int, err error) {
+func (s *stateMachine) loadParallel(key ListingKey) (list []storedListing, indexedCount int, err error) {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < ItemAddIdentifier.Protocol() {
 		return nil, 0, nil
@@ -181,10 +183,10 @@ func assignCaseListings(parts []reportPart, candidates [][]storedListing, member
 // readRecordedParts replaces findCases when the ledger is replayed. During a replay, the index
 // lacks the listings whose body was destroyed, so readRecordedParts takes the listings from the
 // recorded outcomes. It still verifies that they match the items.
-func (s *step) readRecordedParts(parts []reportPart) error {
+func (s *stateMachine) readRecordedParts(parts []reportPart) error {
 	for i := range parts {
 		p := &parts[i]
-		p.outcome = s.recordedAt(int(p.id.Item))
+		p.outcome = s.recordedOutcome(int(p.id.Item))
 		switch p.outcome.Status {
 		case Created, CreatedParallel:
 			continue

@@ -6,11 +6,17 @@ import (
 	"slices"
 )
 
-// A link is a listing (a blacklist entry) that must stay in step with another listing, its source;
-// see link.go. Many commands can change a source. To avoid handling links in each of them,
-// [step.Put] records every change to a source or a link, and [step.updateLinks] updates the links
-// at the end of the command. updateLinks reads no bodies, so a replay of the ledger gives the same
-// result even after bodies were erased.
+// A link is a listing (a blacklist entry) that follows another listing, its source; see link.go.
+// The source lists a company by its registration number, which is called a credit code.
+//
+// Many commands can change a source. To avoid handling links in each of them, [stateMachine.Put]
+// records every change to a source or a link, and [stateMachine.updateLinks] updates the links at
+// the end of the command.
+//
+// A listing's content is stored separately in its body, which can be erased. Erasure has two
+// phases. In phaseOnlyToken, only the hashed identifier is left. In phaseOnlyMark, that is
+// destroyed too. Phase zero means that the body is intact. updateLinks reads no bodies, so a replay
+// of the ledger gives the same result after an erasure.
 
 // Offsets of further fields in a listing's record; see [Listing].
 const (
@@ -25,7 +31,7 @@ type sourceChange struct {
 }
 
 // Put writes a change to the state, and records it if it concerns links.
-func (s *step) Put(change Change) error {
+func (s *stateMachine) Put(change Change) error {
 	if change.Key[0] == tableListing && s.net.Protocol >= LinkProtocol {
 		if err := s.recordLinkChange(&change); err != nil {
 			return err
@@ -34,7 +40,7 @@ func (s *step) Put(change Change) error {
 	return s.State.Put(change)
 }
 
-func (s *step) recordLinkChange(change *Change) error {
+func (s *stateMachine) recordLinkChange(change *Change) error {
 	id, record := ParseListingRecordKey(change.Key), change.Old
 	if record == nil {
 		record = change.New
@@ -57,7 +63,7 @@ func (s *step) recordLinkChange(change *Change) error {
 	return err
 }
 
-func (s *step) sourceChangeFor(source ListingID) *sourceChange {
+func (s *stateMachine) sourceChangeFor(source ListingID) *sourceChange {
 	if s.changedSources == nil {
 		s.changedSources = map[ListingID]*sourceChange{}
 	}
@@ -67,14 +73,14 @@ func (s *step) sourceChangeFor(source ListingID) *sourceChange {
 	return s.changedSources[source]
 }
 
-func (s *step) loadLinks(source ListingID) (linkList, []byte, error) {
+func (s *stateMachine) loadLinks(source ListingID) (linkList, []byte, error) {
 	list := linkList{source: source}
 	raw, err := s.load(list.key(), list.read)
 	return list, raw, err
 }
 
 // countLinks returns the number of links that change together with the listings of a case.
-func (s *step) countLinks(members []CaseMember) (n int, err error) {
+func (s *stateMachine) countLinks(members []CaseMember) (n int, err error) {
 	for _, m := range members {
 		if m.Kind != KindCompany || s.net.Protocol < LinkProtocol {
 			continue
@@ -90,7 +96,7 @@ func (s *step) countLinks(members []CaseMember) (n int, err error) {
 
 // validateLink validates a link, except for its body. Under an older protocol, it returns BadField,
 // as older programs do for an unknown origin.
-func (s *step) validateLink(item *Item) error {
+func (s *stateMachine) validateLink(item *Item) error {
 	if s.net.Protocol < LinkProtocol {
 		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub raises it", LinkProtocol, s.net.Protocol)
 	}
@@ -124,7 +130,7 @@ func (s *step) validateLink(item *Item) error {
 }
 
 // updateLinks brings the links of every changed source up to date with that source.
-func (s *step) updateLinks() error {
+func (s *stateMachine) updateLinks() error {
 	changes := s.changedSources
 	s.changedSources = nil
 	for _, id := range slices.SortedFunc(maps.Keys(changes), func(a, b ListingID) int {
@@ -137,7 +143,7 @@ func (s *step) updateLinks() error {
 	return nil
 }
 
-func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
+func (s *stateMachine) updateLinksOf(id ListingID, change *sourceChange) error {
 	list, listRaw, err := s.loadLinks(id)
 	if err != nil {
 		return err
@@ -159,7 +165,7 @@ func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
 		if err := s.syncLinkWithSource(link, raw, source, change.wasSuspended); err != nil {
 			return err
 		}
-		if link.clearedPhase() != phaseMark {
+		if link.erasurePhase() != phaseOnlyMark {
 			remaining.links = append(remaining.links, linkID)
 		}
 	}
@@ -174,7 +180,7 @@ func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
 
 // syncLinkWithSource copies the state, the level and the dates of a source to its link. A link that
 // has ended stays ended, even if an undo restores its source.
-func (s *step) syncLinkWithSource(link *Listing, raw []byte, source *Listing, wasSuspended bool) error {
+func (s *stateMachine) syncLinkWithSource(link *Listing, raw []byte, source *Listing, wasSuspended bool) error {
 	if !link.StateAt(s.now).Terminal() {
 		oldPurgeAt := link.purgeAt()
 		switch {
@@ -200,10 +206,10 @@ func (s *step) syncLinkWithSource(link *Listing, raw []byte, source *Listing, wa
 			raw = link.appendTo(nil)
 		}
 	}
-	switch phase := link.clearedPhase(); {
-	case phase == 0 && source.clearedPhase() != 0:
+	switch phase := link.erasurePhase(); {
+	case phase == 0 && source.erasurePhase() != 0:
 		return s.eraseLink(link, raw)
-	case phase == phaseToken && source.clearedPhase() == phaseMark:
+	case phase == phaseOnlyToken && source.erasurePhase() == phaseOnlyMark:
 		return s.destroyToken(link, raw)
 	}
 	return nil
@@ -211,7 +217,7 @@ func (s *step) syncLinkWithSource(link *Listing, raw []byte, source *Listing, wa
 
 // voidComplaint closes the open complaint about a link that ends with its source. The caller saves
 // the link.
-func (s *step) voidComplaint(link *Listing) error {
+func (s *stateMachine) voidComplaint(link *Listing) error {
 	if !link.Disputed() {
 		return nil
 	}
@@ -227,13 +233,13 @@ func (s *step) voidComplaint(link *Listing) error {
 // listing would keep a hash of its identifier (a [Mark]), so that an import cannot add it again.
 // Imports never create links, and that hash could reveal the merchant, so eraseLink keeps part of
 // the body's salted hash instead.
-func (s *step) eraseLink(link *Listing, raw []byte) error {
+func (s *stateMachine) eraseLink(link *Listing, raw []byte) error {
 	if err := s.destroyEarlierVersions(link); err != nil {
 		return err
 	}
 	var commitment Hash
 	copy(commitment[:16], link.Item.Commitment[:])
-	commitment[remainsBytes] = phaseMark
+	commitment[remainsLength] = phaseOnlyMark // the byte after the remains holds the phase
 	mark := Token(commitment[:16])
 	bare := bareBody(mark, 0)
 	return s.replaceBodyWithBare(link, raw, commitment, &bare, mark)

@@ -8,7 +8,7 @@ import (
 
 // apply handles each item by itself, so a refused item does not stop the others. The items of a
 // report about several identifiers are handled together.
-func (*Listings) apply(s *step) error {
+func (*Listings) apply(s *stateMachine) error {
 	if err := s.loadReportingState(s.cmd.Author); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (*Listings) apply(s *step) error {
 			return outcomes[0], nil
 		}
 		if s.recorded != nil {
-			return s.replay(id, item, body, s.recordedAt(int(id.Item)))
+			return s.replay(id, item, body, s.recordedOutcome(int(id.Item)))
 		}
 		return s.applyItem(id, item, body)
 	})
@@ -46,8 +46,9 @@ func (*Listings) apply(s *step) error {
 	return s.saveCause()
 }
 
-// loadReportingState reads the records that [step.validatePublication] and [step.readKey] need.
-func (s *step) loadReportingState(reporter ID) (err error) {
+// loadReportingState reads the records that [stateMachine.validatePublication] and
+// [stateMachine.readKey] need.
+func (s *stateMachine) loadReportingState(reporter ID) (err error) {
 	if s.epochs, err = LoadEpochs(s); err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (s *step) loadReportingState(reporter ID) (err error) {
 	return err
 }
 
-func (s *step) applyItem(id ItemID, item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) applyItem(id ItemID, item *Item, body Body) (Outcome, error) {
 	switch item.Op {
 	case ItemLift:
 		return s.applyWithCause(id, item, body, s.lift)
@@ -73,7 +74,7 @@ func (s *step) applyItem(id ItemID, item *Item, body Body) (Outcome, error) {
 }
 
 // applyItems calls apply for each item, and records its outcome or its refusal.
-func (s *step) applyItems(apply func(ItemID, *Item, Body) (Outcome, error)) error {
+func (s *stateMachine) applyItems(apply func(ItemID, *Item, Body) (Outcome, error)) error {
 	s.outcomes = make([]Outcome, len(s.cmd.Items))
 	for i := range s.cmd.Items {
 		out, err := apply(ItemID{Leaf: s.leaf, Item: uint16(i)}, &s.cmd.Items[i], s.entry.Signed.Bodies[i])
@@ -121,7 +122,7 @@ func CheckPublish(item *Item, now int64) error {
 	return nil
 }
 
-func (s *step) publish(id ItemID, item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
 	}
@@ -130,7 +131,7 @@ func (s *step) publish(id ItemID, item *Item, body Body) (Outcome, error) {
 		return Outcome{}, err
 	}
 	previous, out, err := s.findListingToContinue(key, item, body)
-	if out.Status == CreatedParallel && s.recordedStatus == Created { // a replay may find an older listing; see refuseRepeated
+	if out.Status == CreatedParallel && s.recordedStatus == Created { // a replay may find an older listing; see refuseWithoutNewEvidence
 		out.Status = Created
 	}
 	switch {
@@ -145,7 +146,7 @@ func (s *step) publish(id ItemID, item *Item, body Body) (Outcome, error) {
 }
 
 // validatePublication validates the clear part of a publication.
-func (s *step) validatePublication(item *Item) error {
+func (s *stateMachine) validatePublication(item *Item) error {
 	if s.quarantined {
 		return refuse(NotPermitted, "author", "a quarantined institution can lift listings, but cannot report any")
 	}
@@ -171,7 +172,7 @@ func (s *step) validatePublication(item *Item) error {
 }
 
 // readKey validates the body of a publication, and returns the key of its listing.
-func (s *step) readKey(item *Item, body Body) (ListingKey, error) {
+func (s *stateMachine) readKey(item *Item, body Body) (ListingKey, error) {
 	var content ListingBody
 	if err := content.decode(body.Data); err != nil {
 		return ListingKey{}, err
@@ -187,12 +188,12 @@ func (s *step) readKey(item *Item, body Body) (ListingKey, error) {
 
 // create saves a new listing. Beside is true if another listing of the same key is current. Key is
 // nil if a replay lacks the body.
-func (s *step) create(id ItemID, item *Item, body Body, key *ListingKey, beside bool) error {
+func (s *stateMachine) create(id ItemID, item *Item, body Body, key *ListingKey, beside bool) error {
 	l := &Listing{ID: id, Reporter: s.cmd.Author, Item: *item, Rev: id, State: Active, ReportedAt: s.now, ChangedAt: s.now}
 	if beside {
 		l.Case = &Case{Beside: true}
 	}
-	s.startDelay(l, id)
+	s.startSettlementDelay(l, id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
@@ -210,8 +211,8 @@ func (s *step) create(id ItemID, item *Item, body Body, key *ListingKey, beside 
 }
 
 // republish applies a publication to the current listing that it continues.
-func (s *step) republish(l *Listing, raw []byte, id ItemID, item *Item, body Body) (Outcome, error) {
-	s.recordSuspended(l, id)
+func (s *stateMachine) republish(l *Listing, raw []byte, id ItemID, item *Item, body Body) (Outcome, error) {
+	s.recordIfSuspended(l, id)
 	previous, err := s.effectiveBody(l)
 	if err != nil {
 		return Outcome{}, err
@@ -233,8 +234,8 @@ func (s *step) republish(l *Listing, raw []byte, id ItemID, item *Item, body Bod
 	return Outcome{Status: status, Target: l.ID}, s.revise(l, raw, id, item, body, renewed)
 }
 
-// recordSuspended records that an item reports a listing which the hub has suspended.
-func (s *step) recordSuspended(l *Listing, id ItemID) {
+// recordIfSuspended records that an item reports a listing which the hub has suspended.
+func (s *stateMachine) recordIfSuspended(l *Listing, id ItemID) {
 	if l.State == Suspended {
 		s.suspended = append(s.suspended, id.Item)
 	}
@@ -246,7 +247,7 @@ func (l *Listing) extendedBy(item *Item) bool {
 	return item.Expiry > l.reporterExpiry() && item.SourceDate > l.Item.SourceDate
 }
 
-func (s *step) extend(l *Listing, raw []byte, item *Item) error {
+func (s *stateMachine) extend(l *Listing, raw []byte, item *Item) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
@@ -265,7 +266,7 @@ func (s *step) extend(l *Listing, raw []byte, item *Item) error {
 // revise replaces the content of a listing. A later expiry needs a newer source date, and an
 // earlier one is always accepted. Renewed is true if the report brings new evidence after the
 // review was due.
-func (s *step) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, renewed bool) error {
+func (s *stateMachine) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, renewed bool) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
@@ -277,7 +278,7 @@ func (s *step) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, 
 	s.countScope(l.Item.Scope, -1)
 	s.countScope(item.Scope, 1)
 	l.revise(item, id, renewed, s.now)
-	s.startDelay(l, id)
+	s.startSettlementDelay(l, id)
 	if l.Case != nil {
 		l.Case.Says = ItemID{}
 	}
@@ -309,7 +310,7 @@ func (l *Listing) revise(item *Item, id ItemID, renewed bool, now int64) {
 // replaceBody replaces the body of a listing by the one of a revision. It destroys the old body, unless
 // the command saves the earlier version. If a replay lacks the new body, the listing leaves the index
 // until another revision comes.
-func (s *step) replaceBody(l *Listing, id ItemID, body Body) error {
+func (s *stateMachine) replaceBody(l *Listing, id ItemID, body Body) error {
 	if body.Erased() {
 		if err := s.unlink(l); err != nil {
 			return err
@@ -326,7 +327,7 @@ func (s *step) replaceBody(l *Listing, id ItemID, body Body) error {
 	return s.KeepBody(id, body)
 }
 
-func (s *step) lift(item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
@@ -370,7 +371,7 @@ func (s *step) lift(item *Item, body Body) (Outcome, error) {
 	return Outcome{Status: Erased, Target: l.ID, Left: left}, err
 }
 
-func (s *step) endListing(l *Listing, raw []byte, reason LiftReason) error {
+func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
@@ -389,7 +390,7 @@ func (s *step) endListing(l *Listing, raw []byte, reason LiftReason) error {
 
 // countScope records a change in the number of listings with a scope. saveScopes saves the sums of the
 // whole command.
-func (s *step) countScope(scope Scope, by int64) {
+func (s *stateMachine) countScope(scope Scope, by int64) {
 	if scope.Family == FamilyNone {
 		return
 	}
@@ -399,8 +400,8 @@ func (s *step) countScope(scope Scope, by int64) {
 	s.scopes[scope] += by
 }
 
-func (s *step) saveScopes() error {
-	if len(s.scopes) == 0 && !s.keyringChanged {
+func (s *stateMachine) saveScopes() error {
+	if len(s.scopes) == 0 && !s.tokenSettingsChanged {
 		return nil
 	}
 	table := Scopes{}
@@ -422,7 +423,7 @@ func (s *step) saveScopes() error {
 		return cmp.Or(cmp.Compare(a.Scope.Family, b.Scope.Family), cmp.Compare(a.Scope.Length, b.Scope.Length))
 	})
 	same := func(a, b ScopeCount) bool { return a.Scope == b.Scope }
-	if s.keyringChanged || !slices.EqualFunc(before, table.Counts, same) {
+	if s.tokenSettingsChanged || !slices.EqualFunc(before, table.Counts, same) {
 		table.Since = s.leaf + 1
 	}
 	return s.save(old, &table)

@@ -6,18 +6,19 @@ package risk
 
 const firstProtocolNeedingNewEvidence = 3
 
-// refuseRepeated refuses a report that repeats l, if l was removed as a false report or ended by a
-// complaint. The report is accepted if the body of l or of the report is missing, so that they
-// cannot be compared.
+// refuseWithoutNewEvidence refuses a report that repeats l, if l was removed as a false report or
+// ended by a complaint. The report is accepted if the body of l or of the report is missing, so
+// that they cannot be compared.
 //
-// A replay of the ledger never refuses a report that was originally accepted. During a replay, the
-// index lacks listings whose body was erased, so l may differ from the listing used originally.
-func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
+// A replay of the ledger never refuses a report that was originally accepted. s.recordedStatus
+// holds the original result. The replay cannot repeat the comparison, because it cannot look up
+// listings whose body has since been erased, and so may find a different l.
+func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Body) error {
 	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
 	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {
 		return nil
 	}
-	if l.clearedPhase() != 0 {
+	if l.erasurePhase() != 0 { // the body of l was erased; compare with the hashes that were kept
 		content, err := DecodeListingBody(body.Data)
 		if err != nil || l.isNewEvidence(content) {
 			return err
@@ -43,9 +44,10 @@ func repeatedReportError(l *Listing) error {
 	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; give the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatedParallel applies refuseRepeated to the ended parallel listings under key; see
-// [ListingKey.Beside].
-func (s *step) refuseRepeatedParallel(key ListingKey, item *Item, body Body) error {
+// refuseRepeatedParallel calls refuseWithoutNewEvidence for each ended parallel listing under key.
+// A reporter can list one subject several times. All of these listings except the first are called
+// parallel, and the method Beside returns them.
+func (s *stateMachine) refuseRepeatedParallel(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil
@@ -54,7 +56,7 @@ func (s *step) refuseRepeatedParallel(key ListingKey, item *Item, body Body) err
 	for i := 0; i < len(ids) && err == nil; i++ {
 		l, isCurrent, loadErr := s.loadCurrent(ids[i])
 		if err = loadErr; err == nil && l.record != nil && !isCurrent {
-			err = s.refuseRepeated(l.Listing, item, body)
+			err = s.refuseWithoutNewEvidence(l.Listing, item, body)
 		}
 	}
 	return err

@@ -11,17 +11,17 @@ import "slices"
 // computed, such as which listing the item met and whether the content was the same. The clear
 // parts are still validated, and the state digest in the leaf shows whether the rest was true.
 
-// recordedAt returns the recorded outcome of item i. If the leaf has too few outcomes, the item is
-// refused.
-func (s *step) recordedAt(i int) Outcome {
+// recordedOutcome returns the recorded outcome of item i. If the leaf has too few outcomes, the
+// item is refused.
+func (s *stateMachine) recordedOutcome(i int) Outcome {
 	if i < len(s.recorded) {
 		return s.recorded[i]
 	}
 	return Outcome{Status: Refused, Refusal: Malformed}
 }
 
-func (s *step) replay(id ItemID, item *Item, body Body, recorded Outcome) (Outcome, error) {
-	s.remains, s.recordedStatus = recorded.Left, recorded.Status
+func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome) (Outcome, error) {
+	s.recordedRemains, s.recordedStatus = recorded.Left, recorded.Status
 	switch {
 	case body.Erased() && recorded.Status == Refused:
 		return recorded, nil
@@ -54,7 +54,7 @@ func (s *step) replay(id ItemID, item *Item, body Body, recorded Outcome) (Outco
 // replayWithoutBody applies the recorded outcome of an item that met a listing whose body is missing, and
 // reports whether it did. If the item has replaced this body, the listing is added to the index
 // again.
-func (s *step) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
+func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
 	l, err := LoadListing(s, recorded.Target)
 	if err != nil || l == nil {
 		return false, err
@@ -77,7 +77,7 @@ func (s *step) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outc
 	return true, s.restoreIndexEntry(l, key.Token)
 }
 
-func (s *step) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
+func (s *stateMachine) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
 	switch beside := recorded.Status == CreatedParallel && s.net.Protocol >= firstProtocolWithSources; {
 	case recorded.Status == Created || beside:
 		if err := s.validatePublication(item); err != nil {
@@ -95,7 +95,7 @@ func (s *step) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, e
 func hasReplacedBody(status Status) bool { return status == Revised || status == WasRenewed }
 
 // applyRecorded applies a recorded outcome to its listing, if the clear part of the item allows this.
-func (s *step) applyRecorded(id ItemID, item *Item, body Body, recorded Outcome) (Outcome, error) {
+func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
 	}

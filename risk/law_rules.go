@@ -13,7 +13,7 @@ func (e *TooOldError) Error() string {
 	return fmt.Sprintf("the network has raised its protocol to version %d, and this program applies only up to %d; install a newer risknet, then start it on the same data", e.Version, ProtocolVersion)
 }
 
-func (p *PublishRules) apply(s *step) error {
+func (p *PublishRules) apply(s *stateMachine) error {
 	body := s.entry.Signed.Bodies[0]
 	matches := Hash(sha256.Sum256(body.Data)) == p.Hash
 	if body.Erased() {
@@ -43,7 +43,7 @@ func (p *PublishRules) apply(s *step) error {
 	return s.KeepBody(ItemID{Leaf: s.leaf}, body)
 }
 
-func (p *ActivateRules) apply(s *step) error {
+func (p *ActivateRules) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -64,11 +64,11 @@ func (p *ActivateRules) apply(s *step) error {
 }
 
 // putInForce activates a rule set in place of the present one.
-func (s *step) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error {
-	if err := s.moveRules(head.Active, RulesSuperseded, 0); err != nil {
+func (s *stateMachine) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error {
+	if err := s.setRuleSetState(head.Active, RulesSuperseded, 0); err != nil {
 		return err
 	}
-	if err := s.moveRules(set.Version, RulesActive, head.Active); err != nil {
+	if err := s.setRuleSetState(set.Version, RulesActive, head.Active); err != nil {
 		return err
 	}
 	old := head.appendTo(nil)
@@ -79,7 +79,7 @@ func (s *step) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error
 	return s.recordActivation(0, stopLimit)
 }
 
-func (p *RollbackRules) apply(s *step) error {
+func (p *RollbackRules) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -100,9 +100,9 @@ func (p *RollbackRules) apply(s *step) error {
 	return s.activateEarlier(&head, before)
 }
 
-// moveRules changes the state of a rule set. If previous is not zero, it is recorded as the set
+// setRuleSetState changes the state of a rule set. If previous is not zero, it is recorded as the set
 // before this one.
-func (s *step) moveRules(version uint32, to RuleSetState, previous uint32) error {
+func (s *stateMachine) setRuleSetState(version uint32, to RuleSetState, previous uint32) error {
 	if version == 0 {
 		return nil
 	}

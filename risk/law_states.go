@@ -27,13 +27,13 @@ func (s *ListingDetail) StateAt(t int64) ListingState {
 
 // renewable reports whether an item can renew a listing, as far as the clear parts show. It needs a
 // newer source date. A suspended listing cannot be renewed, because only the hub can resume it.
-func (s *step) renewable(l *Listing, item *Item) bool {
+func (s *stateMachine) renewable(l *Listing, item *Item) bool {
 	return s.net.Protocol >= 2 && (l.State == Active || l.State == Renewed) && item.SourceDate > l.Item.SourceDate
 }
 
 // renews reports whether an item with other content renews the listing, and does not just revise
 // it.
-func (s *step) renews(l *Listing, item *Item, previous Body) (bool, error) {
+func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, error) {
 	if !s.renewable(l, item) {
 		return false, nil
 	}
@@ -45,7 +45,7 @@ func (s *step) renews(l *Listing, item *Item, previous Body) (bool, error) {
 }
 
 // suspend suspends or resumes a listing. Its expiry stays the same.
-func (s *step) suspend(item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
@@ -70,7 +70,7 @@ func (s *step) suspend(item *Item, body Body) (Outcome, error) {
 		l.State, out.Status = Suspended, WasSuspended
 	}
 	l.Cause = s.keepCauseUntil(l.purgeAt())
-	if err := s.saveWithSameDue(l, raw); err != nil {
+	if err := s.saveWithSamePurgeTime(l, raw); err != nil {
 		return out, err
 	}
 	return out, s.updateOthers(l, ItemID{})
@@ -88,7 +88,7 @@ func ended(id ItemID) error {
 }
 
 // loadTarget reads the listing that an item names. It refuses the item if there is none.
-func (s *step) loadTarget(id ListingID) (*Listing, []byte, error) {
+func (s *stateMachine) loadTarget(id ListingID) (*Listing, []byte, error) {
 	l := &Listing{ID: id}
 	raw, err := s.load(l.key(), l.read)
 	if err == nil && raw == nil {
@@ -97,8 +97,8 @@ func (s *step) loadTarget(id ListingID) (*Listing, []byte, error) {
 	return l, raw, err
 }
 
-// saveWithSameDue saves a listing whose due time has not changed.
-func (s *step) saveWithSameDue(l *Listing, raw []byte) error {
+// saveWithSamePurgeTime saves a listing whose due time has not changed.
+func (s *stateMachine) saveWithSamePurgeTime(l *Listing, raw []byte) error {
 	due := l.purgeAt()
 	return s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: due, NewDue: due})
 }

@@ -13,8 +13,8 @@ func TestTheLastVoterStays(t *testing.T) {
 		}
 		return n.Voters
 	}
-	put := func(i int, suffrage Suffrage) *Command { return network.command(hub, 1, nodeNumber(i, suffrage)) }
-	remove := func(i int) *Command { return network.command(hub, 1, &RemoveNode{Node: nodeNumber(i, Voter).Node}) }
+	put := func(i int, suffrage Suffrage) *Command { return network.command(hub, 1, newNodeRecord(i, suffrage)) }
+	remove := func(i int) *Command { return network.command(hub, 1, &RemoveNode{Node: newNodeRecord(i, Voter).Node}) }
 	network.mustAccept(put(1, Voter), nil)
 	network.mustRefuse(remove(1), nil, NotPermitted)
 	network.mustRefuse(put(1, NonVoter), nil, NotPermitted)
@@ -46,7 +46,7 @@ func TestIncompleteNodeIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newTestNetwork(t)
-			p := nodeNumber(1, Voter)
+			p := newNodeRecord(1, Voter)
 			change(p)
 			network.mustRefuse(network.command(hub, 1, p), nil, BadField)
 		})

@@ -79,7 +79,7 @@ func (o Outcome) appendTo(dst []byte) []byte {
 	}
 	switch {
 	case o.Status.leaves():
-		return append(append(o.Target.AppendTo(dst), uint8(len(o.Left)/remainsBytes)), o.Left...)
+		return append(append(o.Target.AppendTo(dst), uint8(len(o.Left)/remainsLength)), o.Left...)
 	case o.Status.concerns():
 		return putU16(putU64(dst, o.Target.Leaf), o.Target.Item)
 	case o.Status == Refused:
@@ -102,7 +102,7 @@ func readOutcome(r *reader) Outcome {
 			r.fail("has the remains of %d listings of a case; a case has at most %d", n, MaxCaseIdentifiers)
 			n = 0
 		}
-		o.Left = string(r.take(n * remainsBytes))
+		o.Left = string(r.take(n * remainsLength))
 	case o.Status.concerns():
 		o.Target = r.listing()
 	case o.Status == Refused:

@@ -5,8 +5,9 @@ package risk
 // blacklist entry (listing) to the new number. The listing of the credit code is the link's source.
 // A link is itself a listing, and its [Origin] refers to the source.
 //
-// Only the network's operator, the hub, reports links. Acquirers report under pseudonyms, but a
-// merchant number includes the acquirer's code, so a link would reveal who is behind the pseudonym.
+// Only the network's operator, the hub, reports links. Acquirers report under pseudonyms, and a
+// merchant number includes the acquirer's code. If an acquirer reported the link itself, the number
+// would reveal who is behind its pseudonym.
 //
 // A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends
 // with its source (see law_links.go). It does not affect any reporter's reputation.
@@ -32,6 +33,7 @@ func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) 
 func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
+	// Part is the subject's role in the fraud, such as suspect or victim.
 	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
 }
 

@@ -6,7 +6,10 @@ import (
 )
 
 // linkNetwork is a network in which the acquirer has reported a merchant's number and its credit
-// code (company registration number) together.
+// code (company registration number) together. The two listings form a case.
+//
+// If the merchant gets a new number, the hub lists that number with a link. The link follows the
+// listing of the credit code, which is called its source.
 type linkNetwork struct {
 	*testNetwork
 	number, source ListingID // the listings of the merchant number and the credit code
@@ -43,8 +46,9 @@ func (network *linkNetwork) changeSuspension(op ItemOp, id ListingID) {
 	network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body})
 }
 
-// verifyReplays replays the ledger three times: with all bodies, with none, and with those that
-// have not been destroyed.
+// verifyReplays replays the ledger three times. A body is the content of a listing. Bodies are
+// stored outside the ledger, so that they can be destroyed. The first replay has all bodies, the
+// second has none, and the third has those that still exist.
 func (network *linkNetwork) verifyReplays() {
 	network.t.Helper()
 	if replayed := network.replay(network.t, false, func(int, ItemID) bool { return true }); !reflect.DeepEqual(replayed.bodies, network.state.bodies) {
@@ -70,10 +74,10 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.number, LiftError) }, LiftedError, true},
 		"undone":                   {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
 		"expired":                  {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
-		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "case", WrongFacts); n.now += 29 * day }, Expired, false},
+		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "one", WrongFacts); n.now += 29 * day }, Expired, false},
 		"complaint is conceded": {func(n *linkNetwork) {
-			n.fileComplaint(wallet, n.number, "case", WrongFacts)
-			n.answerComplaint(acquirer, "case", Concede)
+			n.fileComplaint(wallet, n.number, "one", WrongFacts)
+			n.answerComplaint(acquirer, "one", Concede)
 		}, LiftedError, true},
 		"erased": {func(n *linkNetwork) {
 			n.now += 31 * day
@@ -94,7 +98,8 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 			if count := network.countFalseReports(hub); count != 0 {
 				t.Errorf("got %d false reports for the hub, want 0", count)
 			}
-			for range 3 { // the first sweep may only destroy tokens
+			// Every command removes some expired data. Removing a link can take several commands.
+			for range 3 {
 				network.now += 6 * 366 * day
 				network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
 			}
@@ -225,7 +230,7 @@ func TestLinkWeighsAsOneReport(t *testing.T) {
 	}
 }
 
-func TestLinkSharesDelayWithSourceReporter(t *testing.T) {
+func TestLinkSharesSettlementDelayWithSourceReporter(t *testing.T) {
 	first := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 1}, Reporter: acquirer.id}}
 	link := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 2}, Reporter: hub.id, DelayFrom: foundingTime}, Source: first}
 	secondReport := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}

@@ -103,13 +103,13 @@ func (l *Listing) ActiveAt(t int64) bool {
 	}
 }
 
-// purgeAt returns the time from which the record may be removed. For phaseToken, only the token is
-// destroyed then, unless the listing was undone.
+// purgeAt returns the time from which the record may be removed. For phaseOnlyToken, only the token
+// is destroyed then, unless the listing was undone.
 func (l *Listing) purgeAt() int64 {
-	switch l.clearedPhase() {
-	case phaseToken: // then only the mark remains
+	switch l.erasurePhase() {
+	case phaseOnlyToken: // then only the mark remains
 		return l.EndedAt + tokenMillis
-	case phaseMark: // until then, the same mistake is recognised
+	case phaseOnlyMark: // until then, the same mistake is recognised
 		if l.State == Undone { // the same report is allowed again, so no mark is needed
 			return l.EndedAt + tokenMillis
 		}

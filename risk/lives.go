@@ -87,11 +87,11 @@ func (l *MaxLifetimes) Check(item *Item, now int64) error {
 // LoadMaxLifetimes reads the maximum lifetimes.
 func LoadMaxLifetimes(st State) (MaxLifetimes, error) {
 	l := MaxLifetimes{}
-	_, err := (&step{State: st}).load(l.key(), l.read)
+	_, err := (&stateMachine{State: st}).load(l.key(), l.read)
 	return l, err
 }
 
-func (p *SetMaxLifetimes) apply(s *step) error {
+func (p *SetMaxLifetimes) apply(s *stateMachine) error {
 	if err := validateLives(p.Lives, s.net.Protocol); err != nil {
 		return err
 	}

@@ -12,12 +12,13 @@ func MarkOf(token Token, reporter ID, origin Origin) Mark {
 }
 
 // Marks returns the marks of the listings whose content was destroyed by the operation with this
-// outcome. Several marks always belong to one [Case]. Except after an [Undo], they are in the order
-// of [Case.Members].
+// outcome. If there are several marks, their listings belong to the same [Case]. Except after an
+// [Undo], the marks are in the order of [Case.Members].
 func (o *Outcome) Marks() []Mark {
-	marks := make([]Mark, len(o.Left)/remainsBytes)
+	// o.Left holds one block of remainsLength bytes per listing. Each block begins with the mark.
+	marks := make([]Mark, len(o.Left)/remainsLength)
 	for i := range marks {
-		marks[i] = Mark([]byte(o.Left[i*remainsBytes:][:len(Mark{})]))
+		marks[i] = Mark([]byte(o.Left[i*remainsLength:][:len(Mark{})]))
 	}
 	return marks
 }

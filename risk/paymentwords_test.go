@@ -6,8 +6,9 @@ import (
 	"pgregory.net/rapid"
 )
 
+// PaymentWords caches five string fields of a payment, such as its currency and its channel.
 func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
-	word := rapid.SampledFrom([]string{"", "C", "CN", "CNY", "Y", "qr_static", "a word that is longer than any that payments have, and fills all room"})
+	word := rapid.SampledFrom([]string{"", "C", "CN", "CNY", "Y", "qr_static", "a value that is far longer than any real one, and overflows the cache"})
 	payment := rapid.Custom(func(t *rapid.T) *Payment {
 		return &Payment{Currency: word.Draw(t, "currency"), Country: word.Draw(t, "country"), PayerCountry: word.Draw(t, "payer country"),
 			Channel: word.Draw(t, "channel"), Scene: word.Draw(t, "scene")}

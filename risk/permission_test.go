@@ -17,7 +17,7 @@ func newPreparedWorld(t rapid.TB) *testNetwork {
 	network.raiseProtocol(ProtocolVersion)
 	network.mustAccept(network.newApplication("comer"), nil)
 	for i, suffrage := range []Suffrage{Voter, NonVoter} {
-		network.mustAccept(network.command(hub, 1, nodeNumber(i, suffrage)), nil)
+		network.mustAccept(network.command(hub, 1, newNodeRecord(i, suffrage)), nil)
 	}
 	for i := range 2 {
 		source := []byte{'v', byte(i)}
@@ -32,7 +32,7 @@ func newPreparedWorld(t rapid.TB) *testNetwork {
 	return network
 }
 
-func nodeNumber(i int, suffrage Suffrage) *PutNode {
+func newNodeRecord(i int, suffrage Suffrage) *PutNode {
 	return &PutNode{Node: ID{1, 15: byte(i)}, Name: "n", Institution: "i", Raft: "r", API: "a", HTTP: "h",
 		Suffrage: suffrage, LogKey: publicOf(keyNamed("log"))}
 }
@@ -57,9 +57,9 @@ func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item
 	case KindRetireKey:
 		return &RetireKey{Reporter: acquirer.id, Key: publicOf(acquirer.keys[0]).ID()}, nil, nil
 	case KindPutNode:
-		return nodeNumber(2, Voter), nil, nil
+		return newNodeRecord(2, Voter), nil, nil
 	case KindRemoveNode:
-		return &RemoveNode{Node: nodeNumber(1, NonVoter).Node}, nil, nil
+		return &RemoveNode{Node: newNodeRecord(1, NonVoter).Node}, nil, nil
 	case KindListings:
 		item, body := reportOn(KindPhone, 1, network.now).sealed(network.t)
 		return &Listings{}, []Item{item}, []Body{body}

@@ -150,11 +150,11 @@ func ReadPermit(key, value []byte) (*Permit, error) {
 
 // LoadPermit reads a permission. Its state is [PermitNone] if there is no record.
 func LoadPermit(st State, product, acquirer string) (*Permit, error) {
-	p, _, err := (&step{State: st}).loadPermit(product, acquirer)
+	p, _, err := (&stateMachine{State: st}).loadPermit(product, acquirer)
 	return p, err
 }
 
-func (s *step) loadPermit(product, acquirer string) (*Permit, []byte, error) {
+func (s *stateMachine) loadPermit(product, acquirer string) (*Permit, []byte, error) {
 	p := &Permit{Product: product, Acquirer: acquirer, State: PermitNone}
 	raw, err := s.load(p.key(), p.read)
 	return p, raw, err
@@ -173,7 +173,7 @@ func (p *Permit) StateAt(now int64) PermitState {
 	}
 }
 
-func (p *Permits) apply(s *step) error {
+func (p *Permits) apply(s *stateMachine) error {
 	products, err := LoadProducts(s)
 	if err != nil {
 		return err
@@ -273,7 +273,7 @@ func (c *InstitutionCodes) validateAcquirer(code string, act PermitAct) error {
 // validateRemovedCodes refuses to remove a code from the directory while the code has a granted
 // permission. Otherwise the next institution to get that code would inherit the permission. next is
 // the directory with the change applied.
-func (s *step) validateRemovedCodes(next, change *InstitutionCodes) error {
+func (s *stateMachine) validateRemovedCodes(next, change *InstitutionCodes) error {
 	if s.net.Protocol < KindPermits.Protocol() {
 		return nil
 	}

@@ -43,8 +43,10 @@ func (network *testNetwork) permitState(code string) PermitState {
 
 // This test tries every action by every role in every state. The fields hub and members list the
 // states after ask, grant, refuse and revoke, in that order. A "-" means that the action is not
-// allowed. A member's request is allowed but never goes through the ledger, so every command from a
-// member must be refused.
+// allowed.
+//
+// A member may ask for a permission, but it sends the request directly to the hub. So the ledger
+// must refuse every Permits command from a member.
 func TestPermitTransitions(t *testing.T) {
 	table := []struct {
 		state        PermitState
@@ -220,6 +222,7 @@ func TestProtocol6RefusesPermits(t *testing.T) {
 	network.raiseProtocol(6)
 	network.mustAccept(network.directoryCommand(false, institutionCode(KindsWithCodes, "0102")), nil)
 	before := network.state.digest()
+	// Leaf reports whether the command was added to the ledger.
 	if res := network.sendPermitAct(hub, "0102", GrantPermit); refusalKindOf(res) != Malformed || res.Leaf || network.state.digest() != before {
 		t.Errorf("the grant was not refused as malformed, or was added to the ledger: %v", res.Refusal)
 	}

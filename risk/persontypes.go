@@ -44,8 +44,8 @@ func validateCode(code uint16, protocol uint32) error {
 	return refuse(BadField, "code", "must be 0 to %d, or %d to %d for a risk type of persons", MaxCode, PersonCodeOffset+1, MaxPersonCode)
 }
 
-// validateVictimRole refuses a listing that has a victim's risk code but is not marked with
-// PartVictim. Older protocols accept any combination.
+// validateVictimRole refuses a listing that has a victim's risk code but another role. The
+// subject's role in the fraud is stored in body.Part. Older protocols accept any combination.
 func validateVictimRole(item *Item, body *ListingBody, protocol uint32) error {
 	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != PartVictim {
 		return refuse(BadField, "role", "must be victim, because code %d is the risk type of a victim", item.Code)

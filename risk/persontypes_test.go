@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// newVictimReport returns a report about the victim of a stolen card.
+// newVictimReport returns a report about the victim of a stolen card. The field Part is the
+// subject's role in the fraud.
 func newVictimReport(network *testNetwork) report {
 	r := reportOn(KindCard, 1, network.now)
 	r.item.Code, r.body.Part = 1004, PartVictim

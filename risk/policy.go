@@ -206,7 +206,7 @@ func (p *Policy) caseLife(code uint16) int64 {
 // LoadPolicy reads the policy in force. It returns the built-in one if none was set.
 func LoadPolicy(st State) (*Policy, error) {
 	p := &Policy{}
-	raw, err := (&step{State: st}).load(p.key(), p.read)
+	raw, err := (&stateMachine{State: st}).load(p.key(), p.read)
 	if err != nil || raw != nil {
 		return p, err
 	}
@@ -226,7 +226,7 @@ func DecodePolicy(raw []byte) (*Policy, error) {
 	return p, readRecord(raw, p.read)
 }
 
-func (p *SetPolicy) apply(s *step) error {
+func (p *SetPolicy) apply(s *stateMachine) error {
 	previous := &Policy{}
 	old, err := s.load(previous.key(), previous.read)
 	switch {

@@ -22,7 +22,8 @@ var builtInProducts = []Product{
 	{"palm", "Palm payment", "刷掌支付"},
 }
 
-// Products holds the products that the hub added, sorted by id. The record's byte layout is:
+// Products holds the products that the hub added. They are in Entered, sorted by id. The record's
+// byte layout is:
 //
 //	key:   'G'
 //	value: as in [SetProducts]
@@ -64,7 +65,7 @@ func readProducts(r *reader) []Product {
 // LoadProducts reads the products that the hub has added.
 func LoadProducts(st State) (*Products, error) {
 	p := &Products{}
-	_, err := (&step{State: st}).load(p.key(), p.read)
+	_, err := (&stateMachine{State: st}).load(p.key(), p.read)
 	return p, err
 }
 
@@ -111,7 +112,7 @@ func (p *Products) validate(product *Product) error {
 	return nil
 }
 
-func (p *SetProducts) apply(s *step) error {
+func (p *SetProducts) apply(s *stateMachine) error {
 	next := &Products{}
 	raw, err := s.load(next.key(), next.read)
 	if err != nil {

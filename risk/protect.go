@@ -122,7 +122,7 @@ func CheckProtect(item *Item, now int64) error {
 }
 
 // apply applies each item separately, like [Listings].
-func (*Protect) apply(s *step) error {
+func (*Protect) apply(s *stateMachine) error {
 	epochs, err := LoadEpochs(s)
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func (*Protect) apply(s *step) error {
 	err = s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		recorded := Outcome{}
 		if s.recorded != nil {
-			recorded = s.recordedAt(int(id.Item))
+			recorded = s.recordedOutcome(int(id.Item))
 		}
 		switch {
 		case body.Erased() && recorded.Status == Refused:
@@ -149,7 +149,7 @@ func (*Protect) apply(s *step) error {
 }
 
 // beginProtection adds a protection. During a replay, its body may be erased.
-func (s *step) beginProtection(id ItemID, item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcome, error) {
 	if err := CheckProtect(item, s.now); err != nil {
 		return Outcome{}, err
 	}
@@ -180,11 +180,11 @@ func (s *step) beginProtection(id ItemID, item *Item, body Body) (Outcome, error
 	return Outcome{Status: Created}, s.KeepBody(id, body)
 }
 
-func (s *step) isLive(epoch Epoch) bool {
+func (s *stateMachine) isLive(epoch Epoch) bool {
 	return slices.ContainsFunc(s.epochs.Live, func(e OpenEpoch) bool { return e.Epoch == epoch })
 }
 
-func (s *step) endProtection(item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) endProtection(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
@@ -205,7 +205,7 @@ func (s *step) endProtection(item *Item, body Body) (Outcome, error) {
 }
 
 // removeProtection deletes the record of a protection at the end of its retention.
-func (s *step) removeProtection(key []byte) error {
+func (s *stateMachine) removeProtection(key []byte) error {
 	p := &Protection{ID: ReadItemID(key[1:])}
 	raw, err := s.load(key, p.read)
 	if err != nil {

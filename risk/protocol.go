@@ -3,7 +3,7 @@ package risk
 // validateProtocol refuses commands and items that the network's protocol version does not support
 // yet. It reports them as malformed, because older programs cannot decode them and all nodes must
 // reach the same result.
-func (s *step) validateProtocol() error {
+func (s *stateMachine) validateProtocol() error {
 	if s.net == nil {
 		return nil
 	}
@@ -11,6 +11,8 @@ func (s *step) validateProtocol() error {
 	if s.net.Protocol < kind.Protocol() {
 		return refuse(Malformed, "command", "is of kind %d, which protocol %d does not know; raise the protocol first", kind, s.net.Protocol)
 	}
+	// Policy.Rest is the number of institutions that must find a listed shop safe again before its
+	// listing stops no more payments.
 	if p, ok := s.cmd.Params.(*SetPolicy); ok && p.Policy.Rest != 0 && s.net.Protocol < firstProtocolWithRest {
 		return refuse(Malformed, "command", "has a policy with rest, which protocol %d does not know; raise the protocol first", s.net.Protocol)
 	}

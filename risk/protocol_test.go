@@ -51,11 +51,11 @@ func TestProtocol7DoesNotChange(t *testing.T) {
 		return names
 	}
 	for kind, c := range map[string]struct{ got, want []string }{
-		"commands":            {listNames(35, int(commandKindCount), func(n int) string { return CommandKind(n).String() }), addedByProtocol8.commands},
-		"operations of items": {listNames(10, int(itemOpCount), func(n int) string { return fmt.Sprint(n) }), addedByProtocol8.operations},
-		"refusals":            {listNames(22, int(refusalCount), func(n int) string { return Refusal(n).String() }), addedByProtocol8.refusals},
-		"outcomes":            {listNames(15, int(statusCount), func(n int) string { return Status(n).String() }), addedByProtocol8.outcomes},
-		"reasons of a lift":   {listNames(4, len(liftNames), func(n int) string { return liftNames[n] }), addedByProtocol8.reasons},
+		"commands":                     {listNames(35, int(commandKindCount), func(n int) string { return CommandKind(n).String() }), addedByProtocol8.commands},
+		"operations of items":          {listNames(10, int(itemOpCount), func(n int) string { return fmt.Sprint(n) }), addedByProtocol8.operations},
+		"refusals":                     {listNames(22, int(refusalCount), func(n int) string { return Refusal(n).String() }), addedByProtocol8.refusals},
+		"outcomes":                     {listNames(15, int(statusCount), func(n int) string { return Status(n).String() }), addedByProtocol8.outcomes},
+		"reasons for ending a listing": {listNames(4, len(liftNames), func(n int) string { return liftNames[n] }), addedByProtocol8.reasons},
 	} {
 		if ProtocolVersion == 8 && !slices.Equal(c.got, c.want) {
 			t.Errorf("the %s %v are new since protocol 7, but addedByProtocol8 has %v", kind, c.got, c.want)
@@ -73,7 +73,8 @@ func TestProtocol7DoesNotChange(t *testing.T) {
 	}
 }
 
-func TestProtocol7RefusesRiskTypesOfPersons(t *testing.T) {
+// The codes 1001 to 1099 are the risk types for persons rather than merchants.
+func TestProtocol7RefusesRiskCodesForPersons(t *testing.T) {
 	for protocol := uint32(2); protocol <= ProtocolVersion; protocol++ {
 		for code := range uint16(2000) {
 			isOld, isPersonType := code <= 999, code >= addedByProtocol8.codes[0] && code <= addedByProtocol8.codes[1]

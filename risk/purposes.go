@@ -52,7 +52,7 @@ func (p *SetPurposes) Validate(inst *Institution) error {
 	return nil
 }
 
-func (p *SetPurposes) apply(s *step) error {
+func (p *SetPurposes) apply(s *stateMachine) error {
 	inst := &Institution{Reporter: p.Reporter}
 	raw, err := s.load(inst.key(), inst.read)
 	switch {

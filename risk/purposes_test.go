@@ -2,6 +2,9 @@ package risk
 
 import "testing"
 
+// A purpose is a use that an institution may make of the shared data, such as screening payments or
+// anti-money laundering (AML). The hub sets the purposes of each institution.
+
 func (network *testNetwork) expectPurposes(reporter ID, want Purpose) {
 	network.t.Helper()
 	if inst, err := LoadInstitution(network.state, reporter); err != nil || inst.Purposes != want {

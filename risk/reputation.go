@@ -74,7 +74,7 @@ func subtract(a, b uint64) uint64 { return a - min(a, b) }
 // LoadReputation reads the reputation of a reporter. Without a record, all counts are zero.
 func LoadReputation(st State, reporter ID) (Reputation, error) {
 	r := Reputation{Reporter: reporter}
-	_, err := (&step{State: st}).load(r.key(), r.read)
+	_, err := (&stateMachine{State: st}).load(r.key(), r.read)
 	return r, err
 }
 
@@ -92,7 +92,7 @@ type loadedReputation struct {
 
 // loadReputation reads a reputation once for each command. If it cannot be read, saveReputations
 // returns the error, and nothing of the command is kept.
-func (s *step) loadReputation(reporter ID) *Reputation {
+func (s *stateMachine) loadReputation(reporter ID) *Reputation {
 	r := s.reputations[reporter]
 	if r == nil {
 		r = &loadedReputation{Reputation: Reputation{Reporter: reporter}}
@@ -109,7 +109,7 @@ func (s *step) loadReputation(reporter ID) *Reputation {
 }
 
 // countReports counts reports and errors. saveReputations writes the sums of the whole command.
-func (s *step) countReports(reporter ID, reported, errors uint64) {
+func (s *stateMachine) countReports(reporter ID, reported, errors uint64) {
 	if s.net.Protocol < 2 {
 		return
 	}
@@ -121,14 +121,14 @@ func (s *step) countReports(reporter ID, reported, errors uint64) {
 }
 
 // countMerged records that several reports of the author have become one.
-func (s *step) countMerged(reports int) {
+func (s *stateMachine) countMerged(reports int) {
 	if reports > 1 && s.net.Protocol >= 2 {
 		s.mergedReports += uint64(reports - 1)
 		s.countReports(s.cmd.Author, 0, 0)
 	}
 }
 
-func (s *step) saveReputations() error {
+func (s *stateMachine) saveReputations() error {
 	if s.reputationErr != nil {
 		return s.reputationErr
 	}

@@ -17,7 +17,8 @@ func (network *testNetwork) reputation(reporter actor) Reputation {
 }
 
 // reportWeight returns the weight that a report with medium-strength evidence (tier 2) would have
-// if this reporter made it.
+// if this reporter made it. The weight is scaled by Precision, which rates the reporter's
+// reliability from 0 to 1000.
 func (network *testNetwork) reportWeight(reporter actor) int {
 	p := PolicyOf(ProtocolVersion)
 	return int(p.Tiers[2]) * int(p.Precision(network.reputation(reporter))) / 1000
@@ -41,7 +42,7 @@ func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firstID
 		if err != nil || res.Refusal != nil || res.Outcomes[0].Status != Created {
 			network.t.Fatalf("%v, %v", res.Refusal, err)
 		}
-		firstIDs = append(firstIDs, ListingID{Leaf: uint64(len(network.log))})
+		firstIDs = append(firstIDs, ListingID{Leaf: uint64(len(network.log))}) // Leaf is the command's index in the log
 		network.log = append(network.log, history{})
 	}
 	return firstIDs
@@ -306,7 +307,7 @@ func TestSecondConfirmationOfAReportHasNoEffect(t *testing.T) {
 	}
 	network.lift(hub, ids[0], LiftError)
 	if r := network.reputation(acquirer); r.GoodReports() != 0 || r.Errors != 1 {
-		t.Errorf("after the lift: got %d good reports, want 0 and 1 false report: %+v", r.GoodReports(), r)
+		t.Errorf("after the lift: got %d good reports, want no good reports and one false report: %+v", r.GoodReports(), r)
 	}
 	id := ListingID{Leaf: ids[0].Leaf, Item: 1}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
@@ -390,7 +391,7 @@ func TestSharingDocExamples(t *testing.T) {
 	checkExample := func(title string) {
 		t.Helper()
 		r := network.reputation(acquirer)
-		report := testReport{by: "acquirer", tier: 2, kind: KindMerchant, change: func(s *ListingDetail) { s.Reputation = r }}.standing()
+		report := testReport{by: "acquirer", tier: 2, kind: KindMerchant, change: func(s *ListingDetail) { s.Reputation = r }}.listingDetail()
 		weight := p.Weigh(foundingTime, []*ListingDetail{report})
 		goodCount := uint64(p.Trust) + r.GoodReports()
 		row := fmt.Sprintf("| %s | %d / (%d + 4 × %d) = %d ‰ | %d | `%s` |", title, goodCount, goodCount, r.Errors, p.Precision(r), weight.Confidence, weight.AtMost)

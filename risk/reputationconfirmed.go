@@ -1,9 +1,11 @@
 package risk
 
 // When another institution confirms a report, the reporter's number of good reports grows; see
-// [GoodReportsPerConfirmation]. A confirmation record ensures that this happens only once per
-// report. It is a [FindingRecord] with a zero Reporter, and its Result holds the number of good
-// reports gained.
+// [GoodReportsPerConfirmation]. That number is not stored. It grows when
+// Reputation.UnconfirmedReports is lowered.
+//
+// A confirmation record ensures that this happens only once per report. It is a [FindingRecord]
+// with a zero Reporter, and its Result holds the number of good reports gained.
 
 // confirmationRecord returns the confirmation record for l, with only its key set. All listings of
 // a [Case] share one record.
@@ -16,9 +18,9 @@ func (l *Listing) confirmationRecord() *FindingRecord {
 
 // countConfirmed counts a report as confirmed. It is called when another institution agrees with
 // the report, or when a complaint against the report is dismissed. Repeated confirmations have no
-// effect.
-func (s *step) countConfirmed(l *Listing) error {
-	if s.net.Protocol < firstProtocolWithConfirmations || l.Item.Origin.Kind != OriginOwn || l.clearedPhase() != 0 {
+// effect. Neither does the confirmation of a listing whose content was erased.
+func (s *stateMachine) countConfirmed(l *Listing) error {
+	if s.net.Protocol < firstProtocolWithConfirmations || l.Item.Origin.Kind != OriginOwn || l.erasurePhase() != 0 {
 		return nil
 	}
 	record := l.confirmationRecord()
@@ -37,7 +39,7 @@ func (s *step) countConfirmed(l *Listing) error {
 }
 
 // cancelConfirmation reverts countConfirmed for a report that was wrong or was withdrawn early.
-func (s *step) cancelConfirmation(l *Listing) {
+func (s *stateMachine) cancelConfirmation(l *Listing) {
 	record := l.confirmationRecord()
 	raw, err := s.load(record.key(), record.read)
 	if err == nil && raw != nil {

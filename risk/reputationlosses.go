@@ -1,8 +1,12 @@
 package risk
 
 // A reporter's reputation consists of its number of good reports and its number of errors. An error
-// is a penalty point for a false report, and errors lower the weight of all its reports. These
-// constants define how both are counted from protocol 8 on.
+// is a penalty point for a false report, and errors lower the weight of all its reports.
+//
+// A reporter can retract reports in two ways. It can lift a single report, either as false or as
+// simply withdrawn. Or it can undo an import, which reverts all reports from one imported file.
+//
+// These constants define how good reports and errors are counted from protocol 8 on.
 
 const (
 	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another
@@ -11,28 +15,29 @@ const (
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// SecondUndoDays is the probation period after an import is undone. If another import is undone
-	// in this period, each of its reports counts as an error.
+	// SecondUndoDays is the number of days after an undo in which a second undo costs more. Each
+	// report of the second import then counts as an error.
 	SecondUndoDays = 90
 
-	// EarlyLiftDays is the grace period after a report. Reports that their reporter retracts within
+	// EarlyLiftDays is the grace period after a report. Reports that their reporter lifts within
 	// this period can together count as a single error.
 	EarlyLiftDays = 7
 
 	// A nightly import often drops a few recent records, which withdraws their reports. So
 	// withdrawals are grouped into periods of withdrawalPeriodMillis, and each period costs at most
-	// one error. The error is charged at the first withdrawal if the previous period began less
-	// than SecondUndoDays ago, and otherwise only after minCountedWithdrawals.
+	// one error. Normally the error is charged after minCountedWithdrawals withdrawals. A reporter
+	// that withdraws often is charged at the first withdrawal; see [Withdrawals.add].
 	//
 	// The period is shorter than a week, so that reporting a competitor every Friday and then
 	// withdrawing the report costs an error every week.
 	withdrawalPeriodMillis = 6 * dayMillis
 	minCountedWithdrawals  = 20
 
-	// The first lost complaint of a year costs at most maxFirstLossErrors, so that a new
+	// The first lost complaint of a year costs at most maxErrorsForFirstLoss, so that a new
 	// institution's reports still weigh enough to affect payments. The first two lost complaints
-	// together cost at least minTwoLossErrors, after which they no longer do.
-	maxFirstLossErrors, minTwoLossErrors = 2, 5
+	// together cost at least minErrorsForTwoLosses. With that many errors, a new institution's
+	// reports no longer affect payments.
+	maxErrorsForFirstLoss, minErrorsForTwoLosses = 2, 5
 
 	yearMillis         = 365 * dayMillis
 	importWindowMillis = dayMillis // reports at most this far from the first belong to its import
@@ -96,8 +101,8 @@ func (t *TakenBackImport) read(r *reader) {
 	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&flagCountsEachReport != 0, flags&flagCountedComplaint != 0, flags&flagSeveralReports != 0
 }
 
-// isSameImport reports whether a report made at reportedAt belongs to this import. That includes a
-// report made shortly after the import was undone, because the corrected list can be wrong again.
+// isSameImport reports whether a report made at reportedAt belongs to this import. It does if it
+// was made within importWindowMillis of the first retracted report.
 func (t *TakenBackImport) isSameImport(reportedAt int64) bool {
 	return t.TakenBackAt != 0 && max(reportedAt-t.ReportedAt, t.ReportedAt-reportedAt) <= importWindowMillis
 }
@@ -134,7 +139,7 @@ type Withdrawals struct {
 func (w *Withdrawals) add(now int64) (errorCount uint64) {
 	switch elapsed := now - w.Since; {
 	case w.Since != 0 && elapsed < withdrawalPeriodMillis:
-	case w.Since != 0 && elapsed < SecondUndoDays*dayMillis:
+	case w.Since != 0 && elapsed < SecondUndoDays*dayMillis: // the previous period was recent
 		*w = Withdrawals{Since: now, Left: 1}
 	default:
 		*w = Withdrawals{Since: now, Left: minCountedWithdrawals}

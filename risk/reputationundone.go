@@ -2,7 +2,7 @@ package risk
 
 // recordLoss is called just before a reporter is charged errors, which are penalty points for false
 // reports. It saves the current counts in [Reputation.Loss] and returns the reputation.
-func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
+func (s *stateMachine) recordLoss(reporter ID, reason LossReason) *Reputation {
 	r := s.loadReputation(reporter)
 	if r.Loss.canMerge(reason) && s.now-r.Loss.At < lossWindowMillis {
 		r.Loss.Reason = max(r.Loss.Reason, reason)
@@ -14,7 +14,10 @@ func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 
 // countLostComplaint charges the reporter of l for a lost complaint. errorCount comes from
 // [complaintPenalty].
-func (s *step) countLostComplaint(l *Listing, errorCount uint64) {
+//
+// A link is a listing that only extends another listing to a merchant's new number. Links never
+// affect a reputation.
+func (s *stateMachine) countLostComplaint(l *Listing, errorCount uint64) {
 	if l.IsLink() {
 		return
 	}
@@ -27,7 +30,7 @@ func (s *step) countLostComplaint(l *Listing, errorCount uint64) {
 }
 
 // countComplaintEnd updates the reporter's reputation when an answer closes a complaint.
-func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount uint64) error {
+func (s *stateMachine) countComplaintEnd(l *Listing, endState ComplaintState, errorCount uint64) error {
 	switch {
 	case l.IsLink():
 	case endState == Upheld:
@@ -42,7 +45,7 @@ func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount
 }
 
 // countConcession charges a reporter that concedes a complaint by lifting (removing) its listing.
-func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason) {
+func (s *stateMachine) countConcession(l *Listing, errorCount uint64, reason LiftReason) {
 	if reason == LiftError {
 		errorCount = max(errorCount, 1)
 		if s.net.Protocol < firstProtocolWithConfirmations {
@@ -53,8 +56,8 @@ func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason)
 }
 
 // countLostComplaint charges a lost complaint. The first two lost complaints of a year together
-// cost at least minTwoLossErrors. A complaint that was the only one lost in its year is forgiven
-// when the reporter next loses one.
+// cost at least minErrorsForTwoLosses. If a new year of counting starts and the previous year had
+// only one lost complaint, the errors for that complaint are refunded.
 func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	complaints := &r.Complaints
 	if complaints.Count == 0 || now-complaints.Since >= yearMillis {
@@ -65,16 +68,16 @@ func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	}
 	switch complaints.Count++; complaints.Count {
 	case 1:
-		errorCount = min(errorCount, maxFirstLossErrors)
+		errorCount = min(errorCount, maxErrorsForFirstLoss)
 	case 2:
-		errorCount = max(errorCount, subtract(minTwoLossErrors, complaints.Errors))
+		errorCount = max(errorCount, subtract(minErrorsForTwoLosses, complaints.Errors))
 	}
 	complaints.Errors, r.Errors = complaints.Errors+errorCount, r.Errors+errorCount
 }
 
 // countLift updates the reporter's reputation when a listing is lifted. conceded is true if the
 // lift conceded a complaint, which has already been charged.
-func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
+func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 	isEarly := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < EarlyLiftDays*dayMillis
 	switch {
 	case l.IsLink():
@@ -101,7 +104,7 @@ func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
 }
 
 // countUndone charges a report that an undo ends. It is called once per case, not per listing.
-func (s *step) countUndone(l *Listing) {
+func (s *stateMachine) countUndone(l *Listing) {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.IsLink() {
 		return
 	}
@@ -125,9 +128,10 @@ func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 	return r
 }
 
-// countRetraction charges a report that is undone or lifted as an error. Undos and lifts are tracked
-// separately: sameKind is the tracker for this report, and otherKind is the other tracker. An
-// import that is partly undone and partly lifted still costs one error.
+// countRetraction charges a report that is undone or lifted as an error. All retracted reports of
+// one imported file normally cost a single error together. That also holds if some are undone and
+// others are lifted. Undos and lifts are tracked separately: sameKind is the tracker for this
+// report, and otherKind is the other tracker.
 func (r *Reputation) countRetraction(sameKind, otherKind *TakenBackImport, l *Listing, now int64) {
 	errorCount := sameKind.countReport(l.ReportedAt, now)
 	if errorCount > 0 && !sameKind.CountsEachReport && otherKind.isSameImport(l.ReportedAt) && !otherKind.CountsEachReport {
@@ -145,7 +149,7 @@ func (r *Reputation) countRetraction(sameKind, otherKind *TakenBackImport, l *Li
 
 // countAbuse charges an error for an undone report that the hub flags as abuse, unless the undo
 // already charged it.
-func (s *step) countAbuse(l *Listing) {
+func (s *stateMachine) countAbuse(l *Listing) {
 	if s.net.Protocol < firstProtocolWithConfirmations {
 		return
 	}

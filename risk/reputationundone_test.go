@@ -13,13 +13,13 @@ var undoScenarios = []struct {
 	wantErrors uint64
 }{
 	{"one import", []undoStep{{0, "import", 1}, {1, "undo", 1}}, 1},
-	{"two imports of a day, undone in their order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
-	{"two imports of a day, undone in reverse order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1},
+	{"two imports made within a day, undone in their order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
+	{"two imports made within a day, undone in reverse order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1},
 	{"a second import, made after the undo of the first", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}}, 1},
 	{"a second import, made after the undo of the first and undone two days later", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {50, "undo", 2}}, 1},
 	{"three imports, each undone before the next", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}, {4, "import", 3}, {5, "undo", 3}}, 1},
 	{"a wrong import on Friday, and a wrong correction on Monday", []undoStep{{0, "import", 1}, {60, "undo", 1}, {61, "import", 2}, {62, "undo", 2}}, 2},
-	{"imports of two weeks, undone together", []undoStep{{0, "import", 1}, {170, "import", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2},
+	{"imports made a week apart, undone together", []undoStep{{0, "import", 1}, {170, "import", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2},
 	{"a second undone import within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}}, 1 + 30},
 	{"two more undone imports within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}, {242, "import", 3}, {243, "undo", 3}}, 1 + 60},
 	{"a second undone import after 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2200, "import", 2}, {2201, "undo", 2}}, 2},
@@ -94,7 +94,7 @@ func TestAfterUndoCountsComplaints(t *testing.T) {
 		network.undoAndVerifyPrediction(id, 5)
 		network.now += 100 * day
 	}
-	if r := network.reputation(acquirer); r.Errors != minTwoLossErrors {
+	if r := network.reputation(acquirer); r.Errors != minErrorsForTwoLosses {
 		t.Errorf("after two disputed imports: %+v", r)
 	}
 }

@@ -66,6 +66,7 @@ func (p *Policy) isAtRest(l *Listing) bool {
 // most step_up, because most payments there are good. Stricter advice is returned only if the
 // remaining reports justify it on their own.
 func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
+	// AtMost is the strictest advice that a weight allows.
 	if p.Rest == 0 || total.AtMost <= StepUp || total.Authority {
 		return total.AtMost
 	}
@@ -79,12 +80,12 @@ func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advic
 		return total.AtMost
 	}
 	p.combine(&otherWeight, otherReports)
-	return max(StepUp, p.atMost(&otherWeight))
+	return max(StepUp, p.strictestAdviceFor(&otherWeight))
 }
 
 // validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It refuses with
 // BadField, as do older nodes that do not know FoundClean.
-func (s *step) validateCleanFinding(l *Listing) error {
+func (s *stateMachine) validateCleanFinding(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeCounterfeitUse {
 		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeCounterfeitUse, firstProtocolWithRest)
 	}
@@ -99,7 +100,7 @@ func (l *Listing) isCountedClean(earlier *FindingRecord) bool {
 
 // updateCleanCount updates a listing's [CleanCount] when an institution changes its finding. wasClean and
 // isClean say whether the old and the new finding are [FoundClean].
-func (s *step) updateCleanCount(id ListingID, wasClean, isClean bool) error {
+func (s *stateMachine) updateCleanCount(id ListingID, wasClean, isClean bool) error {
 	if wasClean == isClean {
 		return nil
 	}
@@ -119,5 +120,5 @@ func (s *step) updateCleanCount(id ListingID, wasClean, isClean bool) error {
 	if l.Clean.Institutions == 0 {
 		l.Clean = CleanCount{}
 	}
-	return s.saveWithSameDue(l, raw)
+	return s.saveWithSamePurgeTime(l, raw)
 }

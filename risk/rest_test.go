@@ -27,7 +27,7 @@ var restMembers = func() (members []actor) {
 func newRestNetwork(t *testing.T) *restNetwork {
 	network := &restNetwork{testNetwork: newNetworkAtNewestProtocol(t), members: restMembers}
 	p := *PolicyOf(ProtocolVersion)
-	p.Version, p.Rest = 1, 3
+	p.Version, p.Rest = 1, 3 // Rest is how many institutions must find a place clean
 	network.mustAccept(network.command(hub, 2, &SetPolicy{Policy: p}), nil)
 	for _, a := range restMembers {
 		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publics()}), nil)
@@ -149,7 +149,7 @@ func TestFraudLocationsAreCappedAtStepUp(t *testing.T) {
 	} {
 		var listings []*ListingDetail
 		for _, r := range c.reports {
-			listings = append(listings, r.standing())
+			listings = append(listings, r.listingDetail())
 		}
 		p := DefaultPolicy()
 		if got := p.Weigh(foundingTime+10*day, listings).AtMost; got != c.wantWithoutRest {

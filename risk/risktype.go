@@ -33,8 +33,9 @@ func ParseCodeTable(name string) (CodeTable, error) {
 // ParsedRiskType is the result of [ParseRiskType].
 type ParsedRiskType struct {
 	Code uint16
-	// IsAmbiguous is set if no table was specified and the text matches both tables. A name is
-	// ambiguous only if its match in the person table describes a victim.
+	// IsAmbiguous is set if no table was specified and the text could refer to either table. For a
+	// name, it is set only if the person's risk type describes a victim, because a victim must not
+	// be mistaken for a suspect.
 	IsAmbiguous bool
 }
 

@@ -243,7 +243,7 @@ func drawCommand(t *rapid.T) *Command {
 		c.Signers = append(c.Signers, s)
 	}
 	c.Signers[0].Reporter = c.Author
-	switch kind.spec().firstItem {
+	switch kind.spec().mainItemOp {
 	case ItemPublish:
 		for range rapid.IntRange(1, 5).Draw(t, "items") {
 			c.Items = append(c.Items, drawItem(t, rapid.SampledFrom([]ItemOp{ItemPublish, ItemAddIdentifier, ItemLift, ItemSuspend, ItemResume}).Draw(t, "op")))

@@ -17,7 +17,7 @@ const firstProtocolWithApproval = 5
 //	value: i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
 type RulesActivation struct {
 	Since    int64     // zero if the set became active before protocol 5
-	TookBack uint32    // the version that a rollback replaced; zero if none
+	TookBack uint32    // the rolled-back version; zero if none
 	Off      []RuleOff // most recently changed last
 }
 
@@ -28,7 +28,7 @@ type RulesActivation struct {
 type RuleOff struct {
 	Hash  Hash // of the rule set's text
 	Rule  string
-	First int64 // when the rule was first turned off; see [step.switchRule]
+	First int64 // when the rule was first turned off; see [stateMachine.switchRule]
 	Until int64 // when the rule turns on again automatically
 }
 
@@ -99,13 +99,13 @@ func (a *RulesActivation) RulesOffAt(textHash Hash, now int64) []RuleOff {
 // LoadRulesActivation reads the state's [RulesActivation]. It is empty before protocol 5.
 func LoadRulesActivation(st State) (RulesActivation, error) {
 	activation := RulesActivation{}
-	_, err := (&step{State: st}).load(activation.key(), activation.read)
+	_, err := (&stateMachine{State: st}).load(activation.key(), activation.read)
 	return activation, err
 }
 
 // loadActivation returns the [RulesActivation] and its stored bytes. It omits each [RuleOff] whose
 // First is at least [RuleOffAgainMillis] old, or is in the future.
-func (s *step) loadActivation(now int64) (*RulesActivation, []byte, error) {
+func (s *stateMachine) loadActivation(now int64) (*RulesActivation, []byte, error) {
 	activation := &RulesActivation{}
 	raw, err := s.load(activation.key(), activation.read)
 	activation.Off = slices.DeleteFunc(activation.Off, func(ruleOff RuleOff) bool { return now >= ruleOff.First+RuleOffAgainMillis || now < ruleOff.First })
@@ -114,7 +114,7 @@ func (s *step) loadActivation(now int64) (*RulesActivation, []byte, error) {
 
 // resetActivationTimes removes future timestamps from the [RulesActivation] after the network's time is set
 // back.
-func (s *step) resetActivationTimes(now int64) error {
+func (s *stateMachine) resetActivationTimes(now int64) error {
 	activation, raw, err := s.loadActivation(now)
 	if err != nil || raw == nil {
 		return err
@@ -125,7 +125,7 @@ func (s *step) resetActivationTimes(now int64) error {
 
 // recordActivation updates the state after a rule set is activated. rolledBack is the version that
 // a rollback replaced, or zero. stopLimit is explained at [DefaultStopLimit].
-func (s *step) recordActivation(rolledBack, stopLimit uint32) error {
+func (s *stateMachine) recordActivation(rolledBack, stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithApproval {
 		return nil
 	}
@@ -142,7 +142,7 @@ func (s *step) recordActivation(rolledBack, stopLimit uint32) error {
 
 // requireApproval refuses a rule set that was never active, unless a quorum of hub keys signed the
 // command. hint is appended to the refusal, and explains how to get another signature.
-func (s *step) requireApproval(set *RuleSet, hint string) error {
+func (s *stateMachine) requireApproval(set *RuleSet, hint string) error {
 	if s.net.Protocol < firstProtocolWithApproval || s.hubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
@@ -155,7 +155,7 @@ func (s *step) requireApproval(set *RuleSet, hint string) error {
 
 // wasEverActive reports whether a rule set with the same text was ever active, under any protocol.
 // Such a text needs no new approval.
-func (s *step) wasEverActive(set *RuleSet) (bool, error) {
+func (s *stateMachine) wasEverActive(set *RuleSet) (bool, error) {
 	if set.State != RulesPublished {
 		return true, nil
 	}
@@ -169,7 +169,7 @@ func (s *step) wasEverActive(set *RuleSet) (bool, error) {
 	return false, err
 }
 
-func (p *RestoreRules) apply(s *step) error {
+func (p *RestoreRules) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -197,12 +197,12 @@ func (p *RestoreRules) apply(s *step) error {
 
 // activateEarlier replaces the active rule set with target, an earlier set. target keeps its
 // original predecessor, so another rollback goes further back.
-func (s *step) activateEarlier(head *RulesHead, target *RuleSet) error {
+func (s *stateMachine) activateEarlier(head *RulesHead, target *RuleSet) error {
 	replaced := head.Active
-	if err := s.moveRules(replaced, RulesRolledBack, 0); err != nil {
+	if err := s.setRuleSetState(replaced, RulesRolledBack, 0); err != nil { // 0 keeps the set's predecessor
 		return err
 	}
-	if err := s.moveRules(target.Version, RulesActive, 0); err != nil {
+	if err := s.setRuleSetState(target.Version, RulesActive, 0); err != nil {
 		return err
 	}
 	oldHead := head.appendTo(nil)
@@ -213,7 +213,7 @@ func (s *step) activateEarlier(head *RulesHead, target *RuleSet) error {
 	return s.recordActivation(replaced, DefaultStopLimit)
 }
 
-func (p *SwitchRule) apply(s *step) error {
+func (p *SwitchRule) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func isInvalidRuleIDRune(r rune) bool {
 // switchRule turns a rule off for millis, or on if millis is zero. Without a quorum of hub keys, a
 // rule can be off for only one day per week. Otherwise a single key could disable the rule
 // permanently by turning it off every day.
-func (s *step) switchRule(ruleOff *RuleOff, millis int64) error {
+func (s *stateMachine) switchRule(ruleOff *RuleOff, millis int64) error {
 	if millis == 0 {
 		if ruleOff.Until <= s.now {
 			return refuse(NothingToDo, "rule", "rule %s is not off", ruleOff.Rule)

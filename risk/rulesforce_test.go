@@ -95,6 +95,7 @@ func TestRestoreRulesActivatesAnyEarlierSet(t *testing.T) {
 	network.mustAccept(restoreCommand(3, 1), nil)
 	network.mustRefuse(restoreCommand(3, 1), nil, NothingToDo)
 	f, err := LoadRulesActivation(network.state)
+	// TookBack is the version of the set that was replaced.
 	if err != nil || f.TookBack != 3 || f.Since != network.now-1 || network.activeRules() != 1 {
 		t.Errorf("set %d is in force: %+v, %v", network.activeRules(), f, err)
 	}
@@ -122,7 +123,8 @@ func TestOneKeyDisablesRuleForAtMostOneDay(t *testing.T) {
 	if network.disabledRules() != nil {
 		t.Errorf("after the period: got rules off %v, want none", network.disabledRules())
 	}
-	network.mustAccept(switchCommand(1, day), nil) // one key can turn it off for the rest of the day
+	// One key gets 24 hours from the first switch, and 2 of them have passed.
+	network.mustAccept(switchCommand(1, day), nil)
 	network.now += 22*hour - 1
 	if network.disabledRules() != nil {
 		t.Error("one key has turned the rule off for longer than a day")

@@ -2,6 +2,9 @@ package risk
 
 import "slices"
 
+// Three types have similar names. StageRules is the command, StagedRules is the stored record, and
+// RulesStage enumerates the stages.
+
 // firstProtocolWithStages is the first protocol with staged rollouts of rule sets and with stop
 // limits.
 const firstProtocolWithStages = 8
@@ -111,18 +114,18 @@ func (r *StagedRules) IsInForceAt(institution string) bool {
 // LoadStagedRules reads the state's [StagedRules]. If the record is missing, no set is staged, and
 // the active set has [DefaultStopLimit].
 func LoadStagedRules(st State) (StagedRules, error) {
-	r, _, err := (&step{State: st}).stagedRules()
+	r, _, err := (&stateMachine{State: st}).stagedRules()
 	return *r, err
 }
 
-func (s *step) stagedRules() (*StagedRules, []byte, error) {
+func (s *stateMachine) stagedRules() (*StagedRules, []byte, error) {
 	r := &StagedRules{ActiveStopLimit: DefaultStopLimit}
 	raw, err := s.load(r.key(), r.read)
 	return r, raw, err
 }
 
 // endRollout ends any rollout in progress, and saves the stop limit of the newly activated rule set.
-func (s *step) endRollout(stopLimit uint32) error {
+func (s *stateMachine) endRollout(stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithStages {
 		return nil
 	}
@@ -133,8 +136,8 @@ func (s *step) endRollout(stopLimit uint32) error {
 	return s.save(raw, &StagedRules{ActiveStopLimit: stopLimit})
 }
 
-// resetStagedRules caps the stage's start at now, after the network's time is set back.
-func (s *step) resetStagedRules(now int64) error {
+// capStageStartTime caps the stage's start at now, after the network's time is set back.
+func (s *stateMachine) capStageStartTime(now int64) error {
 	r, raw, err := s.stagedRules()
 	if err != nil || raw == nil {
 		return err
@@ -143,7 +146,7 @@ func (s *step) resetStagedRules(now int64) error {
 	return s.save(raw, r)
 }
 
-func (p *StageRules) apply(s *step) error {
+func (p *StageRules) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -201,7 +204,7 @@ func (p *StageRules) validateFields() error {
 
 // validateSigners refuses a command with too few hub signatures. One key is enough to run a rule
 // set in shadow or to cancel its rollout.
-func (p *StageRules) validateSigners(s *step, set *RuleSet) error {
+func (p *StageRules) validateSigners(s *stateMachine, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil
 	}

@@ -18,6 +18,9 @@ func (network *testNetwork) stagedRules() StagedRules {
 	return r
 }
 
+// stageCommand returns a command that moves a rule set to a stage of its rollout. In the shadow
+// stage, nodes evaluate the set but ignore its result. stopLimit is the share of all payments that
+// the set may stop in addition to the previous set, in parts per million.
 func (network *testNetwork) stageCommand(keyCount int, version uint32, stage RulesStage, stopLimit uint32, institutions ...string) *Command {
 	return network.command(hub, keyCount, &StageRules{Version: version, Stage: stage, StopLimit: stopLimit, Institutions: institutions})
 }
@@ -52,7 +55,7 @@ func TestOneKeyCanCancelRollout(t *testing.T) {
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil)
 	network.mustAccept(network.stageCommand(1, 2, RulesInShadow, 0), nil)
 	if r := network.stagedRules(); r.IsInForceAt("Bank") {
-		t.Error("a set in shadow is in force")
+		t.Error("the set is in force, although it was moved back to the shadow stage")
 	}
 	network.mustRefuse(network.stageCommand(1, 2, RulesInShadow, 0), nil, NothingToDo)
 	network.mustRefuse(network.stageCommand(1, 1, RulesNotStaged, 0), nil, BadField)
@@ -121,12 +124,12 @@ func TestInvalidStageIsRefused(t *testing.T) {
 		params StageRules
 		want   Refusal
 	}{
-		"an unknown rule set":    {StageRules{Version: 9, Stage: RulesInShadow}, NotFound},
-		"an unknown stage":       {StageRules{Version: 2, Stage: rulesStageCount}, BadField},
-		"no stop limit":          {StageRules{Version: 2, Stage: RulesEverywhere}, BadField},
-		"more than all payments": {StageRules{Version: 2, Stage: RulesEverywhere, StopLimit: maxStopLimit + 1}, BadField},
-		"a stop limit in shadow": {StageRules{Version: 2, Stage: RulesInShadow, StopLimit: 1}, BadField},
-		"institutions in shadow": {StageRules{Version: 2, Stage: RulesInShadow, Institutions: []string{"Bank"}}, BadField},
+		"an unknown rule set":     {StageRules{Version: 9, Stage: RulesInShadow}, NotFound},
+		"an unknown stage":        {StageRules{Version: 2, Stage: rulesStageCount}, BadField},
+		"no stop limit":           {StageRules{Version: 2, Stage: RulesEverywhere}, BadField},
+		"a stop limit above 100%": {StageRules{Version: 2, Stage: RulesEverywhere, StopLimit: maxStopLimit + 1}, BadField},
+		"a stop limit in shadow":  {StageRules{Version: 2, Stage: RulesInShadow, StopLimit: 1}, BadField},
+		"institutions in shadow":  {StageRules{Version: 2, Stage: RulesInShadow, Institutions: []string{"Bank"}}, BadField},
 		"the stage for some institutions without institutions": {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1}, BadField},
 		"an institution twice":                                 {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1, Institutions: []string{"Bank", "Bank"}}, BadField},
 		"institutions out of order":                            {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1, Institutions: []string{"Wallet", "Bank"}}, BadField},
@@ -157,8 +160,8 @@ func TestResetTimeCorrectsStageStart(t *testing.T) {
 	}
 }
 
-// A single hub key can roll out only texts that two keys approved earlier, and cannot raise the
-// stop limit above the default.
+// A single hub key can roll out a rule set only if two keys approved the same source text earlier.
+// It cannot raise the stop limit above the default.
 func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		network := newNetworkWithRules(t, 8)

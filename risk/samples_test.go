@@ -182,9 +182,9 @@ func sampleLeaves() map[string]*Leaf {
 	cases := base
 	cases.Outcomes = []Outcome{{Status: Created}, {Status: CreatedParallel}, {Status: Shared, Target: target}}
 	erased := base
-	erased.Outcomes = []Outcome{{Status: Erased, Target: target, Left: string(make([]byte, remainsBytes)) + strings.Repeat("x", remainsBytes)}}
+	erased.Outcomes = []Outcome{{Status: Erased, Target: target, Left: string(make([]byte, remainsLength)) + strings.Repeat("x", remainsLength)}}
 	undone := base
-	undone.Outcomes = []Outcome{{Status: StatusUndone, Target: target, Left: strings.Repeat("x", remainsBytes)}, {Status: StatusRestored, Target: target}}
+	undone.Outcomes = []Outcome{{Status: StatusUndone, Target: target, Left: strings.Repeat("x", remainsLength)}, {Status: StatusRestored, Target: target}}
 	return map[string]*Leaf{"protocol_8": &undone, "protocol_6": &erased, "accepted": &accepted, "refused": &refused, "protocol_2": &later, "protocol_3": &cases}
 }
 

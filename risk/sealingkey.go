@@ -73,14 +73,14 @@ func ReadSealingKey(key, value []byte) (*SealingKey, error) {
 // LoadSealingKey reads the sealing key of an institution. It returns nil if there is none.
 func LoadSealingKey(st State, reporter ID) (*SealingKey, error) {
 	k := &SealingKey{Reporter: reporter}
-	raw, err := (&step{State: st}).load(k.key(), k.read)
+	raw, err := (&stateMachine{State: st}).load(k.key(), k.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
 	return k, nil
 }
 
-func (p *SetSealingKey) apply(s *step) error {
+func (p *SetSealingKey) apply(s *stateMachine) error {
 	k := &SealingKey{Reporter: s.cmd.Author}
 	raw, err := s.load(k.key(), k.read)
 	switch {

@@ -3,12 +3,11 @@ package risk
 import "time"
 
 // FirstProtocolWithSettlement is the first protocol version in which a single report can delay a
-// settlement. From this version on, advice about the payer can also take precedence over advice
-// about the payee's money; see [Measures.Advice].
+// settlement. This version also introduced the exception that [Measures.Advice] describes.
 const FirstProtocolWithSettlement = 8
 
-// FirstDelayMillis is the longest time for which a settlement is delayed unless an independent
-// source confirms the report about the payee.
+// FirstDelayMillis is the length of the initial delay of a settlement. The delay lasts longer only
+// if an independent source confirms the report about the payee.
 const FirstDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
 // The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
@@ -49,7 +48,9 @@ func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	if from == 0 || from > now {
 		return 0
 	}
-	report := l // or the source of l, if l is a link; see link.go
+	// A link is a listing that extends another listing, its source, to a merchant's new number. If
+	// l is a link, the report behind it is its source.
+	report := l
 	for _, s := range others {
 		if s.Source != nil && s.Listing.ID == l.ID {
 			report = &s.Source.Listing

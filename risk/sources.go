@@ -13,7 +13,7 @@ const firstProtocolWithSources = 3
 
 // sameSource reports whether l and item have the same source. Before protocol 3, all sources count
 // as the same.
-func (s *step) sameSource(l *Listing, item *Item) bool {
+func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
 	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
 }
 
@@ -21,7 +21,7 @@ func (s *step) sameSource(l *Listing, item *Item) bool {
 // not record which of the reporter's own lists a listing came from, and left [Origin.Ref] empty.
 // The first report that specifies an own list adopts such a listing, unless the listing is part of
 // a [Case].
-func (s *step) canAdopt(l *Listing, item *Item) bool {
+func (s *stateMachine) canAdopt(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
 }
@@ -29,10 +29,10 @@ func (s *step) canAdopt(l *Listing, item *Item) bool {
 // findListingToContinue returns the current listing that a report continues. If there is none, it
 // returns the report's outcome instead, which is normally [Created] or [CreatedParallel].
 //
-// If the subject already has too many listings, the outcome is [Shared], and no listing is created.
-// A report from an authority is refused in that situation, so that the reporter does not assume it
-// was recorded.
-func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
+// If the subject already has too many listings, no listing is created. The outcome is then
+// [Shared], which means that the report shares an existing listing with another source. A report
+// from an authority is refused instead, so that the reporter does not assume it was recorded.
+func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
 	id, isIndexed, err := s.Find(key)
 	if err != nil {
 		return nil, Outcome{}, err
@@ -45,7 +45,8 @@ func (s *step) findListingToContinue(key ListingKey, item *Item, body Body) (*st
 			return &l, Outcome{}, err
 		}
 		if l.record != nil && !isCurrent {
-			if err := s.refuseRepeated(l.Listing, item, body); err != nil {
+			// If the ended listing was a false report, it must not simply be reported again.
+			if err := s.refuseWithoutNewEvidence(l.Listing, item, body); err != nil {
 				return nil, Outcome{}, err
 			}
 		}
@@ -96,7 +97,7 @@ func tooManySourcesError(parallelCount int) error {
 
 // replayShared validates a recorded [Shared] outcome when the ledger is replayed, as far as this is
 // possible without the report's body.
-func (s *step) replayShared(item *Item, recorded Outcome) (Outcome, error) {
+func (s *stateMachine) replayShared(item *Item, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
 	}
@@ -108,7 +109,7 @@ func (s *step) replayShared(item *Item, recorded Outcome) (Outcome, error) {
 }
 
 // filterBySource returns the listings that have the same source as item.
-func (s *step) filterBySource(list []storedListing, item *Item) (matching []storedListing) {
+func (s *stateMachine) filterBySource(list []storedListing, item *Item) (matching []storedListing) {
 	for _, l := range list {
 		if s.sameSource(l.Listing, item) {
 			matching = append(matching, l)

@@ -13,7 +13,7 @@ func newNetworkAtProtocol(t *testing.T, version uint32) *testNetwork {
 	return network
 }
 
-// reportFrom returns a report on the same subject from the given source.
+// reportFrom returns a report from the given source. All such reports are about one phone number.
 func (network *testNetwork) reportFrom(origin Origin) report {
 	r := reportOn(KindPhone, 1, network.now)
 	r.item.Origin = origin
@@ -82,6 +82,7 @@ func TestSourcesPerSubjectAreLimited(t *testing.T) {
 		}
 	}
 	first := ListingID{Leaf: uint64(len(network.log) - 1 - MaxParallelListings)}
+	// At the limit, no listing is created. The status Shared points to an existing listing instead.
 	if out := network.publish(acquirer, 1, source(MaxParallelListings+1)).Outcomes[0]; out != (Outcome{Status: Shared, Target: first}) {
 		t.Errorf("another source: %+v", out)
 	}

@@ -38,9 +38,9 @@ type Change struct {
 	NewDue int64
 }
 
-// step applies one command to the state. Its methods return a refusal as *Error. Any other error is
-// a failure of the state.
-type step struct {
+// stateMachine applies one command to the state. Its methods return a refusal as *Error. Any other
+// error is a failure of the state.
+type stateMachine struct {
 	State
 	net         *Network // nil before the founding
 	clock       Clock
@@ -67,7 +67,7 @@ type step struct {
 	mergedReports   uint64                   // the author's reports that were merged into others
 	indirectChanges int                      // changed listings that the command does not name
 
-	remains               string // recorded remains of the item's listings, in a replay
+	recordedRemains       string // recorded remains of the item's listings, in a replay
 	recordedStatus        Status // recorded status of the item, in a replay; else zero
 	bareBodies            uint16 // number of calls of replaceBodyWithBare, for the ids of new bodies
 	authorHasFalseReports *bool  // the author has errors; nil if this is not known yet
@@ -76,18 +76,18 @@ type step struct {
 	savedVersions        int  // number of [EarlierVersion] records that the command has saved
 	destroyedVersions    int  // upper bound of the [EarlierVersion] records that it destroys
 
-	changedSources map[ListingID]*sourceChange // see [step.updateLinks]
+	changedSources map[ListingID]*sourceChange // see [stateMachine.updateLinks]
 
 	cause        Cause // reason to lift or suspend listings; see [Cause]
 	itemHasCause bool  // the present item states a reason
 
-	quarantined    bool // the author may end listings, but not report any
-	keyringChanged bool // token epochs or institution codes have changed
+	quarantined          bool // the author may end listings, but not report any
+	tokenSettingsChanged bool // token epochs or institution codes have changed
 }
 
 // load reads the record of a key with the function read. It returns the stored value, which is the
 // Old of a later [Change]. It returns nil if there is no record.
-func (s *step) load(key []byte, read func(*reader)) ([]byte, error) {
+func (s *stateMachine) load(key []byte, read func(*reader)) ([]byte, error) {
 	raw, err := s.Record(key)
 	if err != nil || raw == nil {
 		return nil, err
@@ -95,13 +95,13 @@ func (s *step) load(key []byte, read func(*reader)) ([]byte, error) {
 	return raw, readRecord(raw, read)
 }
 
-func (s *step) save(old []byte, rec record) error {
+func (s *stateMachine) save(old []byte, rec record) error {
 	return s.Put(Change{Key: rec.key(), Old: old, New: rec.appendTo(nil)})
 }
 
 // loadTime reads the network and its time. It computes the time at which a command that has the time
 // at in the log is applied.
-func (s *step) loadTime(at int64) error {
+func (s *stateMachine) loadTime(at int64) error {
 	var err error
 	if s.net, err = LoadNetwork(s); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (s *step) loadTime(at int64) error {
 	return nil
 }
 
-func (s *step) setClock(to Clock) error {
+func (s *stateMachine) setClock(to Clock) error {
 	err := s.save(s.clockRecord, &to)
 	s.clock, s.clockRecord = to, to.appendTo(nil)
 	return err
@@ -122,7 +122,7 @@ func (s *step) setClock(to Clock) error {
 // LoadNetwork reads the network's record. It returns nil before the founding.
 func LoadNetwork(st State) (*Network, error) {
 	n := &Network{}
-	raw, err := (&step{State: st}).load(n.key(), n.read)
+	raw, err := (&stateMachine{State: st}).load(n.key(), n.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -132,35 +132,35 @@ func LoadNetwork(st State) (*Network, error) {
 // LoadClock reads the network's time.
 func LoadClock(st State) (Clock, error) {
 	c := Clock{}
-	_, err := (&step{State: st}).load(c.key(), c.read)
+	_, err := (&stateMachine{State: st}).load(c.key(), c.read)
 	return c, err
 }
 
 // LoadEpochs reads the token keys in use.
 func LoadEpochs(st State) (Epochs, error) {
 	e := Epochs{}
-	_, err := (&step{State: st}).load(e.key(), e.read)
+	_, err := (&stateMachine{State: st}).load(e.key(), e.read)
 	return e, err
 }
 
 // LoadRulesHead reads the versions of the newest and of the active rule set.
 func LoadRulesHead(st State) (RulesHead, error) {
 	h := RulesHead{}
-	_, err := (&step{State: st}).load(h.key(), h.read)
+	_, err := (&stateMachine{State: st}).load(h.key(), h.read)
 	return h, err
 }
 
 // LoadScopes reads which scopes are in use.
 func LoadScopes(st State) (Scopes, error) {
 	sc := Scopes{}
-	_, err := (&step{State: st}).load(sc.key(), sc.read)
+	_, err := (&stateMachine{State: st}).load(sc.key(), sc.read)
 	return sc, err
 }
 
 // LoadInstitution reads an institution. It returns nil if it was never admitted.
 func LoadInstitution(st State, reporter ID) (*Institution, error) {
 	i := &Institution{Reporter: reporter}
-	raw, err := (&step{State: st}).load(i.key(), i.read)
+	raw, err := (&stateMachine{State: st}).load(i.key(), i.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func LoadInstitution(st State, reporter ID) (*Institution, error) {
 // LoadRuleSet reads a rule set. It returns nil if the version was never published.
 func LoadRuleSet(st State, version uint32) (*RuleSet, error) {
 	set := &RuleSet{Version: version}
-	raw, err := (&step{State: st}).load(set.key(), set.read)
+	raw, err := (&stateMachine{State: st}).load(set.key(), set.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -180,7 +180,7 @@ func LoadRuleSet(st State, version uint32) (*RuleSet, error) {
 // LoadListing reads a listing. It returns nil if there is none with this id.
 func LoadListing(st State, id ListingID) (*Listing, error) {
 	l := &Listing{ID: id}
-	raw, err := (&step{State: st}).load(l.key(), l.read)
+	raw, err := (&stateMachine{State: st}).load(l.key(), l.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func LoadListing(st State, id ListingID) (*Listing, error) {
 }
 
 // authorKey reads a key of an institution. It returns nil if the institution never had it.
-func (s *step) authorKey(reporter, key ID) (*AuthorKey, []byte, error) {
+func (s *stateMachine) authorKey(reporter, key ID) (*AuthorKey, []byte, error) {
 	k := &AuthorKey{Reporter: reporter}
 	raw, err := s.load(keyOf(tableKey, reporter[:], key[:]), k.read)
 	if err != nil || raw == nil {

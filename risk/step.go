@@ -32,7 +32,7 @@ type Result struct {
 // from bodies that have been destroyed. It is nil for a new leaf.
 func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	res := Result{ID: e.Signed.ID()}
-	s := &step{State: st, leaf: leaf, entry: e, recorded: recorded}
+	s := &stateMachine{State: st, leaf: leaf, entry: e, recorded: recorded}
 	var err error
 	if s.cmd, err = DecodeCommand(e.Signed.Header); err != nil {
 		return res.refused(err)
@@ -71,14 +71,14 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 // leavesNoLeaf reports whether a refused command leaves no leaf, although it is validly signed. Before
 // the founding there is no ledger. The time rule does not apply to a reset of the time, so anybody
 // could send an old one again and again.
-func (s *step) leavesNoLeaf(res *Result) bool {
+func (s *stateMachine) leavesNoLeaf(res *Result) bool {
 	return res.Refusal != nil && (s.net == nil || s.cmd.Params.Kind() == KindResetTime)
 }
 
 // Verify decodes a command, and verifies its signatures and its time with the present state. A node
 // calls it before the command is ordered, and so can refuse most wrong commands early.
 func Verify(st State, signed *Signed, at int64) (*Command, error) {
-	s := &step{State: st, entry: &Entry{At: at, Signed: signed}}
+	s := &stateMachine{State: st, entry: &Entry{At: at, Signed: signed}}
 	var err error
 	if s.cmd, err = DecodeCommand(signed.Header); err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (r *Result) refused(err error) (Result, error) {
 
 // verify verifies the network, the bodies and the signatures. Retired is the refusal of a command
 // that is validly signed, but with a retired key.
-func (s *step) verify() (retired, err error) {
+func (s *stateMachine) verify() (retired, err error) {
 	switch {
 	case s.net == nil && s.cmd.Params.Kind() != KindFoundNetwork:
 		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
@@ -159,7 +159,7 @@ func (s *step) verify() (retired, err error) {
 	return retired, nil
 }
 
-func (s *step) signerKey(signer Signer) (*AuthorKey, error) {
+func (s *stateMachine) signerKey(signer Signer) (*AuthorKey, error) {
 	if found, ok := s.cmd.Params.(*FoundNetwork); ok && s.net == nil {
 		for _, k := range found.HubKeys {
 			if k.ID() == signer.Key {
@@ -185,7 +185,7 @@ func (s *step) signerKey(signer Signer) (*AuthorKey, error) {
 // beside the signature of another author, and only for an institution that the state does not have
 // yet. Otherwise anybody could invent a key and sign in any name, and even a refused command is a
 // leaf in that name.
-func (s *step) applicantKey(signer Signer) (*AuthorKey, error) {
+func (s *stateMachine) applicantKey(signer Signer) (*AuthorKey, error) {
 	p, ok := s.cmd.Params.(*RecordApplication)
 	if !ok || signer.Reporter != p.Reporter || signer.Reporter == s.cmd.Author {
 		return nil, nil
@@ -203,7 +203,7 @@ func (s *step) applicantKey(signer Signer) (*AuthorKey, error) {
 
 func short(h Hash) string { return h.String()[:16] }
 
-func (s *step) loadOutcome(id Hash) (*CommandOutcome, error) {
+func (s *stateMachine) loadOutcome(id Hash) (*CommandOutcome, error) {
 	m := &CommandOutcome{ID: id}
 	raw, err := s.load(m.key(), m.read)
 	if err != nil || raw == nil {
@@ -214,7 +214,7 @@ func (s *step) loadOutcome(id Hash) (*CommandOutcome, error) {
 
 // validateTime refuses a command outside its time. It accepts any reset of the network's time, because a
 // reset corrects a wrong time.
-func (s *step) validateTime() error {
+func (s *stateMachine) validateTime() error {
 	c := s.cmd
 	switch {
 	case c.Params.Kind() == KindResetTime:
@@ -231,7 +231,7 @@ func (s *step) validateTime() error {
 
 // finishLeaf makes the changes that come with every leaf. It saves the network's time, the sums of the
 // command and its outcome, and removes expired records.
-func (s *step) finishLeaf(res *Result) error {
+func (s *stateMachine) finishLeaf(res *Result) error {
 	if res.Refusal == nil && s.cmd.Params.Kind() != KindResetTime && s.now != s.clock.Time {
 		if err := s.setClock(Clock{Time: s.now, Floor: s.clock.Floor}); err != nil {
 			return err
@@ -254,7 +254,7 @@ func (s *step) finishLeaf(res *Result) error {
 }
 
 // sweep removes expired records, up to a limit for each table.
-func (s *step) sweep(now int64) error {
+func (s *stateMachine) sweep(now int64) error {
 	keys, err := s.Due(tableRemembered, now, MaxRemovals)
 	if err != nil {
 		return err
@@ -299,7 +299,7 @@ func (s *step) sweep(now int64) error {
 // sweepListings removes expired listings with their [MeasureRecord] records. If a listing has hundreds of
 // these, this takes several commands. For a cleared listing, it first destroys the token; see
 // cleared.go.
-func (s *step) sweepListings(now int64) error {
+func (s *stateMachine) sweepListings(now int64) error {
 	keys, err := s.Due(tableListing, now, MaxRemovals)
 	if err != nil {
 		return err
@@ -314,7 +314,7 @@ func (s *step) sweepListings(now int64) error {
 		if raw == nil {
 			continue // it was removed with another listing of its case
 		}
-		if l.clearedPhase() == phaseToken && l.State != Undone {
+		if l.erasurePhase() == phaseOnlyToken && l.State != Undone {
 			if err := s.destroyToken(l, raw); err != nil {
 				return err
 			}
@@ -330,7 +330,7 @@ func (s *step) sweepListings(now int64) error {
 	return nil
 }
 
-func (s *step) removeListing(l *Listing, raw []byte) error {
+func (s *stateMachine) removeListing(l *Listing, raw []byte) error {
 	if err := s.unlink(l); err != nil {
 		return err
 	}
@@ -343,7 +343,7 @@ func (s *step) removeListing(l *Listing, raw []byte) error {
 
 // unlink removes a listing from the index. Its key there has the token, which unlink reads from the
 // body. So call it before the body is destroyed.
-func (s *step) unlink(l *Listing) error {
+func (s *stateMachine) unlink(l *Listing) error {
 	body, err := s.Body(l.Rev)
 	if err != nil || body.Erased() {
 		return err

@@ -143,7 +143,7 @@ func TestOnlyAcceptedCommandsMoveTheTime(t *testing.T) {
 	}
 	previous := clock()
 	network.now += hour
-	network.mustRefuse(network.command(acquirer, 1, nodeNumber(1, Voter)), nil, NotPermitted)
+	network.mustRefuse(network.command(acquirer, 1, newNodeRecord(1, Voter)), nil, NotPermitted)
 	if clock() != previous {
 		t.Error("a refused command moved the time")
 	}
@@ -245,7 +245,7 @@ func TestEachLeafSweepsAtMostSixtyFour(t *testing.T) {
 			}
 		}
 		before := network.state.clone()
-		network.mustAccept(network.command(hub, 1, nodeNumber(1, NonVoter)), nil)
+		network.mustAccept(network.command(hub, 1, newNodeRecord(1, NonVoter)), nil)
 		for table, keys := range want {
 			var gone []string
 			for key := range before.records {

@@ -3,7 +3,8 @@ package risk
 // firstProtocolWithSuspensionUndo is the first protocol in which a suspension can be undone.
 const firstProtocolWithSuspensionUndo = 4
 
-// UndoMillis is the time within which a suspension can be undone: one day.
+// UndoMillis is the time within which a suspension can be undone: one day. It equals the longest
+// time for which a signed command stays valid.
 const UndoMillis = MaxNotAfterMillis
 
 // Suspension records when an institution was suspended, and its admission stage before that. The
@@ -28,7 +29,7 @@ func (u *Suspension) read(r *reader) { u.From, u.At = Stage(r.u8()), r.i64() }
 // suspended before protocol 4.
 func LoadSuspension(st State, reporter ID) (*Suspension, error) {
 	u := &Suspension{Reporter: reporter}
-	raw, err := (&step{State: st}).load(u.key(), u.read)
+	raw, err := (&stateMachine{State: st}).load(u.key(), u.read)
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -36,7 +37,7 @@ func LoadSuspension(st State, reporter ID) (*Suspension, error) {
 }
 
 // saveSuspension saves or removes the [Suspension] when an institution moves to another stage.
-func (s *step) saveSuspension(reporter ID, from, to Stage) error {
+func (s *stateMachine) saveSuspension(reporter ID, from, to Stage) error {
 	if s.net.Protocol < firstProtocolWithSuspensionUndo {
 		return nil
 	}
@@ -50,10 +51,11 @@ func (s *step) saveSuspension(reporter ID, from, to Stage) error {
 	return s.Put(Change{Key: suspension.key(), Old: suspension.appendTo(nil)})
 }
 
-// validateReinstatement validates a command that undoes a suspension. The institution must return
-// to its former stage within a day. Like the suspension itself, this needs signatures from several
-// keys of the network's operator.
-func (s *step) validateReinstatement(p *Advance) error {
+// validateReinstatement validates a command that undoes a suspension. The command is an [Advance],
+// as for every change of an institution's stage. The institution must return to its former stage
+// within a day. Like the suspension itself, this needs signatures from several keys of the
+// network's operator.
+func (s *stateMachine) validateReinstatement(p *Advance) error {
 	suspension, err := LoadSuspension(s, p.Reporter)
 	switch {
 	case err != nil:
@@ -66,7 +68,7 @@ func (s *step) validateReinstatement(p *Advance) error {
 		return refuse(BadField, "to", "it was %s before it was suspended, and can only become that again", suspension.From)
 	case s.hubSigners() < int(s.net.Threshold):
 		return refuse(NeedsCosigner, "signers", "to undo a suspension takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
-	case !p.Proof.IsZero() || p.Size > 0 || !p.Root.IsZero() || p.Purposes != 0:
+	case !p.Proof.IsZero() || p.Size > 0 || !p.Root.IsZero() || p.Purposes != 0: // these fields are only for admissions
 		return refuse(BadField, "to", "proof, size, root and purposes stay as they were; leave them out")
 	case hasControlCharacter(p.Comment):
 		return refuse(BadField, "comment", "must be text on one line")

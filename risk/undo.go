@@ -9,8 +9,9 @@ import "slices"
 //	reporter 16 | u64 from | u64 to | u8 abuse | u16 n { u64 leaf | u16 item }
 //
 // A listing created in the range ends, and its content is destroyed. An older listing is restored
-// to its version before the range. A mere extension of its expiry is not reverted. Undoing one
-// listing undoes its whole [Case].
+// to its version before the range. A mere extension of its expiry is not reverted.
+//
+// The listings from one report form a [Case]. Undoing one listing undoes its whole case.
 type Undo struct {
 	Reporter ID     // whose changes to undo; only the hub may undo those of others
 	From, To uint64 // ledger indexes ("leaves"); To is exclusive
@@ -43,7 +44,7 @@ func (p *Undo) read(r *reader) {
 
 func (p *Undo) coversLeaf(leaf uint64) bool { return p.From <= leaf && leaf < p.To }
 
-func (p *Undo) validate(s *step) error {
+func (p *Undo) validate(s *stateMachine) error {
 	isOnBehalf := p.Reporter != s.cmd.Author
 	switch {
 	case isOnBehalf && !s.isHub():
@@ -62,7 +63,7 @@ func (p *Undo) validate(s *step) error {
 
 // apply ends the new listings before it restores older ones. If a listing was withdrawn and its
 // subject was reported again, the older listing can return only after the new listing has ended.
-func (p *Undo) apply(s *step) error {
+func (p *Undo) apply(s *stateMachine) error {
 	if err := p.validate(s); err != nil {
 		return err
 	}
@@ -77,8 +78,8 @@ func (p *Undo) apply(s *step) error {
 			if s.outcomes[i].Status != 0 {
 				continue
 			}
-			u := &listingUndo{step: s, Undo: p, recorded: s.recordedAt(i)}
-			s.remains = u.recorded.Left
+			u := &listingUndo{stateMachine: s, Undo: p, recorded: s.recordedOutcome(i)}
+			s.recordedRemains = u.recorded.Left // hashes that outlive the destroyed content
 			out, err := u.undoListing(id, restore)
 			if refusal, ok := asRefusal(err); ok {
 				out, err = Outcome{Status: Refused, Refusal: refusal}, nil
@@ -94,7 +95,7 @@ func (p *Undo) apply(s *step) error {
 
 // listingUndo undoes the changes to one listing and to the other listings of its case.
 type listingUndo struct {
-	*step
+	*stateMachine
 	*Undo
 	recorded     Outcome // the outcome in the ledger, if it is being replayed
 	caseListings []*undoneListing
@@ -165,7 +166,8 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 	for _, member := range u.caseListings {
 		versionCount, members = versionCount+int(member.VersionHistory.Count), append(members, CaseMember{member.ID, member.Item.Kind})
 	}
-	if err := u.reserveRemovalsFor(versionCount); err != nil {
+	// One command may remove only so many earlier versions, and change only so many listings.
+	if err := u.reserveVersionRemovals(versionCount); err != nil {
 		return Outcome{}, err
 	}
 	if err := u.reserveCaseChanges(len(members)-1, members); err != nil {
@@ -190,7 +192,7 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 // hasEndedPermanently reports whether the listing was removed as a false report, ended by a
 // complaint or erased.
 func (u *undoneListing) hasEndedPermanently(now int64) bool {
-	return u.StateAt(now).Terminal() && (u.State == LiftedError || u.endsByComplaint() || u.clearedPhase() != 0)
+	return u.StateAt(now).Terminal() && (u.State == LiftedError || u.endsByComplaint() || u.erasurePhase() != 0)
 }
 
 func (u *undoneListing) versionRemovedError() error {
@@ -291,7 +293,7 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 		return err
 	}
 	if isIndexed && id != member.ID && !u.willEnd(id) {
-		other, err := LoadListing(u.step, id)
+		other, err := LoadListing(u.stateMachine, id)
 		if err != nil {
 			return err
 		}
@@ -301,6 +303,8 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 			return errRelisted
 		}
 	}
+	// key.Beside is set only if the reporter had already listed the subject when it made this
+	// listing.
 	if key.Beside == (ListingID{}) || len(member.previous.members()) > 1 {
 		return nil
 	}
@@ -396,7 +400,7 @@ func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err err
 		if err := u.saveListing(l, member.record, oldPurgeAt); err != nil {
 			return "", err
 		}
-		remains, err := u.destroyText(l, l.appendTo(nil), len(allRemains)/remainsBytes)
+		remains, err := u.destroyText(l, l.appendTo(nil), len(allRemains)/remainsLength)
 		if err != nil {
 			return "", err
 		}

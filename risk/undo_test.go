@@ -20,7 +20,7 @@ func (network *testNetwork) visibleListings() map[ListingID]string {
 		if !l.ActiveAt(network.now) && l.State != Suspended {
 			continue
 		}
-		body, err := (&step{State: network.state}).effectiveBody(l)
+		body, err := (&stateMachine{State: network.state}).effectiveBody(l)
 		if err != nil || body.Erased() {
 			network.t.Fatalf("the body of listing %s: %v", l.ID, err)
 		}
@@ -34,7 +34,7 @@ func (network *testNetwork) visibleListings() map[ListingID]string {
 		}
 		item := l.Item
 		item.Expiry, item.SourceDate, item.Commitment = 0, 0, Hash{}
-		data[l.ID] = fmt.Sprintf("%s %+v %x %v %v", l.State, item, body.Data, l.members(), l.Taken)
+		data[l.ID] = fmt.Sprintf("%s %+v %x %v %v", l.State, item, body.Data, l.members(), l.Taken) // Taken counts the measures caused by l
 	}
 	return data
 }
@@ -134,7 +134,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 		}
 		items, bodies = append(items, item), append(bodies, body)
 		for i := range rapid.IntRange(-3, 3).Draw(t, "extra identifiers") {
-			item, body := drawAlsoItem(t, network, []Kind{KindPerson, KindMerchant, KindPhone}[i])
+			item, body := drawExtraIdentifier(t, network, []Kind{KindPerson, KindMerchant, KindPhone}[i])
 			items, bodies = append(items, item), append(bodies, body)
 		}
 	}
@@ -158,7 +158,9 @@ func TestUndoRevertsRandomImports(t *testing.T) {
 			network.apply(drawImport(rt, network))
 		}
 		var results []string
-		for range 2 { // in the first pass, another listing may prevent the undo
+		// A listing cannot be restored while a newer listing of its subject exists. If the first
+		// pass ends the newer listing too late, the second pass restores the older one.
+		for range 2 {
 			results = network.sendUndo(network.undoCommand(from))
 		}
 		after := network.visibleListings()
@@ -191,13 +193,13 @@ func TestUndoNeedsTheReporterOrTheHub(t *testing.T) {
 		change func(*Undo)
 		want   Refusal
 	}{
-		"another member":                 {wallet, 1, noChange, NotPermitted},
-		"the hub with one key":           {hub, 1, noChange, NeedsCosigner},
-		"abuse by the reporter itself":   {acquirer, 1, func(p *Undo) { p.IsAbuse = true }, BadField},
-		"an empty ledger range":          {acquirer, 1, func(p *Undo) { p.To = p.From }, BadField},
-		"a range beyond the ledger":      {acquirer, 1, func(p *Undo) { p.To = size + 99 }, BadField},
-		"no listing":                     {acquirer, 1, func(p *Undo) { p.Listings = nil }, BadField},
-		"another member as the reporter": {wallet, 1, func(p *Undo) { p.Reporter = wallet.id }, Accepted},
+		"another member":                   {wallet, 1, noChange, NotPermitted},
+		"the hub with one key":             {hub, 1, noChange, NeedsCosigner},
+		"the reporter sets the abuse flag": {acquirer, 1, func(p *Undo) { p.IsAbuse = true }, BadField},
+		"an empty ledger range":            {acquirer, 1, func(p *Undo) { p.To = p.From }, BadField},
+		"a range beyond the ledger":        {acquirer, 1, func(p *Undo) { p.To = size + 99 }, BadField},
+		"no listing":                       {acquirer, 1, func(p *Undo) { p.Listings = nil }, BadField},
+		"another member as the reporter":   {wallet, 1, func(p *Undo) { p.Reporter = wallet.id }, Accepted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			res := network.signAndApply(network.command(c.author, c.keys, undo(c.change)), nil)
@@ -218,13 +220,13 @@ func TestUndoNeedsTheReporterOrTheHub(t *testing.T) {
 }
 
 func TestHubCanMarkAnImportAsAbuse(t *testing.T) {
-	for _, isCurrent := range []bool{true, false} {
+	for _, isImportInForce := range []bool{true, false} {
 		network := newNetworkAtProtocol8(t)
 		r := reportOn(KindPhone, 1, network.now)
 		network.publish(acquirer, 1, r)
 		from := len(network.log) - 1
 		id := ListingID{Leaf: uint64(from)}
-		if !isCurrent { // the reporter has undone the import already
+		if !isImportInForce { // the reporter has undone the import already
 			network.sendUndo(network.undoCommand(from))
 		}
 		p := &Undo{Reporter: acquirer.id, From: uint64(from), To: uint64(len(network.log)), IsAbuse: true, Listings: []ListingID{id}}

@@ -15,6 +15,8 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 	}
 	for _, member := range olderListings {
 		next := *member.previous
+		// Taken counts the measures that institutions took because of the listing. An undo keeps
+		// it.
 		next.ReportedAt, next.ChangedAt, next.Taken, next.Dispute = member.ReportedAt, u.now, member.Taken, member.Dispute
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
@@ -46,7 +48,9 @@ func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error
 	if err != nil {
 		return err
 	}
-	if body.Erased() { // only a replay of the ledger can lack a body
+	// The body is the listing's content. It can be missing when the ledger is replayed, because it
+	// may have been erased since.
+	if body.Erased() {
 		if err := u.unlink(member.Listing); err != nil {
 			return err
 		}
@@ -63,6 +67,8 @@ func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error
 	}
 	u.countScope(member.Item.Scope, -1)
 	u.countScope(next.Item.Scope, 1)
+	// The stored reason for the last suspension or resumption (the cause) must be kept as long as
+	// the listing.
 	if err := u.extendCauseRetention(next); err != nil {
 		return err
 	}

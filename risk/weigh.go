@@ -78,7 +78,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		voices = append(voices, v)
 	}
 	p.combine(&w, voices)
-	w.AtMost = p.atMost(&w)
+	w.AtMost = p.strictestAdviceFor(&w)
 	if w.AtMost = p.capAdviceForPlaces(&w, voices); silent >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
@@ -219,7 +219,7 @@ func (p *Policy) combine(w *Weight, voices []reportWeight) {
 	w.Origins, w.Confidence = len(origins), uint16(1000-doubt)
 }
 
-func (p *Policy) atMost(w *Weight) Advice {
+func (p *Policy) strictestAdviceFor(w *Weight) Advice {
 	known := int(w.Confidence)
 	switch {
 	case w.Origins == 0:

@@ -17,7 +17,7 @@ type testReport struct {
 	change func(*ListingDetail)
 }
 
-func (r testReport) standing() *ListingDetail {
+func (r testReport) listingDetail() *ListingDetail {
 	s := &ListingDetail{}
 	s.Listing = Listing{Reporter: idNamed(r.by), State: Active, ReportedAt: foundingTime + (r.day+7)*day}
 	s.Listing.ChangedAt = max(s.Listing.ReportedAt, foundingTime+500*day)
@@ -38,7 +38,7 @@ func (r testReport) standing() *ListingDetail {
 func weighReports(now int64, reports ...testReport) Weight {
 	var all []*ListingDetail
 	for _, r := range reports {
-		all = append(all, r.standing())
+		all = append(all, r.listingDetail())
 	}
 	return DefaultPolicy().Weigh(foundingTime+now*day, all)
 }
@@ -187,7 +187,7 @@ func TestExtremePoliciesStayWithinBounds(t *testing.T) {
 		for _, r := range []Reputation{{}, {Reported: math.MaxUint64, Errors: math.MaxUint64}, {Reported: math.MaxUint64}, {Errors: math.MaxUint64}} {
 			var all []*ListingDetail
 			for n := range 20 {
-				s := testReport{by: fmt.Sprint(n), tier: Tier(n % 4), code: 28}.standing()
+				s := testReport{by: fmt.Sprint(n), tier: Tier(n % 4), code: 28}.listingDetail()
 				s.Reputation = r
 				all = append(all, s)
 			}

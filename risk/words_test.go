@@ -37,7 +37,7 @@ func TestDocumentedWordsAreUnique(t *testing.T) {
 		}
 		for _, pair := range v.synonyms {
 			if v.Has(pair[0]) || !v.Has(pair[1]) {
-				t.Errorf("the synonym %s is documented, or its word %s is not", pair[0], pair[1])
+				t.Errorf("the synonym %s must not be a canonical word, and its target %s must be one", pair[0], pair[1])
 			}
 		}
 	}

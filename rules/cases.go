@@ -93,7 +93,7 @@ func (s *yamlReader) readTest(p *Program, n *yaml.Node) *test {
 		s.readListed(v, &t.facts)
 	}
 	if v := fields["seen"]; v != nil {
-		s.readSeen(v, &t.facts)
+		s.readTestVelocity(v, &t.facts)
 	}
 	if v := s.requiredField(fields, n, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); v != nil {
 		s.readWant(p, v, t)

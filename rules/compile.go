@@ -21,14 +21,14 @@ type Program struct {
 	// it, which must happen before other goroutines use the program.
 	Version uint32
 
-	set     *Set
-	hash    risk.Hash
-	table   *table
-	rules   []*compiled
-	index   [risk.Phases]index
-	words   [len(wordFields)]lexicon
-	wants   NeededFacts
-	metered func() ([]cel.Program, error)
+	set         *Set
+	hash        risk.Hash
+	table       *table
+	rules       []*compiled
+	index       [risk.Phases]index
+	words       [len(wordFields)]lexicon
+	wants       NeededFacts
+	celPrograms func() ([]cel.Program, error)
 }
 
 // compiled is one compiled rule. If the index does not exclude it, it is evaluated: it fires if all
@@ -45,12 +45,12 @@ type compiled struct {
 	windows       uint8    // the windows of this velocity, as bits
 	habits        bool     // it reads usual amounts
 
-	products bool // it reads the products of the payee's acquirer
-	signs    bool // it reads signs that the payer's card is stolen
+	products        bool // it reads the products of the payee's acquirer
+	stolenCardSigns bool // it reads signs that the payer's card is stolen
 
-	reads wordSet // fields with words that it reads; see wordFields
-	words [len(wordFields)]*fieldUsage
-	whole []guard // all guards, including those that the index evaluates
+	reads     wordSet // fields with words that it reads; see wordFields
+	words     [len(wordFields)]*fieldUsage
+	allGuards []guard // all guards, including those that the index evaluates
 }
 
 // guard is a part of a rule's condition that cannot fail. The parts of a condition are joined with
@@ -88,7 +88,7 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 		r.when = nil
 	}
 	p.arrange()
-	p.metered = sync.OnceValues(func() ([]cel.Program, error) { return planMetered(environment, p.rules) })
+	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return planMetered(environment, p.rules) })
 	return p, nil
 }
 
@@ -98,7 +98,7 @@ func (p *Program) arrange() {
 	p.chooseKeys()
 	for _, r := range p.rules {
 		p.wants.add(r.velocity, r.windows)
-		p.wants.Products, p.wants.Habits, p.wants.Signs = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.Signs || r.signs
+		p.wants.Products, p.wants.Habits, p.wants.Signs = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.Signs || r.stolenCardSigns
 	}
 	gates := p.openGates()
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
@@ -233,7 +233,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	rule.velocity, rule.windows = closures.velocity()
 	rule.products = closures.reads(func(f *fact) bool { return f.products })
 	rule.habits = closures.reads(func(f *fact) bool { return f.velocity && f.windows == 0 })
-	rule.signs = closures.reads(func(f *fact) bool { return f.signs })
+	rule.stolenCardSigns = closures.reads(func(f *fact) bool { return f.stolenCardSigns })
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
 		test := closures.flag(e)
@@ -241,7 +241,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 			whole = false
 			continue
 		}
-		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordsIn(e)})
+		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordFieldsIn(e)})
 		if needs := closures.needs(e, test); needs != 0 {
 			rule.listingGroups = append(rule.listingGroups, needs)
 			if rule.needs == 0 || fewer(needs, rule.needs) {
@@ -252,7 +252,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 			rule.key.candidates = append(rule.key.candidates, k)
 		}
 	}
-	rule.whole = slices.Clone(rule.guard)
+	rule.allGuards = slices.Clone(rule.guard)
 	if whole {
 		return rule
 	}

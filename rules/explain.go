@@ -20,7 +20,7 @@ type Trace struct {
 // fails if it costs more than [risk.MaxRuleCost]. Explain uses neither the index nor guards, so
 // tests compare Decide with it.
 func (p *Program) Explain(f *Facts) ([]Trace, error) {
-	programs, err := p.metered()
+	programs, err := p.celPrograms()
 	if err != nil {
 		return nil, err
 	}

@@ -8,9 +8,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FactGroup documents a fact that exists for several subjects. A fact is a value that a rule can
-// read. For example, payee.level and payer.level form the group "level". In a group's name, WINDOW
-// stands for any of [WindowNames], so payee.count_1h belongs to "count_WINDOW".
+// FactGroup documents a fact, which is a value that a rule can read. Many facts describe a subject,
+// such as the payer or the payee. Their group covers all subjects: payee.level and payer.level form
+// the group "level". A fact of the payment, or a constant, forms a group by itself.
+//
+// In a group's name, WINDOW stands for any of [WindowNames], so payee.count_1h belongs to
+// "count_WINDOW".
 type FactGroup struct {
 	Name     string   // without the subject; for payment facts, the whole name
 	Type     string   // bool, int, string or list(int)

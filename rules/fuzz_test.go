@@ -65,7 +65,7 @@ func FuzzExpression(f *testing.F) {
 // Each set that compiles can be checked for warnings, and can be added to the starter set.
 func FuzzWarningsAndMerge(f *testing.F) {
 	addSeeds(f)
-	f.Add([]byte(nightRule))
+	f.Add([]byte(nightRuleSet))
 	f.Fuzz(func(t *testing.T, source []byte) {
 		p, err := rules.Compile(source)
 		if err == nil {

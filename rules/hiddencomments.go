@@ -13,12 +13,13 @@ import (
 //
 // Conditions are written in the Common Expression Language (CEL), where a comment runs to the end
 // of the line. If YAML folds a condition into one line, the comment swallows all following lines.
-// Compile must accept this, because the active set has to behave the same on nodes of all versions.
-// CompileNew accepts such a rule only if it already occurs in known, the sources of existing rule
-// sets.
+//
+// Older releases accepted such rules, so the network may already be running one. Compile must
+// therefore still accept them. CompileNew accepts such a rule only if it already occurs in known,
+// the sources of existing rule sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set := parse(source)
-	set.reader.isNew = true
+	set.reader.isNewSource = true
 	for _, text := range known {
 		if knownSet, err := Parse(text); err == nil {
 			set.reader.known = append(set.reader.known, knownSet.Rules...)
@@ -35,7 +36,7 @@ const useBlockScalarHint = `; write "when: |" and put the condition on the next 
 // reported only for a new rule; see [CompileNew].
 func (s *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
-	if compiles && (!s.isNew || slices.ContainsFunc(s.known, isKnown)) {
+	if compiles && (!s.isNewSource || slices.ContainsFunc(s.known, isKnown)) {
 		return 0, ""
 	}
 	if commentOffset, found := s.findHidingComment(r.when); found {

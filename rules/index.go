@@ -315,10 +315,10 @@ func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 		f := c.fact(e)
 		switch {
 		case f == nil:
-		case f.about == 0 || f.presence:
+		case f.subjectSet == 0 || f.isKnownIfUnlisted:
 			proof = false
 		default:
-			about |= f.about
+			about |= f.subjectSet
 		}
 	}))
 	if !proof || guard(&Facts{}) {

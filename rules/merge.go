@@ -87,7 +87,7 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 // readAddition parses the rules to add to target, and returns them with their YAML nodes.
 func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	s, root := newYAMLReader(source)
-	s.isNew, s.known = true, target.Rules
+	s.isNewSource, s.known = true, target.Rules // apply the stricter checks of CompileNew
 	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: s}
 	if root == nil {
 		return set, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-const nightRule = `name: our-first-set
+const nightRuleSet = `name: our-first-set
 utc_offset: "+08:00"
 on_error: {pre: deny, in: deny, post: observe}
 rules:
@@ -41,7 +41,7 @@ func merge(t testing.TB, set []byte, addition string) *rules.Merged {
 }
 
 func TestMergeKeepsExistingText(t *testing.T) {
-	m := merge(t, industry.Source, nightRule)
+	m := merge(t, industry.Source, nightRuleSet)
 	addedText, found := strings.CutPrefix(string(m.Source), string(industry.Source))
 	if !found || !slices.Equal(m.Added, []string{"large-at-night"}) || m.Replaced != nil {
 		t.Fatalf("added %v, replaced %v; the existing text is unchanged: %v\n%s", m.Added, m.Replaced, found, m.Source)
@@ -49,7 +49,7 @@ func TestMergeKeepsExistingText(t *testing.T) {
 	if !strings.HasPrefix(addedText, "\n  # agreed in May\n  - id: large-at-night\n    phase: [pre, in]\n") {
 		t.Errorf("the added text is %q", addedText)
 	}
-	second := merge(t, m.Source, nightRule)
+	second := merge(t, m.Source, nightRuleSet)
 	if string(second.Source) != string(m.Source) || !slices.Equal(second.Same, []string{"large-at-night"}) {
 		t.Errorf("added twice: %+v", second)
 	}
@@ -85,7 +85,7 @@ func TestMergeAcceptsEachLayout(t *testing.T) {
 		"a rule below a dash":              "name: a\non_error: {pre: deny, in: deny, post: deny}\nrules:\n  -\n    id: first\n    phase: in\n    when: payee.listed\n    advice: deny\n    reason: {en: a, zh: b}\n",
 		"a text that looks like a comment": "name: a\non_error: {pre: deny, in: deny, post: deny}\nrules:\n  - id: first\n    phase: in\n    when: payee.listed\n    advice: deny\n    reason:\n      zh: b\n      en: |\n        a\n\n        # b\n\n# the end\n",
 	} {
-		for _, addition := range []string{nightRule, strings.Replace(nightRule, "large-at-night", "first", 1)} {
+		for _, addition := range []string{nightRuleSet, strings.Replace(nightRuleSet, "large-at-night", "first", 1)} {
 			m := merge(t, []byte(set), addition)
 			if len(m.Added)+len(m.Replaced) != 1 {
 				t.Errorf("%s: added %v, replaced %v", name, m.Added, m.Replaced)
@@ -99,15 +99,15 @@ func TestMergeAcceptsEachLayout(t *testing.T) {
 
 func TestMergeChecksTheLimits(t *testing.T) {
 	full := ruleSet(slices.Repeat([]string{"observe payee.listed"}, risk.MaxRules)...)
-	if _, err := rules.Merge(full, []byte(nightRule)); err == nil || !strings.Contains(err.Error(), "2001 rules; at most 2000") {
+	if _, err := rules.Merge(full, []byte(nightRuleSet)); err == nil || !strings.Contains(err.Error(), "2001 rules; at most 2000") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestMergeErrorsHaveLineAndCause(t *testing.T) {
 	for addition, want := range map[string]string{
-		strings.Replace(nightRule, "payment.hour", "payment.huor", 1): `10:36: rule "large-at-night": undeclared fact "payment.huor"`,
-		strings.Replace(nightRule, `"+08:00"`, `"+00:00"`, 1):         "2:13: utc_offset is +00:00 here and +08:00 in the existing set",
+		strings.Replace(nightRuleSet, "payment.hour", "payment.huor", 1): `10:36: rule "large-at-night": undeclared fact "payment.huor"`,
+		strings.Replace(nightRuleSet, `"+08:00"`, `"+00:00"`, 1):         "2:13: utc_offset is +00:00 here and +08:00 in the existing set",
 		"name: a\n":         "rules is missing",
 		"[]":                "rules is empty",
 		"- id: a\n- id: a":  "id is given twice",

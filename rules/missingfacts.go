@@ -19,9 +19,9 @@ type ruleWithMissingFacts struct {
 	knownConditions []flagFunc
 }
 
-// FindRulesWithMissingFacts returns the rules of p that read facts missing from earlier, which
-// describes the facts that the node collected in the past. Rules that never stop a payment are
-// omitted.
+// FindRulesWithMissingFacts returns the rules of p that read facts which the node did not collect
+// in the past. The argument describes the facts that it did collect. Rules that never stop a
+// payment are omitted.
 func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {
@@ -30,7 +30,9 @@ func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMiss
 		}
 		c, rule := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}, ruleWithMissingFacts{Rule: r.Rule}
 		for _, e := range conjuncts(c.ast.Expr(), nil) {
-			if test := c.flag(e); test != nil && c.wordsIn(e) == 0 && !c.readsOnDemandFacts(e) {
+			// Skip conditions on fields such as the channel. Their result depends on which spelling
+			// of the value is tried.
+			if test := c.flag(e); test != nil && c.wordFieldsIn(e) == 0 && !c.readsOnDemandFacts(e) {
 				rule.knownConditions = append(rule.knownConditions, test)
 			}
 		}

@@ -9,6 +9,8 @@ import (
 
 // A newer rule reads a payment counter that did not exist when a past payment was checked. The rule
 // might have stopped that payment, unless one of its other conditions is false.
+// Conditions on the channel are never taken as false, because Decide tries several spellings of a
+// channel.
 func TestMayHaveStopped(t *testing.T) {
 	earlierProgram, err := rules.Compile(newRuleSet("payee.count_1h > 5"))
 	if err != nil {
@@ -21,7 +23,7 @@ func TestMayHaveStopped(t *testing.T) {
 		"payer.count_1h > 5 && payment.amount > 100":                         false,
 		"payer.count_1h > 5 || payment.amount > 100":                         true,
 		"payer.count_1h > 5 && payer.listed":                                 false,
-		"payer.count_1h > 5 && payment.channel == 'web'":                     true, // a channel can be respelled, so this condition is ignored
+		"payer.count_1h > 5 && payment.channel == 'web'":                     true, // a condition on the channel is ignored
 		"payment.amount * payer.count_1h > 5 && payment.amount % 7 == 1":     false,
 		"payment.products_in_use && !payment.products.contains('qr_static')": true,
 		"payee.count_1h > 5":                                                 false,

@@ -13,7 +13,7 @@ import (
 // curlyQuotes are the quotes that office programs and Chinese keyboards insert in place of ".
 const curlyQuotes = "“”"
 
-// misspellings pairs patterns of damaged lines with error messages.
+// damagePatterns lists the patterns of damaged lines, each with its error message.
 var damagePatterns = []struct {
 	line    *regexp.Regexp
 	message string

@@ -14,7 +14,7 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 // Grounds records which subjects made a rule fire, through their blacklist entries (listings) or
 // their payment counters (velocity).
 type Grounds struct {
-	listed   subjects // listed subjects whose listings the rule tests
+	listed   subjects // blacklisted subjects that the rule tests
 	velocity subjects // subjects whose velocity the rule reads
 }
 
@@ -30,9 +30,9 @@ func (r *compiled) grounds(listed subjects) Grounds {
 // without reading a listing or a velocity.
 func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule fired because of party. listed holds the subjects of party that
-// have listings. If the rule fired on listings, one of them must be the party's. If it fired on
-// velocity alone, all of the velocity must be the party's.
-func (g Grounds) AreAbout(party, listed Party) bool {
-	return g.listed&listed.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
+// AreAbout reports whether the rule fired because of party. listedPart holds the subjects of party
+// that are blacklisted. If the rule fired on listings, one of them must be the party's. If it fired
+// on payment counters alone, all counters that it reads must be the party's.
+func (g Grounds) AreAbout(party, listedPart Party) bool {
+	return g.listed&listedPart.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
 }

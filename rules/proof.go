@@ -150,6 +150,9 @@ func (v *possibleValues) restrict(g goal) bool {
 		return name == "" || len(v.nums[name]) > 0
 	}
 	if operand, texts := g.textComparison(g.e); operand != nil {
+		// texts holds the strings for which the comparison is true. If isComplement is set, these
+		// are all strings except texts.words. If the goal wants false, the next line inverts the
+		// set.
 		texts.isComplement = texts.isComplement == g.want
 		name := g.partText(operand)
 		if possible, seen := v.texts[name]; seen {

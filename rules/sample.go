@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// warnPercent is the share of ordinary payments at which a rule that stops them gets a warning.
+// warnPercent is the threshold for a warning: a rule gets one if it stops at least this percentage
+// of ordinary payments.
 const warnPercent = 20
 
 const (
@@ -92,10 +93,10 @@ func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
 		}
 		return
 	}
-	if r.metered == nil {
+	if r.celProgram == nil {
 		return
 	}
-	value, _, err := r.metered.Eval(activation{factTable, f})
+	value, _, err := r.celProgram.Eval(activation{factTable, f})
 	switch {
 	case err != nil:
 		t.failed++
@@ -104,7 +105,7 @@ func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
 	}
 }
 
-// effects contains the verb that warnings use for each advice.
+// adviceVerbs contains the verb that warnings use for each advice.
 var adviceVerbs = [...]string{
 	risk.Observe: "observe", risk.StepUp: "ask for step_up in", risk.Limit: "limit", risk.DelaySettlement: "delay the settlement of",
 	risk.HoldFunds: "hold the funds of", risk.Deny: "deny",
@@ -146,7 +147,8 @@ func (v *review) reportStopRate(r *reviewedRule) {
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {
 		subject, attribute, _ := strings.Cut(f.name, ".")
-		if f.about == 0 || f.presence || attribute == "listed" {
+		// Skip facts of the payment itself, and facts that do not depend on a listing.
+		if f.subjectSet == 0 || f.isKnownIfUnlisted || attribute == "listed" {
 			continue
 		}
 		emptyValue := "0"
@@ -173,7 +175,7 @@ func newPaymentGenerator(offset time.Duration) *paymentGenerator {
 	return &paymentGenerator{random: rand.New(rand.NewPCG(4217, 3166)), zone: time.FixedZone("", int(offset.Seconds()))}
 }
 
-// weighted is a word and its frequency in percent.
+// weightedWord is a word and its frequency in percent.
 type weightedWord struct {
 	word   string
 	weight int
@@ -255,11 +257,11 @@ func (p *paymentGenerator) addSubject(subject *SubjectFacts, percent int) {
 	if p.random.IntN(4) == 0 {
 		return // no history
 	}
-	velocity, monthlyCount := &subject.Moves, 1+p.random.Int64N(40)
+	velocity, monthlyCount := &subject.Moves, 1+p.random.Int64N(40) // Moves holds the payment history
 	for w, windowsPerMonth := range [Windows]int64{43_200, 4_320, 720, 30, 4, 1} {
 		velocity.Count[w] = (monthlyCount + p.random.Int64N(windowsPerMonth)) / windowsPerMonth
 		velocity.Amount[w], velocity.Parties[w] = velocity.Count[w]*medianFen, (velocity.Count[w]+1)/2
 	}
 	velocity.Payments, velocity.Mean, velocity.Spread = monthlyCount, medianFen, medianFen
-	velocity.Excess = max(0, int64(100*p.random.NormFloat64()))
+	velocity.Excess = max(0, int64(100*p.random.NormFloat64())) // how far the amount is above the mean
 }

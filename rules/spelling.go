@@ -76,10 +76,10 @@ func (s *spelling) wordsFor(rule *compiled, i int) []string {
 	if standardKey := risk.FoldWord(standardWord); standardKey != key {
 		words = append(words, use.spellings[standardKey]...)
 	}
-	if use.hasOtherUse() || slices.ContainsFunc(use.parts, func(p substringTest) bool { return p.matches(givenWord) }) {
+	if use.hasNonComparisonUse() || slices.ContainsFunc(use.substringTests, func(p substringTest) bool { return p.matches(givenWord) }) {
 		words = append(words, givenWord)
 	}
-	if len(words) == 0 || use.hasOtherUse() {
+	if len(words) == 0 || use.hasNonComparisonUse() {
 		words = append(words, standardWord)
 	}
 	return words
@@ -126,7 +126,7 @@ func (v *variants) forEachFrom(i int, pay *risk.Payment, stop func() bool) bool 
 func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool, err error) {
 	v.forEach(&f.Payment, func() bool {
 		var runErr error
-		if fires, runErr = r.run(r.whole, t, f); runErr != nil {
+		if fires, runErr = r.run(r.allGuards, t, f); runErr != nil {
 			err = runErr
 		}
 		return fires
@@ -170,7 +170,7 @@ func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
 		tries := 0
 		if v.forEach(&f.Payment, func() bool {
 			tries++
-			fires, err := rule.run(rule.whole, p.table, f)
+			fires, err := rule.run(rule.allGuards, p.table, f)
 			return fires || err != nil || tries > maxSpellingTries
 		}) {
 			return rule.Rule
@@ -182,5 +182,5 @@ func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
 // otherConditionsHold reports whether all conditions that do not read the given fields are true. If
 // not, changing those fields cannot make the rule fire.
 func (r *compiled) otherConditionsHold(fields wordSet, f *Facts) bool {
-	return !slices.ContainsFunc(r.whole, func(g guard) bool { return g.reads&fields == 0 && !g.test(f) })
+	return !slices.ContainsFunc(r.allGuards, func(g guard) bool { return g.reads&fields == 0 && !g.test(f) })
 }

@@ -30,19 +30,21 @@ func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 		}
 		indexes = append(indexes, i)
 		clone := *r
-		clone.guard, clone.key.chosen = slices.Clone(r.whole), nil
+		// The index removes the guards that it evaluates itself, and records its choice in
+		// key.chosen. Reset both, because arrange builds a new index.
+		clone.guard, clone.key.chosen = slices.Clone(r.allGuards), nil
 		subset.rules = append(subset.rules, &clone)
 	}
-	subset.metered = func() ([]cel.Program, error) {
-		allPrograms, err := p.metered()
+	subset.celPrograms = func() ([]cel.Program, error) {
+		allPrograms, err := p.celPrograms()
 		if err != nil {
 			return nil, err
 		}
-		metered := make([]cel.Program, len(indexes))
+		programs := make([]cel.Program, len(indexes))
 		for i, originalIndex := range indexes {
-			metered[i] = allPrograms[originalIndex]
+			programs[i] = allPrograms[originalIndex]
 		}
-		return metered, nil
+		return programs, nil
 	}
 	subset.arrange()
 	return subset

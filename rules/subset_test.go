@@ -10,7 +10,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// describeDecision returns everything that a program decides about a payment, as text.
+// describeDecision returns everything that a program decides about a payment, as text. That
+// includes any rule that may have failed to fire only because the payment spells a value
+// differently.
 func describeDecision(p *rules.Program, f *rules.Facts) string {
 	d := &rules.Decision{}
 	p.Decide(f, d)
@@ -21,8 +23,8 @@ func describeDecision(p *rules.Program, f *rules.Facts) string {
 	return text
 }
 
-// Without must behave like a program compiled from the source with the rules deleted, even for
-// payments with field values that only the deleted rules mention.
+// The result of Program.Without must behave like a program compiled from the source with the rules
+// deleted. This must hold even for payments with field values that only the deleted rules mention.
 func TestWithoutMatchesRecompiledSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expressions := make([]string, 8)

@@ -22,14 +22,14 @@ type fact struct {
 	text  func(*Facts) string
 	codes func(*Facts) []uint16
 
-	about    subjects // its subjects; 0 for a fact of the payment
-	velocity bool     // it is velocity, which this node counts itself
-	products bool     // it is about the products of the payee's acquirer
-	signs    bool     // it is about signs that the payer's card is stolen
-	windows  uint8    // bit of its velocity window; 0 for a habit
-	presence bool     // it is known even if the subject is not listed
-	size     uint64   // maximum number of characters or codes, for the cost
-	protocol uint32   // first protocol in which rule sets may read it; 0 for any
+	subjectSet        subjects // its subjects; 0 for a fact of the payment
+	velocity          bool     // it is velocity, which this node counts itself
+	products          bool     // it is about the products of the payee's acquirer
+	stolenCardSigns   bool     // it is about signs that the payer's card is stolen
+	windows           uint8    // bit of its velocity window; 0 for a habit
+	isKnownIfUnlisted bool     // it is known even if the subject is not listed
+	size              uint64   // maximum number of characters or codes, for the cost
+	protocol          uint32   // first protocol in which rule sets may read it; 0 for any
 }
 
 // table has all facts, in the order of the documentation and by name.
@@ -133,18 +133,18 @@ func (t *table) addProducts() {
 
 func (t *table) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	flag := func(name, doc, zhDoc string, get func(*SubjectFacts) bool) {
-		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, about: bit,
+		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, subjectSet: bit,
 			flag: func(f *Facts) bool { return get(at(f)) }})
 	}
 	num := func(name, doc, zhDoc string, get func(*SubjectFacts) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit,
+		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit,
 			num: func(f *Facts) int64 { return get(at(f)) }})
 	}
 	flag("present", "takes part in the payment", "出现在交易中", func(a *SubjectFacts) bool { return a.Present })
-	t.byName[prefix+".present"].presence = true
+	t.byName[prefix+".present"].isKnownIfUnlisted = true
 	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *SubjectFacts) bool { return a.Suspect })
 	num("level", "gravest level, 1 (gravest) to 3 or 0 for none, of the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
-	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", about: bit, size: MaxCodes,
+	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", subjectSet: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
 	num("reporters", "number of institutions that report ", "报送机构数", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
 	num("origins", "number of independent origins among the reports about ", "独立来源数", func(a *SubjectFacts) int64 { return int64(a.Origins) })

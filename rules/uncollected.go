@@ -16,7 +16,8 @@ func (p *Program) RulesWithUncollectedFacts(earlier *NeededFacts) (list []*Rule)
 }
 
 func (r *compiled) readsUncollectedFacts(earlier *NeededFacts) bool {
-	return r.velocity != 0 && !earlier.includes(r.velocity, r.windows) || r.products && !earlier.Products || r.signs && !earlier.Signs
+	// Signs are indications that the payer's card is stolen.
+	return r.velocity != 0 && !earlier.includes(r.velocity, r.windows) || r.products && !earlier.Products || r.stolenCardSigns && !earlier.Signs
 }
 
 // includes reports whether n covers the payment counters of all these subjects and time windows.

@@ -96,7 +96,7 @@ func (c *valueReview) reviewSubstringCall(call ast.CallExpr) {
 		return
 	}
 	vocab, wanted := vocabularies[f.name], substringTest{call.FunctionName(), text}
-	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.respell(word); return ok }) {
+	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.matchingSpelling(word); return ok }) {
 		c.report("%s.%s(%q) is never true, because no %s matches; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
 	}
 }

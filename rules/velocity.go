@@ -15,27 +15,29 @@ var WindowNames = [Windows]string{"1m", "10m", "1h", "24h", "7d", "30d"}
 
 var windowZH = [Windows]string{"1分钟", "10分钟", "1小时", "24小时", "7天", "30天"}
 
-// Velocity has the velocity of a subject (事中交易动态): what this node has counted of its payments before
-// this check. All fields are zero if it has counted none.
+// Velocity holds the counters of a subject's earlier payments, as seen by this node (事中交易动态). It is
+// stored in SubjectFacts.Moves. All fields are zero if the node has counted no payment of the
+// subject.
 type Velocity struct {
 	Count   [Windows]int64 // number of payments, each counted once
 	Amount  [Windows]int64 // their total, in minor units of all currencies
 	Parties [Windows]int64 // approximate number of different counterparties
 
-	// The habit is computed from earlier payments in the currency of this one that nothing stopped.
+	// The next four fields describe the subject's usual amounts, called its habit. They are
+	// computed from earlier payments in the same currency. Stopped payments are left out.
 	Payments int64 // number of these payments
 	Mean     int64 // mean amount, in minor units
 	Spread   int64 // standard deviation, in minor units
 	Excess   int64 // how far this amount is above Mean, in 1/100 of Spread
 
-	Signs int64 // days of the last 7 with a sign that somebody else has the payer's card
+	Signs int64 // payments of the last 7 days that suggest a stolen card
 }
 
 // addVelocityFacts adds the velocity facts of one subject.
 func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	windows := uint8(0) // window of the facts that are added next
 	num := func(name, doc, zhDoc string, get func(*Velocity) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, about: bit, presence: true, velocity: true, windows: windows,
+		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit, isKnownIfUnlisted: true, velocity: true, windows: windows,
 			num: func(f *Facts) int64 { return get(&at(f).Moves) }})
 	}
 	for w, window := range WindowNames {
@@ -60,13 +62,14 @@ const firstWithSigns = 8
 
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *table) addStolenCardFacts(prefix string) {
-	t.add(&fact{name: prefix + ".signs_7d", about: roleBit(risk.RolePayer), presence: true, velocity: true, signs: true, protocol: firstWithSigns,
+	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
 		doc: "payments of the last 7 days that were stopped for their amount and not cleared, or proved to be fraud where no listing had stopped them; two of each day count at most",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
 }
 
-// NeededFacts describes which velocity the rules of a program read, and whether they read products. It
-// includes rules in shadow mode.
+// NeededFacts describes the data that a node must collect for a program's rules, including rules in
+// shadow mode. Most of it is payment counters. Rules can also read which payment products, such as
+// palm payment, an acquirer may offer.
 type NeededFacts struct {
 	Roles [risk.Roles]bool
 	Kinds [risk.Kinds]bool
@@ -110,7 +113,7 @@ func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
 func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && f.velocity {
-			set |= f.about
+			set |= f.subjectSet
 			windows |= f.windows
 		}
 	}))
@@ -169,8 +172,8 @@ func (m *Velocity) field(name string) *int64 {
 	return nil
 }
 
-// readSeen reads the velocity that a test of a rule set states.
-func (s *yamlReader) readSeen(n *yaml.Node, f *Facts) {
+// readTestVelocity reads the payment counters from the key "seen" of a test case.
+func (s *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 	if n.Kind != yaml.MappingNode {
 		s.errorAt(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
 		return

@@ -28,6 +28,7 @@ var vocabularies = map[string]*vocabulary{
 		words: risk.Channels.Words(),
 		corrections: map[string]string{"h5": "web", "online": "web", "website": "web", "browser": "web", "applet": "mini_program", "static": "qr_static",
 			"dynamic": "qr_dynamic", "terminal": "pos", "dcep": "ecny", "digital yuan": "ecny", "bank transfer": "transfer", "小程序": "mini_program", "转账": "transfer"}},
+	// The scene says whether a payment is domestic or crosses the border, and in which direction.
 	"payment.scene": {name: "scene of a payment", words: risk.Scenes.Words(),
 		corrections: map[string]string{"外包内用": "inbound", "内包外用": "outbound", "境内": "domestic", "local": "domestic"}},
 	"payment.purpose": {name: "purpose of a check", words: []string{"onboarding", "transaction_screening", "aml", "investigation"},

@@ -27,7 +27,7 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 //   - can never be true
 //   - are redundant, because another rule always gives the same or stricter advice
 //   - compare a field with an impossible value, or an amount in fen (1/100 yuan) with one in yuan
-//   - read payment counters but run only after the payment, when it is not counted
+//   - read payment counters but run only in the phase "post", in which payments are not counted
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
 	v.trySample()
@@ -60,7 +60,7 @@ type reviewedRule struct {
 	*compiled
 	condition   *condition
 	test        flagFunc               // nil if the rule needs the cel-go interpreter
-	metered     cel.Program            // the interpreted rule, if test is nil
+	celProgram  cel.Program            // the interpreted rule, if test is nil
 	reads       []*fact                // distinct inputs of the rule, in source order
 	warned      bool                   // the rule already has a warning
 	stopsMany   bool                   // it stops a large share of ordinary payments
@@ -71,12 +71,12 @@ type reviewedRule struct {
 
 func newReview(p *Program) *review {
 	v := &review{program: p, steps: maxPairSteps}
-	metered, err := p.metered()
+	programs, err := p.celPrograms()
 	for i, r := range p.rules {
 		c := newCondition(r.ast, p.table)
 		rule := &reviewedRule{compiled: r, condition: c, test: c.flag(c.root)}
 		if rule.test == nil && err == nil {
-			rule.metered = metered[i]
+			rule.celProgram = programs[i]
 		}
 		ast.PreOrderVisit(c.root, ast.NewExprVisitor(func(e ast.Expr) {
 			if f := c.fact(e); f != nil && !slices.Contains(rule.reads, f) {
@@ -149,10 +149,13 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 	return other != r && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
-// canAdviseAsMuch reports whether the cap on other's advice is at least as high as the cap on r's.
-// A rule's advice is capped by the blacklist entries of the subjects that it tests (see
-// [Program.Decide]). listingGroups holds one set of such subjects per condition. Each set of other
-// must include a set of r.
+// canAdviseAsMuch reports whether the cap on the advice of the rule other is at least as high as
+// the cap on the advice of r.
+//
+// A rule's advice is capped by the blacklist entries of the subjects that it tests; see
+// [Program.Decide]. listingGroups holds one group of such subjects per condition. A larger group
+// has more entries, so its cap cannot be lower. Therefore each group in other.listingGroups must
+// include a group in r.listingGroups.
 func canAdviseAsMuch(other, r *reviewedRule) bool {
 	for _, otherGroup := range other.listingGroups {
 		if !slices.ContainsFunc(r.listingGroups, func(group subjects) bool { return otherGroup&subjectAny != 0 || group&^otherGroup == 0 }) {
@@ -168,8 +171,10 @@ const maxPairSteps = 500_000
 
 // implies reports whether other is provably true whenever r is.
 func (v *review) implies(r, other *reviewedRule) bool {
-	for _, f := range other.reads { // r cannot constrain an input that it does not read
-		if f.about == 0 && !slices.Contains(r.reads, f) {
+	// r cannot constrain a payment field that it does not read. Facts about subjects are different,
+	// because one can imply another.
+	for _, f := range other.reads {
+		if f.subjectSet == 0 && !slices.Contains(r.reads, f) {
 			return false
 		}
 	}

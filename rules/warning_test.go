@@ -203,7 +203,9 @@ func TestWarnRedundantRule(t *testing.T) {
 		{[]string{"pre: deny payee.listed", "in: deny payee.listed"}, ""},
 		{[]string{"limit payment.amount > 5000000", "limit payment.amount >= 1000000 && payee.present"}, ""},
 		{[]string{"deny payee.listed && ip.listed", "deny ip.listed && payee.black"}, `"r1": changes no advice`},
-		{[]string{"deny payee.listed", "deny !(!payee.listed || payment.amount < 5)"}, ""}, // the payee's listings cap the advice of r0, but not of r1
+		// A rule that tests payee.listed may advise no more than the payee's listings justify. r1
+		// hides the test in a negation and has no such cap, so it is not redundant.
+		{[]string{"deny payee.listed", "deny !(!payee.listed || payment.amount < 5)"}, ""},
 	} {
 		got := warnings(t, c.rules...)
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) || strings.Count(got, "\n") > 0 {

@@ -40,7 +40,7 @@ type wordSet uint8
 type lexicon struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
-	parts          []substringTest
+	substringTests []substringTest
 	respelledWords map[string]bool // documented words that a rule spells differently
 }
 
@@ -61,9 +61,9 @@ func (p substringTest) matches(word string) bool {
 	}
 }
 
-// respell returns a spelling of word that matches p. For example, contains("PROGRAM") turns
+// matchingSpelling returns a spelling of word that matches p. For example, contains("PROGRAM") turns
 // mini_program into mini_PROGRAM. It returns false if no spelling matches.
-func (p substringTest) respell(word string) (string, bool) {
+func (p substringTest) matchingSpelling(word string) (string, bool) {
 	first, last := 0, len(word)-len(p.text)
 	switch p.function {
 	case overloads.StartsWith:
@@ -81,20 +81,20 @@ func (p substringTest) respell(word string) (string, bool) {
 
 // fieldUsage describes how one rule uses one field.
 type fieldUsage struct {
-	words       []string // words with which the rule compares the field
-	parts       []substringTest
-	spellings   map[string][]string // the rule's spellings of a word, by [risk.FoldWord]
-	candidates  []string            // words for which the rule may be true
-	reads       int                 // how often the rule reads the field
-	comparisons int                 // how many of these reads are comparisons with words
+	words          []string // words with which the rule compares the field
+	substringTests []substringTest
+	spellings      map[string][]string // the rule's spellings of a word, by [risk.FoldWord]
+	candidates     []string            // words for which the rule may be true
+	reads          int                 // how often the rule reads the field
+	comparisons    int                 // how many of these reads are comparisons with words
 }
 
-// hasOtherUse reports whether the rule uses the field for more than comparisons, for example for
-// its length.
-func (u *fieldUsage) hasOtherUse() bool { return u.comparisons < u.reads }
+// hasNonComparisonUse reports whether the rule uses the field for more than comparisons, for
+// example for its length.
+func (u *fieldUsage) hasNonComparisonUse() bool { return u.comparisons < u.reads }
 
-// wordsIn returns the wordFields that an expression reads.
-func (c *closureCompiler) wordsIn(e ast.Expr) (set wordSet) {
+// wordFieldsIn returns the wordFields that an expression reads.
+func (c *closureCompiler) wordFieldsIn(e ast.Expr) (set wordSet) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
 		if i := c.wordField(e); i >= 0 {
 			set |= 1 << i
@@ -103,7 +103,8 @@ func (c *closureCompiler) wordsIn(e ast.Expr) (set wordSet) {
 	return set
 }
 
-// wordField returns the index in wordFields of the field that e refers to, or -1.
+// wordField returns the index in wordFields of the field that e refers to, or -1. A fact is any
+// named value that a rule can read.
 func (c *closureCompiler) wordField(e ast.Expr) int {
 	f := c.fact(e)
 	return slices.IndexFunc(wordFields[:], func(w wordField) bool { return f != nil && f.name == w.name })
@@ -138,7 +139,7 @@ func (c *closureCompiler) fieldUsages() (usages [len(wordFields)]*fieldUsage) {
 		if u == nil {
 			continue
 		}
-		if u.hasOtherUse() {
+		if u.hasNonComparisonUse() {
 			u.words = append(u.words, texts...) // the rule may compare the field with any of these texts
 		}
 		u.prepareSpellings(&wordFields[i])
@@ -156,7 +157,7 @@ func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *fieldUsage) {
 	case overloads.StartsWith, overloads.EndsWith, overloads.Contains:
 		if text, ok := literalText(operands[1]); ok {
 			if u := usageFor(operands[0]); u != nil {
-				u.parts, u.comparisons = append(u.parts, substringTest{call.FunctionName(), text}), u.comparisons+1
+				u.substringTests, u.comparisons = append(u.substringTests, substringTest{call.FunctionName(), text}), u.comparisons+1
 			}
 		}
 		return
@@ -190,7 +191,7 @@ func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *fieldUsage) {
 func (u *fieldUsage) prepareSpellings(field *wordField) {
 	u.spellings = map[string][]string{}
 	var documented []string
-	if len(u.parts) > 0 || u.hasOtherUse() {
+	if len(u.substringTests) > 0 || u.hasNonComparisonUse() {
 		documented = field.vocabulary.Words()
 	}
 	add := func(standard, spelled string) {
@@ -202,15 +203,15 @@ func (u *fieldUsage) prepareSpellings(field *wordField) {
 	for _, word := range u.words {
 		add(word, word)
 	}
-	for _, p := range u.parts {
+	for _, p := range u.substringTests {
 		u.candidates = append(u.candidates, p.text)
 		for _, word := range documented {
-			if spelled, ok := p.respell(word); ok {
+			if spelled, ok := p.matchingSpelling(word); ok {
 				add(word, spelled)
 			}
 		}
 	}
-	if u.hasOtherUse() && field.allowsCustom {
+	if u.hasNonComparisonUse() && field.allowsCustom {
 		u.candidates = append(u.candidates, documented...)
 	}
 	slices.Sort(u.candidates)
@@ -228,7 +229,7 @@ func (p *Program) collectWords() {
 				continue
 			}
 			r.reads |= 1 << i
-			l.parts = append(l.parts, u.parts...)
+			l.substringTests = append(l.substringTests, u.substringTests...)
 			for _, word := range u.words {
 				l.exactWords[word], l.foldedWords[risk.FoldWord(word)] = true, true
 			}
@@ -245,5 +246,5 @@ func (p *Program) collectWords() {
 
 // knows reports whether some rule mentions or matches word in exactly this spelling.
 func (l *lexicon) knows(word string) bool {
-	return l.exactWords[word] || slices.ContainsFunc(l.parts, func(p substringTest) bool { return p.text != "" && p.matches(word) })
+	return l.exactWords[word] || slices.ContainsFunc(l.substringTests, func(p substringTest) bool { return p.text != "" && p.matches(word) })
 }

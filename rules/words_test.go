@@ -34,7 +34,8 @@ func fires(t interface {
 	return len(d.Fired) == 1, d
 }
 
-func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
+// A word is the value of a field such as the channel. It is documented if docs/rules.md lists it.
+func TestRuleAndPaymentMaySpellAWordDifferently(t *testing.T) {
 	channel := func(word string) risk.Payment { return risk.Payment{Channel: word} }
 	currency := func(code string) risk.Payment { return risk.Payment{Currency: code} }
 	for _, test := range []struct {
@@ -55,8 +56,8 @@ func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
 		{"a word that is compared in a loop", `["APP", "WEB"].exists(x, x == payment.channel)`, channel("app"), true},
 		{"a word joined to another text", `payment.channel + "!" == "APP!"`, channel("APP"), true},
 		{"a word that only the rule mentions", `payment.channel == "WeChat"`, channel("wechat"), true},
-		{"two words of rules that differ in letter case", `payment.channel == "a" && payment.channel != "A"`, channel("a"), true},
-		{"an undocumented word that matches one of two spellings", `payment.channel == "A" || payment.channel == "b"`, channel("a"), true},
+		{"a rule that distinguishes a from A", `payment.channel == "a" && payment.channel != "A"`, channel("a"), true},
+		{"a custom channel that the rule spells in capitals", `payment.channel == "A" || payment.channel == "b"`, channel("a"), true},
 
 		{"RMB for CNY", `payment.currency == "CNY"`, currency("RMB"), true},
 		{"CNH for CNY", `payment.currency in ["USD", "CNY"]`, currency("CNH"), true},
@@ -78,8 +79,7 @@ func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
 	}
 }
 
-// A word is the value of an enumerated field, such as payment.channel. The spelling of a documented
-// word must not affect any rule.
+// The spelling of a documented word must not affect any rule.
 func TestSpellingOfAWordDoesNotChangeTheDecision(t *testing.T) {
 	respell := func(t *rapid.T, word string) string {
 		letters := []byte(word)
@@ -187,7 +187,8 @@ func TestRuleMissedBySpelling(t *testing.T) {
 	}
 }
 
-// A rule with an unusual spelling must not slow down payments that do not use that word.
+// A payment that uses only documented words must cause no allocations, even if rules contain
+// unusual spellings of other words.
 func TestDocumentedWordsAllocateNothing(t *testing.T) {
 	p, err := rules.Compile(newRuleSet(`payment.scene == "OUTBOUND"`, `payment.currency == "RMB" && payment.channel == "own"`))
 	if err != nil {

@@ -16,12 +16,12 @@ import (
 
 // yamlReader reads one YAML document strictly and collects every problem in it.
 type yamlReader struct {
-	lines    [][]rune
-	rule     string // id of the current rule, for problems
-	test     string
-	problems Problems
-	isNew    bool    // the text is new and not a stored one; see [CompileNew]
-	known    []*Rule // rules of the network, which a new text may repeat
+	lines       [][]rune
+	rule        string // id of the current rule, for problems
+	test        string
+	problems    Problems
+	isNewSource bool    // the text is new and not a stored one; see [CompileNew]
+	known       []*Rule // rules of the network, which a new text may repeat
 }
 
 // newYAMLReader parses the text. If the returned node is nil, the problems say why.

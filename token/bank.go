@@ -17,8 +17,8 @@ var (
 	errAccount   = &fault{"is not of two parts", "write bank code/number", "应为“机构代码/编号”两部分"}
 )
 
-// joined removes the characters that people write between the groups of a number.
-func joined(number string) string {
+// removeGroupSeparators removes the characters that people write between the groups of a number.
+func removeGroupSeparators(number string) string {
 	return strings.Map(func(r rune) rune {
 		if isGap(r) {
 			return -1
@@ -35,7 +35,7 @@ func isGap(r rune) bool {
 // card returns the digits of a card number (ISO/IEC 7812-1), and verifies the Luhn digit at the
 // end.
 func card(raw string) (string, error) {
-	number := joined(norm.NFKC.String(raw))
+	number := removeGroupSeparators(norm.NFKC.String(raw))
 	if !isDigits(number) {
 		return "", errCardChar
 	}
@@ -67,13 +67,13 @@ func account(raw string) (string, error) {
 		if !ok {
 			return "", errAccount
 		}
-		number := capitals(joined(parts[1]))
+		number := capitals(removeGroupSeparators(parts[1]))
 		if number == "" {
 			return "", errAccount
 		}
 		return parts[0] + "/" + number, nil
 	}
-	iban := joined(raw)
+	iban := removeGroupSeparators(raw)
 	if !looksLikeIBAN(iban) {
 		return "", errIBANForm
 	}

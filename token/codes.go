@@ -173,8 +173,8 @@ func (c *Codes) StateOf(kind risk.Kind, value string) (CodeState, string) {
 	return CodeKnown, value[:slash]
 }
 
-// Current returns the main code of the institution with the given name. It is empty if there is no
-// such institution, or if the code is retired.
+// Current returns the main code of the institution with the given name. The name itself may be
+// retired. The result is empty if there is no such institution, or if its main code is retired.
 func (c *Codes) Current(kind risk.Kind, name string) string {
 	separator := "/"
 	if kind == risk.KindWallet {
@@ -220,14 +220,14 @@ func (r *Keyring) WithCodes(c *Codes) *Keyring {
 func (r *Keyring) appendCodeTokens(dst []risk.TokenLookup, kind risk.Kind, value string) []risk.TokenLookup {
 	name, slash := r.codes.find(kind, value)
 	if name.institution == nil {
-		return ask(r, dst, kind, risk.Scope{}, value)
+		return appendTokens(r, dst, kind, risk.Scope{}, value)
 	}
 	var buffer [128]byte
 	for _, alias := range name.institution.names {
-		dst = ask(r, dst, kind, risk.Scope{}, append(append(buffer[:0], alias...), value[slash:]...))
+		dst = appendTokens(r, dst, kind, risk.Scope{}, append(append(buffer[:0], alias...), value[slash:]...))
 	}
 	if !slices.Contains(name.institution.names, value[:slash]) {
-		dst = ask(r, dst, kind, risk.Scope{}, value)
+		dst = appendTokens(r, dst, kind, risk.Scope{}, value)
 	}
 	return dst
 }
@@ -236,7 +236,7 @@ func (r *Keyring) appendCodeTokens(dst []risk.TokenLookup, kind risk.Kind, value
 // the card number as the account number, so a listing of the card also applies to the account.
 func (r *Keyring) appendCardTokens(dst []risk.TokenLookup, account string) []risk.TokenLookup {
 	if number, isCard := accountAsCard(account); isCard {
-		return ask(r, dst, risk.KindCard, risk.Scope{}, number)
+		return appendTokens(r, dst, risk.KindCard, risk.Scope{}, number)
 	}
 	return dst
 }

@@ -75,7 +75,7 @@ func TestCodesResolveAliases(t *testing.T) {
 	}
 	expiredCodes := token.NewCodes(newDirectory(), retiredAt+risk.MaxListingMillis)
 	if aliases := expiredCodes.AppendAliases(nil, risk.KindMerchant, "48021000/7"); slices.Contains(aliases, "OLD/7") {
-		t.Errorf("got %q, want no name whose listings have all expired", aliases)
+		t.Errorf("got %q, want OLD/7 omitted, because it was retired long ago", aliases)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 	}
 }
 
-func TestCardNumberAccountLooksUpCard(t *testing.T) {
+func TestAccountWithCardNumberIsAlsoLookedUpAsCard(t *testing.T) {
 	ring := ringOf(t, 1)
 	for account, card := range map[string]string{
 		"102/6222020000000000000": "6222020000000000000", "102/4111 1111 1111 1111": "4111111111111111",

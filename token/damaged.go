@@ -2,13 +2,13 @@ package token
 
 import "strings"
 
-// isDamaged reports whether a value has lost characters, either through masking or through rounding
-// in a spreadsheet. Many different identifiers share such a value.
-func isDamaged(value string) bool { return isMasked(value) || isRounded(value) }
+// isMaskedOrRounded reports whether a value has lost characters, either through masking or through
+// rounding in a spreadsheet. Many different identifiers share such a value.
+func isMaskedOrRounded(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// A run of at least minAsterisks asterisks, or of at least minX letters x, indicates masking.
-	// Between two digits, one x fewer is enough.
+	// A run of at least minAsterisks asterisks, or of at least minX letters x, indicates masking. A
+	// run of minX-1 letters x is enough if it has a digit on both sides.
 	minAsterisks = 2
 	minX         = 4
 )

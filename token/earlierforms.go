@@ -40,7 +40,7 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 	}
 	value, scope, err := firstReleaseForm(kind, raw)
 	if err != nil {
-		return Subject{}, about(kind, err)
+		return Subject{}, invalidValueError(kind, err)
 	}
 	return Subject{Kind: kind, Value: value, Scope: scope}, nil
 }
@@ -49,8 +49,8 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 var hasEarlierForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
 // earlierForms appends other spellings under which the first release may have listed s. It covers
-// only identifiers with a small number of possible spellings. The old form of the caller's own
-// spelling is already in s.Former.
+// only identifiers with a small number of possible spellings. It need not cover the spelling that s
+// was parsed from, because s.Former holds the old form of that spelling.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:

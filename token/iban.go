@@ -28,7 +28,7 @@ var ibanLengths = func() map[string]int {
 func validateAccount(value string) error {
 	if slash := strings.IndexByte(value, '/'); slash >= 0 {
 		if strings.IndexByte(value[slash:], '\'') >= 0 {
-			return errQuoted
+			return errApostrophe
 		}
 		if strings.IndexByte(value, '"') >= 0 || strings.IndexByte(value, '`') >= 0 {
 			return errQuotationMark

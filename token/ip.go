@@ -29,11 +29,11 @@ func ip(raw string) (string, risk.Scope, error) {
 func prefixOf(raw string) (netip.Prefix, error) {
 	raw, err := readable(raw, limitsOf(risk.KindIP))
 	if err != nil {
-		return netip.Prefix{}, about(risk.KindIP, err)
+		return netip.Prefix{}, invalidValueError(risk.KindIP, err)
 	}
 	p, err := parseIP(raw)
 	if err != nil {
-		return netip.Prefix{}, about(risk.KindIP, err)
+		return netip.Prefix{}, invalidValueError(risk.KindIP, err)
 	}
 	return p, nil
 }

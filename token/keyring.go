@@ -84,7 +84,7 @@ func (r *Keyring) listedAs(s *Subject) string {
 // ListingTokens returns the token of a new listing, and the tokens of the same value under the other
 // epochs in use.
 func (r *Keyring) ListingTokens(s Subject) []risk.TokenLookup {
-	return ask(r, nil, s.Kind, s.Scope, r.listedAs(&s))
+	return appendTokens(r, nil, s.Kind, s.Scope, r.listedAs(&s))
 }
 
 // Marks returns the keyed hash of a name under each epoch in use, the newest first. The same name
@@ -135,11 +135,11 @@ func (r *Keyring) Ask(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse 
 	if dst, is := r.appendPairTokens(dst, kind, raw); is {
 		return dst, nil
 	}
-	return r.askText(dst, kind, raw, &inUse)
+	return r.appendTextTokens(dst, kind, raw, &inUse)
 }
 
-// askText is Ask for identifiers that are not an ip. It accepts all spellings.
-func (r *Keyring) askText(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
+// appendTextTokens is Ask for identifiers that are not an ip. It accepts all spellings.
+func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
 	text, err := readIdentifier(kind, raw)
 	if err != nil {
 		return dst, err
@@ -153,7 +153,7 @@ func (r *Keyring) askText(dst []risk.TokenLookup, kind risk.Kind, raw string, in
 		if first, _, failed := firstReleaseForm(kind, text); failed == nil {
 			dst = r.askValue(dst, kind, first, inUse)
 		}
-		return dst, about(kind, err)
+		return dst, invalidValueError(kind, err)
 	}
 	return r.askSubject(dst, &s, inUse), nil
 }
@@ -176,7 +176,7 @@ func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesIn
 	var room [8]string
 	for _, value := range earlierForms(room[:0], s) {
 		if value != s.Value && value != s.Former && r.codes.Canonical(s.Kind, value) == value {
-			dst = ask(r, dst, s.Kind, risk.Scope{}, value)
+			dst = appendTokens(r, dst, s.Kind, risk.Scope{}, value)
 		}
 	}
 	return dst
@@ -230,7 +230,7 @@ func (r *Keyring) askPrefixes(dst []risk.TokenLookup, p netip.Prefix, inUse *Sco
 	for length := inUse.below(scope.Family, p.Bits()); length >= 0; length = inUse.below(scope.Family, length-1) {
 		if scope.Length = uint8(length); inUse.Has(scope) {
 			around := netip.PrefixFrom(p.Addr(), length).Masked()
-			dst = ask(r, dst, risk.KindIP, scope, around.AppendTo(text[:0]))
+			dst = appendTokens(r, dst, risk.KindIP, scope, around.AppendTo(text[:0]))
 		}
 	}
 	return dst
@@ -240,7 +240,7 @@ func (r *Keyring) askParents(dst []risk.TokenLookup, name string, inUse *ScopesI
 	for labels := 1 + strings.Count(name, "."); ; labels-- {
 		scope := risk.Scope{Family: risk.FamilyDomain, Length: uint8(labels)}
 		if inUse.Has(scope) {
-			dst = ask(r, dst, risk.KindDomain, scope, name)
+			dst = appendTokens(r, dst, risk.KindDomain, scope, name)
 		}
 		if labels == 1 {
 			return dst
@@ -249,7 +249,7 @@ func (r *Keyring) askParents(dst []risk.TokenLookup, name string, inUse *ScopesI
 	}
 }
 
-func ask[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind risk.Kind, scope risk.Scope, value T) []risk.TokenLookup {
+func appendTokens[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind risk.Kind, scope risk.Scope, value T) []risk.TokenLookup {
 	for _, h := range r.hashers {
 		dst = append(dst, risk.TokenLookup{Kind: kind, Scope: scope, Epoch: h.epoch, Token: hashed(h, kind, value)})
 	}

@@ -69,29 +69,29 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
 		name, isName := strings.CutPrefix(s.Value, namePrefix)
-		if isName && (missingNames[strings.ToLower(name)] || strings.Contains(name, "**") || s.Kind == risk.KindPerson && strings.Contains(name, "*")) {
+		if isName && (alwaysPlaceholders[strings.ToLower(name)] || strings.Contains(name, "**") || s.Kind == risk.KindPerson && strings.Contains(name, "*")) {
 			return Placeholder
 		}
-		if number := lastPart(s.Value); !isName && (isZeros(number) || isDamaged(number) || isRepeated(number)) {
+		if number := lastPart(s.Value); !isName && (isZeros(number) || isMaskedOrRounded(number) || isRepeated(number)) {
 			return Placeholder
 		}
 	case risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
 		acquirer, number, hasSlash := strings.Cut(s.Value, "/")
 		switch {
-		case !isDigits(number) && isPlaceholder(s.Value), hasSlash && (isPlaceholder(number) || isDamaged(number)): // test the whole value too, because n/a contains a slash
+		case !isDigits(number) && isPlaceholder(s.Value), hasSlash && (isPlaceholder(number) || isMaskedOrRounded(number)): // test the whole value too, because n/a contains a slash
 			return Placeholder
 		// A merchant number is unique only within its acquirer, so the acquirer is required. An account
 		// number is useful without a bank, because it may also be a card number.
-		case s.Kind != risk.KindAccount && (missingNames[strings.ToLower(acquirer)] || isZeros(acquirer)):
+		case s.Kind != risk.KindAccount && (alwaysPlaceholders[strings.ToLower(acquirer)] || isZeros(acquirer)):
 			return Placeholder
 		}
 	case risk.KindWallet:
 		chain, number, _ := strings.Cut(s.Value, ":")
-		if isZeros(number) || !chains[chain] && (isPlaceholder(number) || isDamaged(number)) {
+		if isZeros(number) || !chains[chain] && (isPlaceholder(number) || isMaskedOrRounded(number)) {
 			return Placeholder
 		}
 	default:
-		if isPlaceholder(s.Value) || isDamaged(s.Value) {
+		if isPlaceholder(s.Value) || isMaskedOrRounded(s.Value) {
 			return Placeholder
 		}
 	}
@@ -126,8 +126,9 @@ func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 }
 
 // HasNumber reports whether the part of raw after the last slash contains two different digits and
-// is not masked. It is a fast way to rule out most placeholders. It also returns true for some
-// placeholders, whose tokens are in [Keyring.NonIdentifyingTokens].
+// is not masked. It is a fast way to rule out most placeholders. A few placeholders pass this test,
+// such as 123456789012345. To catch these, look up the value's hash in
+// [Keyring.NonIdentifyingTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
@@ -216,7 +217,7 @@ func isPlaceholder(value string) bool {
 		return isZeros(value) || isRepeated(value) || sharedDevices[value]
 	}
 	lower := strings.ToLower(value)
-	if placeholderWords[lower] || missingNames[lower] || isZeros(value) {
+	if placeholdersExceptInNames[lower] || alwaysPlaceholders[lower] || isZeros(value) {
 		return true
 	}
 	plain := separators.Replace(lower)
@@ -231,16 +232,17 @@ func isZeros(value string) bool {
 	return digits != "" && strings.Trim(digits, "0") == ""
 }
 
-// missingNames are words for a missing value, and column titles. No person or company has one of
-// these as its full name, although Null can be a family name.
-var missingNames = func() map[string]bool {
+// alwaysPlaceholders are words for a missing value, and column titles. No person or company has one
+// of these as its full name, although Null can be a family name.
+var alwaysPlaceholders = func() map[string]bool {
 	words := newSet("(null)", "[null]", "-", "--", "---", "?", "??", "???", "同上", "合计", "总计", "小计", "测试", "姓名", "账号", "账户", "卡号", "手机号", "商户号", "商户编号", "终端号", "设备号", "设备编号")
 	maps.Copy(words, missingWords)
 	return words
 }()
 
-// placeholderWords also mark a missing value, but are accepted as names of persons and companies.
-var placeholderWords = newSet("na", "nan", "no", "x", "xx", "xxx", "xxxx", "#ref!", "#value!", "#name?", "#div/0!", "#null!", "#num!", "tbd", "default", "test",
+// placeholdersExceptInNames also mark a missing value, but are accepted as names of persons and
+// companies.
+var placeholdersExceptInNames = newSet("na", "nan", "no", "x", "xx", "xxx", "xxxx", "#ref!", "#value!", "#name?", "#div/0!", "#null!", "#num!", "tbd", "default", "test",
 	"true", "false", "imei", "imsi", "device_id", "deviceid", "merchant_id", "terminal_id", "store_id", "account_no")
 
 // sharedDevices are ids that many devices share, written without separators. They include the dummy

@@ -84,6 +84,7 @@ func TestWhyLookupIgnored(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// AskSubject returns the tokens that a check looks up.
 		if !slices.Contains(ring.AskSubject(nil, s, AllScopes()), listed) {
 			t.Fatalf("a check of %s does not look up %s", test.value, test.listed)
 		}
@@ -110,7 +111,7 @@ func TestNonIdentifyingTokens(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, lookup := range ask(ring, nil, s.Kind, s.Scope, s.Value) {
+		for _, lookup := range appendTokens(ring, nil, s.Kind, s.Scope, s.Value) {
 			if tokens[lookup] != test.want {
 				t.Errorf("%s %s in epoch %d: got %q, want %q", test.kind, test.value, lookup.Epoch, tokens[lookup], test.want)
 			}

@@ -14,8 +14,9 @@ import (
 // party, such as "null", under every key in use. A node needs them to recognise these values in a
 // check that contains only tokens. The map cannot be complete; see [SubstituteNonIdentifying].
 //
-// The token of a MailProvider is a domain token. Callers must ignore a blacklist entry for it only
-// when they check an e-mail address.
+// The map includes the domains of public mail providers, such as qq.com, with the reason
+// MailProvider. When callers check an e-mail address, they must ignore a blacklist entry for such a
+// domain. When they check a URL or a domain, the entry applies.
 func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReason {
 	values := nonIdentifyingValues()
 	tokens := make(map[risk.TokenLookup]NonIdentifyingReason, len(values))
@@ -70,7 +71,8 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 	for kind, s := range substitutes {
 		add(kind, strings.TrimSuffix(s.Value, "/32"))
 	}
-	for length := 8; length < 32; length++ { // a check may look up only the enclosing ranges
+	// A check of the substitute 0.0.0.0 might look up just the ranges that contain it.
+	for length := 8; length < 32; length++ {
 		add(risk.KindIP, fmt.Sprintf("0.0.0.0/%d", length))
 	}
 	for _, p := range privateRanges {
@@ -90,11 +92,11 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 func SubstituteNonIdentifying(s Subject) Subject {
 	switch s.Kind {
 	case risk.KindDevice, risk.KindMiniProgram:
-		if isDamaged(s.Value) {
+		if isMaskedOrRounded(s.Value) {
 			return substitutes[s.Kind]
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		if name, isName := strings.CutPrefix(s.Value, namePrefix); WhyNonIdentifying(s) != Identifying && (!isName || !missingNames[name]) {
+		if name, isName := strings.CutPrefix(s.Value, namePrefix); WhyNonIdentifying(s) != Identifying && (!isName || !alwaysPlaceholders[name]) {
 			return substitutes[s.Kind]
 		}
 	case risk.KindEmail:
@@ -127,7 +129,7 @@ var substitutes = func() map[risk.Kind]Subject {
 // placeholderValues returns runs of zeros and the placeholder words. It returns each word in the
 // common letter cases, because device ids are case-sensitive.
 func placeholderValues() (values []string) {
-	for _, words := range []map[string]bool{missingNames, placeholderWords} {
+	for _, words := range []map[string]bool{alwaysPlaceholders, placeholdersExceptInNames} {
 		for _, word := range slices.Sorted(maps.Keys(words)) {
 			values = append(values, word, strings.ToUpper(word), strings.ToUpper(word[:1])+word[1:])
 		}

@@ -113,7 +113,7 @@ func refusalText(t *testing.T, kind risk.Kind, raw string) string {
 	return refused.Text
 }
 
-// writeCodes shows how a directory changes some identifiers.
+// writeCodes writes the section about the directory of institution codes.
 func writeCodes(page *strings.Builder) {
 	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCode) {
 		for _, name := range names {
@@ -177,7 +177,7 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 	for reason := Placeholder; reason < numReasons; reason++ {
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
-	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(missingNames), codeList(placeholderWords), minRepeated, codeList(nullMailboxes))
+	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
 	page.WriteString("\nPublic suffixes are those of [publicsuffix.org](https://publicsuffix.org).\n")
 }

@@ -18,9 +18,9 @@ var pairBytes = func() (upper [256]byte) {
 // pairKinds are the kinds whose identifiers are pairs.
 var pairKinds = [risk.Kinds]bool{risk.KindMerchant: true, risk.KindTerminal: true, risk.KindStore: true, risk.KindAccount: true}
 
-// appendPairTokens is a fast path for askText that allocates less. It appends the tokens of raw if
-// raw is a pair that needs no normalisation other than upper-casing, and otherwise returns false.
-// Most pairs sent by programs qualify.
+// appendPairTokens is a fast path for appendTextTokens that allocates less. It appends the tokens
+// of raw if raw is a pair that needs no normalisation other than upper-casing, and otherwise
+// returns false. Most pairs sent by programs qualify.
 func (r *Keyring) appendPairTokens(dst []risk.TokenLookup, kind risk.Kind, raw string) (_ []risk.TokenLookup, isPair bool) {
 	var buffer [64]byte
 	if !pairKinds[kind] || len(raw) > len(buffer) {
@@ -49,7 +49,7 @@ func (r *Keyring) appendPairTokens(dst []risk.TokenLookup, kind risk.Kind, raw s
 		return dst, false // the number has a dash, or the code may be a BIC
 	}
 	if value := buffer[:len(raw)]; r.codes == nil {
-		dst = ask(r, dst, kind, risk.Scope{}, value)
+		dst = appendTokens(r, dst, kind, risk.Scope{}, value)
 	} else {
 		dst = r.appendCodeTokens(dst, kind, string(value))
 	}

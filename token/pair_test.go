@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newPairRings returns two keyrings, without and with a directory of institutions.
+// newPairRings returns two keyrings, without and with a directory of institutions. They are used to
+// hash pairs. A pair is an identifier of the form CODE/number.
 func newPairRings(t testing.TB) (rings []*Keyring) {
 	t.Helper()
 	ring, err := NewKeyring(NewKey(1, [32]byte{7}), NewKey(2, [32]byte{8}))
@@ -20,8 +21,8 @@ func newPairRings(t testing.TB) (rings []*Keyring) {
 	return []*Keyring{ring, ring.WithCodes(codes)}
 }
 
-// comparePairTokens fails the test if appendPairTokens and askText return different tokens. It
-// reports whether appendPairTokens accepted the value for any kind.
+// comparePairTokens fails the test if appendPairTokens and appendTextTokens return different
+// tokens. It reports whether appendPairTokens accepted the value for any kind.
 func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool) {
 	t.Helper()
 	for _, ring := range rings {
@@ -34,15 +35,15 @@ func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool)
 				continue
 			}
 			isPair = true
-			if want, err := ring.askText(nil, kind, raw, &ScopesInUse{}); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("%s %q: got %v from appendPairTokens, want %v from askText (error: %v)", kind, raw, got, want, err)
+			if want, err := ring.appendTextTokens(nil, kind, raw, &ScopesInUse{}); err != nil || !slices.Equal(got, want) {
+				t.Fatalf("%s %q: got %v from appendPairTokens, want %v from appendTextTokens (error: %v)", kind, raw, got, want, err)
 			}
 		}
 	}
 	return isPair
 }
 
-func TestPairFastPathAgreesWithAskText(t *testing.T) {
+func TestPairFastPathAgreesWithGeneralPath(t *testing.T) {
 	rings, pairCount := newPairRings(t), 0
 	parts := []string{"102", "icbkcnbj", "ICBKCNBJXXX", "102100099996", "AB", "x", "E+", "1e+18", "6222020000000000000", "4111111111111111", "z9", "0", "-", "_", ".", "/", "/", "/", " ", "'", "é", "none", "NULL"}
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -68,6 +69,7 @@ func FuzzPair(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw string) { comparePairTokens(t, rings, raw) })
 }
 
+// HasNumber wants two different digits after the last slash, and no masking with * or xx.
 func TestHasNumber(t *testing.T) {
 	for raw, want := range map[string]bool{
 		"a/12": true, "12/a": false, "a/11": false, "a/1*2": false, "12xx34": false, "1x2": true, "1xX2": false, "x/x12": true, "": false, "102/000": false, "é1 2": true,

@@ -33,14 +33,14 @@ var (
 // is a weak identifier.
 func company(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
-	if name, ok := named(raw); ok {
+	if name, ok := cutNamePrefix(raw); ok {
 		return fullName(name)
 	}
 	raw = capitals(raw)
 	if strings.Contains(raw, "/") {
 		return registered(raw, errCompanyForm)
 	}
-	code := joined(raw)
+	code := removeGroupSeparators(raw)
 	if len(code) != 18 {
 		return "", errCompanyForm
 	}
@@ -68,7 +68,7 @@ const creditDigits = "0123456789ABCDEFGHJKLMNPQRTUWXY"
 // person returns the number of a document, or a name. A name is a weak identifier.
 func person(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
-	if name, ok := named(raw); ok {
+	if name, ok := cutNamePrefix(raw); ok {
 		return fullName(name)
 	}
 	upper := strings.ToUpper(raw[:min(len(raw), len(chineseIDPrefix))])
@@ -84,8 +84,8 @@ func person(raw string) (string, error) {
 	return registered(raw, errPersonForm)
 }
 
-// named reports whether an identifier is a name, and returns the text after the prefix.
-func named(raw string) (string, bool) {
+// cutNamePrefix reports whether an identifier is a name, and returns the text after the prefix.
+func cutNamePrefix(raw string) (string, bool) {
 	n := min(len(raw), len(namePrefix))
 	return raw[n:], strings.EqualFold(raw[:n], namePrefix)
 }
@@ -93,7 +93,7 @@ func named(raw string) (string, bool) {
 // chineseID verifies an identity number: region, date of birth, sequence number and check character
 // (ISO/IEC 7064 MOD 11-2, with X for ten; GB 11643-1999).
 func chineseID(raw string) (string, error) {
-	number := strings.ToUpper(joined(raw))
+	number := strings.ToUpper(removeGroupSeparators(raw))
 	if len(number) != 18 || !isDigits(number[:17]) || !isDigit(number[17]) && number[17] != 'X' {
 		return "", errIDForm
 	}
@@ -147,7 +147,7 @@ func registered(raw string, form *fault) (string, error) {
 	if !isCountry(parts[0]) {
 		return "", errCountry
 	}
-	number := capitals(joined(parts[2]))
+	number := capitals(removeGroupSeparators(parts[2]))
 	if number == "" {
 		return "", form
 	}

@@ -48,9 +48,9 @@ func trimMark(raw string) string {
 	return raw
 }
 
-// respellNumber is the respelling function for identifiers that have only one spelling, such as
-// merchant numbers. It refuses double quotes and backticks, and otherwise returns raw unchanged.
-func respellNumber(raw string) (string, error) {
+// refuseQuotationMarks returns an error if raw contains a double quote or a backtick. Otherwise it
+// returns raw unchanged.
+func refuseQuotationMarks(raw string) (string, error) {
 	if strings.IndexByte(raw, '"') >= 0 || strings.IndexByte(raw, '`') >= 0 {
 		return "", errQuotationMark
 	}

@@ -17,12 +17,13 @@ import (
 // before them and unify the spelling. As a result, old and new programs compute the same token for
 // a value that is already in normal form.
 
-// respellings contains the function that unifies the spelling of each kind.
+// respellings contains the function that unifies the spelling of each kind. The first four kinds
+// have only one spelling, so they are merely validated.
 var respellings = [risk.Kinds]func(raw string) (string, error){
-	risk.KindMerchant:    respellNumber,
-	risk.KindTerminal:    respellNumber,
-	risk.KindStore:       respellNumber,
-	risk.KindMiniProgram: respellNumber,
+	risk.KindMerchant:    refuseQuotationMarks,
+	risk.KindTerminal:    refuseQuotationMarks,
+	risk.KindStore:       refuseQuotationMarks,
+	risk.KindMiniProgram: refuseQuotationMarks,
 	risk.KindPerson:      respellPerson,
 	risk.KindCompany:     respellCompany,
 	risk.KindAgent:       respellCompany,
@@ -56,7 +57,7 @@ func respell(kind risk.Kind, raw string) (string, error) {
 
 var (
 	errScientificNotation = &fault{"is a number that a spreadsheet has shortened", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
-	errQuoted             = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
+	errApostrophe         = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
 )
 
 // isScientificNotation reports whether value, or its part after the last slash, is in scientific notation,
@@ -160,7 +161,7 @@ func respellDevice(raw string) (string, error) {
 			return digits, nil
 		}
 	}
-	return respellNumber(raw)
+	return refuseQuotationMarks(raw)
 }
 
 func isUUID(s string) bool { return isHexWith(s, "-", 8, 13, 18, 23) }

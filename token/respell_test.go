@@ -152,8 +152,8 @@ func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 }
 
 // Old and new releases run in the same network. If the first release finds a blacklist entry under
-// some spelling, the current release must find it too. Up to protocol version 2, each must also
-// find the entries that the other creates.
+// some spelling, the current release must find it too. Up to protocol version 2, the first release
+// must also find the entries that the current release creates.
 func TestOlderListingsAreFound(t *testing.T) {
 	keyring := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {

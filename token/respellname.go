@@ -16,17 +16,17 @@ var (
 
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.
 func respellPerson(raw string) (string, error) {
-	if name, ok := named(raw); ok {
+	if name, ok := cutNamePrefix(raw); ok {
 		folded, err := fullName(namePunctuation.Replace(name))
 		if err != nil {
-			return raw, nil // leave it to firstReleaseForm to refuse the value
+			return raw, nil // the normaliser, which runs next, refuses the value
 		}
 		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(folded[len(namePrefix):], " ·", "·"), "· ", "·"))
 		slices.Sort(words)
 		return namePrefix + strings.Join(words, " "), nil
 	}
 	if strings.IndexByte(raw, '/') < 0 {
-		number := strings.ToUpper(joined(norm.NFKC.String(raw)))
+		number := strings.ToUpper(removeGroupSeparators(norm.NFKC.String(raw)))
 		if len(number) == 18 && isDigits(number[:17]) && (isDigit(number[17]) || number[17] == 'X') {
 			return chineseIDPrefix + number, nil
 		}
@@ -37,7 +37,7 @@ func respellPerson(raw string) (string, error) {
 // respellCompany removes dots and commas from the name of a company, because only some systems
 // write them.
 func respellCompany(raw string) (string, error) {
-	name, ok := named(raw)
+	name, ok := cutNamePrefix(raw)
 	if !ok {
 		return respellDocument(raw), nil
 	}

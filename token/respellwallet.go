@@ -35,7 +35,7 @@ func respellWallet(raw string) (string, error) {
 	}
 	switch {
 	case chain == "" && known:
-		return "", errWalletAsset
+		return "", errAssetWithoutChain // such as USDT, which exists on several chains
 	case chain == "":
 		return normaliseOperatorWallet(raw, lowerName, addr)
 	case isEVM(addr) && base58Versions[chain] == nil:
@@ -54,8 +54,9 @@ func respellWallet(raw string) (string, error) {
 	return chain + ":" + respelled, nil
 }
 
-// addressNormalisers verify and normalise addresses on the chains that the first release's
-// normaliser does not fully handle.
+// addressNormalisers verify and normalise the addresses of some chains. The general wallet
+// normaliser runs afterwards. It handles these chains only in part, and cannot be changed, because
+// existing blacklist entries depend on its results.
 var addressNormalisers = map[string]func(addr string) (string, error){
 	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,

@@ -25,7 +25,7 @@ func slowAccount(raw string) (string, error) {
 	if !ok {
 		return "", errAccount
 	}
-	number := slowCapitals(joined(parts[1]))
+	number := slowCapitals(removeGroupSeparators(parts[1]))
 	if number == "" {
 		return "", errAccount
 	}

@@ -98,7 +98,7 @@ func Normalise(kind risk.Kind, raw string) (Subject, error) {
 	}
 	s := Subject{Kind: kind}
 	if err = s.normalise(raw, validators[kind]); err != nil {
-		return Subject{}, about(kind, err)
+		return Subject{}, invalidValueError(kind, err)
 	}
 	return s, nil
 }
@@ -162,7 +162,7 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 	}
 	raw, err := readable(raw, limitsOf(kind))
 	if err != nil {
-		return "", about(kind, err)
+		return "", invalidValueError(kind, err)
 	}
 	return raw, nil
 }
@@ -175,7 +175,7 @@ func (f *fault) Error() string { return f.wrong + "; " + f.cure }
 
 func (f *fault) Chinese() string { return f.chinese }
 
-func about(kind risk.Kind, err error) error {
+func invalidValueError(kind risk.Kind, err error) error {
 	return &risk.Error{Kind: risk.BadField, Field: kind.String(), Text: err.Error(), InChinese: bilingual.Chinese(err)}
 }
 

@@ -8,14 +8,14 @@ import (
 )
 
 var (
-	errWalletChain = &fault{"does not tell its chain", "write chain:address, or the name and number of a wallet, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
-	errWalletName  = &fault{"has a chain that is not a short name of letters, digits and hyphens", "write chain:address, as in btc:…", "链的简称不正确，请按 链:地址 填写"}
-	errWalletForm  = &fault{"is not an address of its chain", "check the address and the chain", "不是该链的地址，请核对"}
-	errWalletAsset = &fault{"names an asset that is held on several chains, and an address that is of none known", "write the chain's name in the place of the asset's", "该资产存在于多条链上，请填写链的名称"}
-	errWalletChars = &fault{"has an address with characters that none has", "write letters and digits only", "地址含有不允许的字符，请仅填写字母和数字"}
-	errBase58Check = &fault{"fails its checksum (base58check)", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
-	errBech32Check = &fault{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
-	errEIP55       = &fault{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
+	errWalletChain       = &fault{"does not tell its chain", "write chain:address, or the name and number of a wallet, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
+	errWalletName        = &fault{"has a chain that is not a short name of letters, digits and hyphens", "write chain:address, as in btc:…", "链的简称不正确，请按 链:地址 填写"}
+	errWalletForm        = &fault{"is not an address of its chain", "check the address and the chain", "不是该链的地址，请核对"}
+	errAssetWithoutChain = &fault{"names an asset that is held on several chains, and an address that is of none known", "write the chain's name in the place of the asset's", "该资产存在于多条链上，请填写链的名称"}
+	errWalletChars       = &fault{"has an address with characters that none has", "write letters and digits only", "地址含有不允许的字符，请仅填写字母和数字"}
+	errBase58Check       = &fault{"fails its checksum (base58check)", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
+	errBech32Check       = &fault{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
+	errEIP55             = &fault{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
 )
 
 // chainOf maps names of chains, and of assets on one chain, to the name under which addresses are
@@ -74,7 +74,7 @@ func wallet(raw string) (string, error) {
 	if chain == "" {
 		if chain = chainByForm(addr); chain == "" {
 			if named {
-				return "", errWalletAsset
+				return "", errAssetWithoutChain
 			}
 			return "", errWalletChain
 		}

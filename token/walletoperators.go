@@ -21,7 +21,7 @@ var (
 // walletOperator is a built-in operator, which needs no entry in the directory of institution
 // codes.
 type walletOperator struct {
-	institution
+	institution              // holds the operator's names
 	callingCode, trunkPrefix string
 }
 
@@ -154,7 +154,7 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 	if !isASCII(number) {
 		number = norm.NFKC.String(number)
 	}
-	compact := walletBrackets.Replace(joined(number))
+	compact := walletBrackets.Replace(removeGroupSeparators(number))
 	if isDigits(strings.TrimPrefix(compact, "+")) {
 		number = builtin.nationalNumber(compact)
 	} else if isScientificNotation(number) {
@@ -233,7 +233,7 @@ func (r *Keyring) appendCallingCodeTokens(dst []risk.TokenLookup, value string) 
 	}
 	var buffer [risk.MaxInstitutionNameBytes]byte
 	for _, callingCode := range []string{operator.callingCode, operator.callingCode[1:]} {
-		dst = ask(r, dst, risk.KindWallet, risk.Scope{}, append(append(append(append(buffer[:0], name...), ':'), callingCode...), number...))
+		dst = appendTokens(r, dst, risk.KindWallet, risk.Scope{}, append(append(append(append(buffer[:0], name...), ':'), callingCode...), number...))
 	}
 	return dst
 }

@@ -41,7 +41,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 			return bilingual.Errorf("工作表 %q：%v", "sheet %q: %w", name, err)
 		}
 		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
-		if sheet.columnIndexes == nil || r.isInYuan != rows.isInYuan || r.unit.word != rows.unit.word {
+		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.word != rows.unit.word {
 			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
 				"sheet: %q has the columns %s, and %q has %s; read each of them with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
 		}
@@ -92,7 +92,7 @@ func (r *RowReader) nextTableRow() (Row, error) {
 		sheet := r.laterSheets[r.sheetIndex-1]
 		row, err := sheet.nextCSV()
 		if isEOF(err) {
-			r.UnknownStates = append(r.UnknownStates, sheet.UnknownStates...)
+			r.UnknownStates = append(r.UnknownStates, sheet.UnknownStates...) // unrecognised words in status columns
 			sheet.UnknownStates = nil
 		}
 		if isEOF(err) && r.sheetIndex < len(r.laterSheets) {

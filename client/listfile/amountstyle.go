@@ -13,18 +13,18 @@ import (
 
 // amountStyle is the formatting that a cell style adds to an amount.
 type amountStyle struct {
-	column     int
-	decimals   int
-	sign, unit string // currency prefix and suffix, such as ¥ and 元
+	column               int
+	decimals             int
+	currencySymbol, unit string // prefix and suffix, such as ¥ and 元
 }
 
 var (
-	formatDecimals = regexp.MustCompile(`0\.([0?#]+)`)
-	formatSign     = regexp.MustCompile(`^[^0#?]*?([¥￥€£$])`)
-	formatUnit     = regexp.MustCompile(`[0#?][^0#?]*?(元|圆|分)`)
-	// styleSign matches a currency sign with a locale code: [$¥-804].
-	styleSign   = regexp.MustCompile(`\[\$([^\]-]*)(?:-[^\]]*)?\]`)
-	styleEscape = strings.NewReplacer(`"`, "", `\`, "")
+	decimalsPattern       = regexp.MustCompile(`0\.([0?#]+)`)
+	currencySymbolPattern = regexp.MustCompile(`^[^0#?]*?([¥￥€£$])`)
+	unitSuffixPattern     = regexp.MustCompile(`[0#?][^0#?]*?(元|圆|分)`)
+	// localeSymbolPattern matches a currency sign with a locale code: [$¥-804].
+	localeSymbolPattern = regexp.MustCompile(`\[\$([^\]-]*)(?:-[^\]]*)?\]`)
+	styleEscape         = strings.NewReplacer(`"`, "", `\`, "")
 )
 
 // parseAmountStyle parses a number format such as ¥#,##0.00.
@@ -33,14 +33,14 @@ func parseAmountStyle(code string) (s amountStyle) {
 	if strings.Contains(code, "%") || !strings.ContainsAny(code, "0#?") {
 		return s
 	}
-	code = styleEscape.Replace(styleSign.ReplaceAllString(code, "$1 "))
-	if match := formatDecimals.FindStringSubmatch(code); match != nil {
+	code = styleEscape.Replace(localeSymbolPattern.ReplaceAllString(code, "$1 "))
+	if match := decimalsPattern.FindStringSubmatch(code); match != nil {
 		s.decimals = strings.Count(match[1], "0")
 	}
-	if match := formatSign.FindStringSubmatch(code); match != nil {
-		s.sign = match[1]
+	if match := currencySymbolPattern.FindStringSubmatch(code); match != nil {
+		s.currencySymbol = match[1]
 	}
-	if match := formatUnit.FindStringSubmatch(code); match != nil {
+	if match := unitSuffixPattern.FindStringSubmatch(code); match != nil {
 		s.unit = strings.Replace(match[1], "圆", "元", 1)
 	}
 	return s
@@ -71,7 +71,7 @@ func (r *RowReader) formatAsShown(rec *record, col int, text string) string {
 	if decimals += strings.Repeat("0", max(0, style.decimals-len(decimals))); decimals != "" {
 		result += "." + decimals
 	}
-	if result = style.sign + result + style.unit; isNegative {
+	if result = style.currencySymbol + result + style.unit; isNegative {
 		return "-" + result
 	}
 	return result

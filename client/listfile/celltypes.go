@@ -16,10 +16,10 @@ import (
 type cellType uint8
 
 const (
-	keywordCell    cellType = iota // a code or a word from a fixed list, such as CNY or deny
-	textCell                       // free text; full-width characters are kept
-	identifierCell                 // a phone number, card number or other blacklistable value
-	idNumberCell                   // the ID of a payment, a purchase order or a decision
+	keywordCell       cellType = iota // a code or a word from a fixed list, such as CNY or deny
+	textCell                          // free text; full-width characters are kept
+	identifierCell                    // a phone number, card number or other blacklistable value
+	transactionIDCell                 // the ID of a payment, a purchase order or a decision
 	countryCell
 	amountCell
 	levelCell
@@ -28,7 +28,7 @@ const (
 )
 
 var cellTypes = map[string]cellType{
-	"transaction_id": idNumberCell, "decision_id": idNumberCell, "order": idNumberCell, "amount": amountCell, "amount_decimal": amountCell,
+	"transaction_id": transactionIDCell, "decision_id": transactionIDCell, "order": transactionIDCell, "amount": amountCell, "amount_decimal": amountCell,
 	"country": countryCell, "payer_country": countryCell, "level": levelCell, "expires": expiryCell,
 	"note": textCell, "note_zh": textCell, "legal_basis": textCell, "exit_how": textCell, "exit_papers": textCell, "exit_whom": textCell,
 	"reference": textCell, "category": textCell, "partner": textCell,
@@ -71,7 +71,7 @@ func cellTypeForField(field string) cellType {
 // normaliseRow normalises each cell according to its column type. It strips quotation marks and
 // clears null markers such as N/A. Most invalid cells are left for the caller to reject.
 func (r *RowReader) normaliseRow(row *Row) {
-	if r.parties != nil { // rows of a sanctions list are already normalised
+	if r.sanctionsList != nil { // rows of a sanctions list are already normalised
 		return
 	}
 	if len(r.cells.types) != len(r.Columns) {
@@ -127,14 +127,14 @@ func (t cellType) normalise(cell string) string {
 	cell = normaliseCell(cell)
 	switch {
 	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
-		t == amountCell && token.IsMissing(cell), t != idNumberCell && isFailedFormula(cell): // see clearMissingAmounts
+		t == amountCell && token.IsMissing(cell), t != transactionIDCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
-	case token.IsMissing(cell), t == idNumberCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
+	case token.IsMissing(cell), t == transactionIDCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
 		(t == timeCell || t == expiryCell) && strings.HasPrefix(cell, "0000-00-00"): // MySQL writes this for a missing date
 		return ""
 	}
 	switch t {
-	case idNumberCell:
+	case transactionIDCell:
 		return removePointZeros(removeCommas(cell))
 	case countryCell:
 		return plainCountry(cell)
@@ -209,7 +209,7 @@ func removePointZeros(number string) string {
 
 // NormaliseOrderNumber returns the canonical form of a payment or order number. It returns "" for
 // null markers such as null or 0.
-func NormaliseOrderNumber(text string) string { return idNumberCell.normalise(text) }
+func NormaliseOrderNumber(text string) string { return transactionIDCell.normalise(text) }
 
 // NormaliseText strips quotation marks and invisible characters from a number or identifier, and
 // converts full-width characters to ASCII.

@@ -55,7 +55,7 @@ func TestCellsAreNormalised(t *testing.T) {
 	}
 }
 
-func TestNullIdentifierClearedIfRowHasAnother(t *testing.T) {
+func TestNullIdentifierClearedIfRowHasRealOne(t *testing.T) {
 	for _, c := range [][4]string{
 		{"0102/7141", "无", "0102/7141", ""}, {"0102/7142", "/", "0102/7142", ""}, {"N/A", "13800138000", "", "13800138000"}, {"`0", "13800138000", "", "13800138000"},
 		{"null", "--", "null", ""}, {"", "NULL", "", "NULL"}, // the marker is kept so that the caller's error can quote it
@@ -67,7 +67,7 @@ func TestNullIdentifierClearedIfRowHasAnother(t *testing.T) {
 	}
 }
 
-func TestNullAmountClearedIfRowHasAnother(t *testing.T) {
+func TestNullAmountClearedIfRowHasRealOne(t *testing.T) {
 	for _, c := range [][4]string{{"-", "12.50", "", "12.50"}, {"1250", "#N/A", "1250", ""}, {"无", "/", "无", "/"}, {"", "未知", "", "未知"}} {
 		got := readCells(t, nil, []string{"amount", "amount_decimal"}, c[:2])
 		if got[0] != c[2] || got[1] != c[3] {

@@ -10,6 +10,12 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
+// A title is the heading of a column. Most columns map to a field that the caller receives. A
+// helper column is used only by the reader: for example, it supplies the bank code for an account
+// number, or holds the status of the row.
+//
+// RowOptions.Repeat is set if the file contains payments rather than a blacklist.
+
 // titleMatcher returns a function that reports whether the reader recognises a column title.
 func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 	fields := map[string]bool{}
@@ -17,7 +23,7 @@ func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 		fields[field] = true
 	}
 	return func(title string) bool {
-		return fields[o.field(title)] || o.isDateColumn(title) || o.helperField(title) != "" && !isStateWord(title) || slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
+		return fields[o.field(title)] || o.isDateColumn(title) || o.helperField(title) != "" && !isStatusWord(title) || slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
 	}
 }
 
@@ -48,9 +54,9 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		return err
 	}
 	for i, c := range r.Columns {
-		r.isInYuan = r.isInYuan || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
+		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
-	if r.refusesUnknownKeys {
+	if r.isUnmappedJSON {
 		return nil
 	}
 	return r.adjustKind(o, nil)
@@ -170,7 +176,7 @@ func (o *RowOptions) field(title string) string {
 		if paymentRoles[role] != "" && o.Repeat {
 			return paymentRoles[role] + name
 		}
-		if withRole := role + "_" + name; slices.Contains(o.Fields, withRole) { // plain "country" means the payee's country
+		if withRole := role + "_" + name; slices.Contains(o.Fields, withRole) { // such as payer_country for payer.country
 			return withRole
 		}
 		return name
@@ -185,7 +191,7 @@ func (o *RowOptions) field(title string) string {
 var payeeKinds = map[string]bool{"merchant": true, "terminal": true, "store": true}
 
 // InYuan reports whether the table declares its amounts to be in yuan.
-func (r *RowReader) InYuan() bool { return r.isInYuan }
+func (r *RowReader) InYuan() bool { return r.hasMajorUnits }
 
 func titleSaysYuan(title string) bool {
 	title = strings.ToLower(title)

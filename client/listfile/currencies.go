@@ -105,7 +105,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		}
 		if currency.codes = FindCurrencies(parts[2]); len(currency.codes) > 0 {
 			currency.source = sourceText{strings.Trim(text, " ,;|\t\""), true}
-			r.isInYuan = r.isInYuan || parts[1] != "" && !strings.Contains(r.Columns[firstAmount].Name, "分")
+			r.hasMajorUnits = r.hasMajorUnits || parts[1] != "" && !strings.Contains(r.Columns[firstAmount].Name, "分")
 		}
 	}
 	if currency.column = slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "currency" }); currency.column < 0 && len(currency.codes) == 1 {

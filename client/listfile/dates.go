@@ -61,7 +61,8 @@ func (r *RowReader) findDateOrder(rows []Row) {
 // times of day get a zone.
 func (r *RowReader) normaliseTimes(row *Row) {
 	r.normaliseRow(row)
-	if r.parties != nil {
+	// Rows of a sanctions list are already normalised.
+	if r.sanctionsList != nil {
 		return
 	}
 	r.countAmount(row)

@@ -13,6 +13,7 @@ import (
 )
 
 // Many tables split a timestamp across two columns, such as Date and Time. The reader joins them.
+// It finds the columns by their titles, which are the cells of the header row.
 
 // splitTimeTitle splits a title such as "order date" or "order time" and returns the prefix,
 // "order". isDate reports whether the suffix was "date" rather than "time". ok is false if the
@@ -68,15 +69,15 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 	}
 }
 
-// joinDateAndTime writes the date and the time of day into one cell. If the time of day is
-// ambiguous, it refuses the row and returns false.
-func (r *RowReader) joinDateAndTime(row *Row, helper *helperColumn, cell string) bool {
+// mergeTimeColumn merges cell, which holds one half of a timestamp, into the row's cell with the
+// other half. If the time of day is ambiguous, it refuses the row and returns false.
+func (r *RowReader) mergeTimeColumn(row *Row, helper *helperColumn, cell string) bool {
 	i := helper.targets[0]
 	day, clock := cell, row.Cells[i]
 	if helper.Field == helperClock {
 		day, clock = clock, cell
 	}
-	joined, err := joinDateAndClock(day, clock)
+	joined, err := joinTimestamp(day, clock)
 	if err != nil {
 		row.setError(AddFieldName(r.Columns[i].Field, err))
 		row.Cells = nil
@@ -86,10 +87,10 @@ func (r *RowReader) joinDateAndTime(row *Row, helper *helperColumn, cell string)
 	return true
 }
 
-// joinDateAndClock joins a date (day) and a time of day (clock). If either is missing, it returns
+// joinTimestamp joins a date (day) and a time of day (clock). If either is missing, it returns
 // the other. If clock is not a bare time of day, for example because it is a full timestamp,
-// joinDateAndClock returns clock alone.
-func joinDateAndClock(day, clock string) (string, error) {
+// joinTimestamp returns clock alone.
+func joinTimestamp(day, clock string) (string, error) {
 	if day, clock = normaliseCell(day), normaliseCell(clock); token.IsMissing(day) {
 		return clock, nil
 	}

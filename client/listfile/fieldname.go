@@ -62,7 +62,8 @@ func (s sourceText) Chinese() string {
 	return fmt.Sprintf("表头 %q", s.text)
 }
 
-// Err returns row.Fault as an error with English and Chinese texts, or nil if the row is valid.
+// Err returns the row's error with English and Chinese texts, or nil if the row is valid. The
+// exported field Fault holds only the English text. The error itself is in the field fault.
 func (row *Row) Err() error {
 	if row.fault == nil && row.Fault != "" {
 		return errors.New(row.Fault)

@@ -69,7 +69,9 @@ func (r *RowReader) requireFields(required []Field) error {
 	return nil
 }
 
-// validateColumns validates the user's column mappings.
+// validateColumns validates the user's column mappings. A column may also be mapped to a helper
+// field. Such a field, for example a bank code or a status, is used only by the reader and is not
+// returned to the caller.
 func (o *RowOptions) validateColumns() error {
 	mapped := map[string]bool{}
 	for _, c := range o.Columns {

@@ -22,14 +22,15 @@ func TestHeaderIsFound(t *testing.T) {
 		"details above the header":            {listFields, "机构,示例支付\n日期,2026-12-23\n商户编号,风险类型\n0102/1,套现\n", "merchant,code: 0102/1|套现"},
 		"thirty lines above the header":       {listFields, strings.Repeat("说明\n", 30) + "设备号,备注\nAbCd-1,x\n", "device,note: AbCd-1|x"},
 		"a header without rows":               {listFields, "设备号,备注\n", "device,note: "},
-		"groups above the titles": {paymentFields, "订单号,付款方,,收款方,,金额(元)\n,手机号,账号,商户编号,手机号,\nT-1,13800138000,102/1,102/2,13900139000,5\n",
+		"payer and payee headings above the header": {paymentFields, "订单号,付款方,,收款方,,金额(元)\n,手机号,账号,商户编号,手机号,\nT-1,13800138000,102/1,102/2,13900139000,5\n",
 			"transaction_id,payer.phone,payer.account,payee.merchant,payee.phone,amount: T-1|13800138000|102/1|102/2|13900139000|5"},
-		"groups with English titles":        {paymentFields, "order_no,payer,,amount\n,phone,account,\nT-1,13800138000,102/1,5\n", "transaction_id,payer.phone,payer.account,amount: T-1|13800138000|102/1|5"},
-		"one group above the titles":        {listFields, "序号,商户信息,,风险类型\n,商户编号,商户名称,\n1,0102/1,某店,套现\n", "merchant,code: 0102/1|套现"},
+		"payer heading in English":          {paymentFields, "order_no,payer,,amount\n,phone,account,\nT-1,13800138000,102/1,5\n", "transaction_id,payer.phone,payer.account,amount: T-1|13800138000|102/1|5"},
+		"one heading over two columns":      {listFields, "序号,商户信息,,风险类型\n,商户编号,商户名称,\n1,0102/1,某店,套现\n", "merchant,code: 0102/1|套现"},
 		"a unit below the title of amounts": {paymentFields, "订单号,金额,币种\n,(元),\nT-1,5,CNY\n", "transaction_id,amount,currency: T-1|5|CNY"},
 		"a data row with empty cells":       {listFields, "类型,商户编号,备注\n设备,,\n商户,0102/1,x\n", "merchant,note: |"},
 		"a second header in English":        {listFields, "商户编号,风险类型\nmerchant_no,risk_type\n0102/1,套现\n", "merchant,code: 0102/1|套现"},
 	} {
+		// Repeat marks a file of payments. Only payments have fields such as payer.phone.
 		r, err := NewRowReader(strings.NewReader(c.text), RowOptions{Format: FormatCSV, Fields: c.fields, Repeat: strings.Contains(c.fields[1], ".")})
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {

@@ -34,8 +34,8 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	if r.lines == nil {
 		return nil
 	}
-	r.remarks.isKnownTitle = r.titleMatcher(o)
-	r.remarks.isIdentifierTitle = func(title string) bool {
+	r.layout.isKnownTitle = r.titleMatcher(o)
+	r.layout.isIdentifierTitle = func(title string) bool {
 		field := o.field(title)
 		return r.hasField(field) && (isSubject(field) || field == "transaction_id")
 	}
@@ -59,7 +59,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 			"file: has a count after each identifier, like the IPsum list; say --format ipsum")
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
-	case len(o.Columns) > 0 || isTable(lines[firstIndex:], r.remarks.isKnownTitle):
+	case len(o.Columns) > 0 || isTable(lines[firstIndex:], r.layout.isKnownTitle):
 		r.format = FormatCSV
 	}
 	return nil
@@ -95,7 +95,7 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if err != nil {
 		return err
 	}
-	table, _ := FindTable(lines, r.remarks.isKnownTitle)
+	table, _ := FindTable(lines, r.layout.isKnownTitle)
 	r.lines.separator = table.Separator
 	for range table.Header {
 		if _, err := r.lines.next(); err != nil {
@@ -122,6 +122,8 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
+	// A caption or the sheet's name may say that these rows must not be blacklisted. The line
+	// number is 0, because the captions are not tied to one line.
 	if err := r.refuseWhiteList(0, append(r.captionsIn(lines), r.lines.sheet)...); err != nil {
 		return err
 	}
@@ -134,10 +136,10 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if r.lines.rows != nil {
 		r.lines.rows.width = max(minColumnsRead, r.lastUsedIndex()+1)
 	}
-	r.remarks.titles = titles
+	r.layout.titles = titles
 	for col, title := range titles {
-		if r.remarks.isIdentifierTitle(title) || rowNumberTitle.MatchString(NormaliseTitle(title)) {
-			r.remarks.identifierIndexes = append(r.remarks.identifierIndexes, col)
+		if r.layout.isIdentifierTitle(title) || rowNumberTitle.MatchString(NormaliseTitle(title)) {
+			r.layout.identifierIndexes = append(r.layout.identifierIndexes, col)
 		}
 	}
 	return nil
@@ -149,13 +151,13 @@ func (r *RowReader) Header() string {
 	if r.format != FormatCSV {
 		return ""
 	}
-	return formatCSVLine(r.remarks.titles, r.lines.separator)
+	return formatCSVLine(r.layout.titles, r.lines.separator)
 }
 
 // joinHeader handles a header that spans two lines. titles holds the cells of lines[header]. If the
 // line above or below is also part of the header, joinHeader merges its cells into titles.
 func (r *RowReader) joinHeader(titles, lines []string, header int) ([]string, error) {
-	isKnownTitle := r.remarks.isKnownTitle
+	isKnownTitle := r.layout.isKnownTitle
 	if header > 0 {
 		above := Cells(lines[header-1], r.lines.separator)
 		hasGroups := slices.ContainsFunc(above, func(title string) bool { return isKnownTitle(title) || partyPrefix(title) != "" })

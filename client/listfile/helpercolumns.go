@@ -23,22 +23,22 @@ type helperColumn struct {
 // account number only within its bank. Tables keep these institution codes in separate columns, and
 // the reader joins them to the number, as in 0102/4711.
 const (
-	helperAcquirer = "acquirer"
-	helperBank     = "bank"
-	helperOperator = "operator" // the operator of a wallet
-	helperState    = "state"    // a status such as "lifted"; see isListedState
-	helperDelisted = "ended"    // a yes-or-no column, where yes means not blacklisted
-	helperYesNo    = "answer"   // a yes-or-no column such as is_fraud; see resultForYes
-	helperVictims  = "victims"  // marks the identifiers as belonging to victims
-	helperDay      = "day"      // the date for a column that has only the time of day
-	helperClock    = "clock"    // the time of day for a column that has only the date
+	helperAcquirer   = "acquirer"
+	helperBank       = "bank"
+	helperOperator   = "operator" // the operator of a wallet
+	helperStatus     = "state"    // a status such as "lifted"; see isListedStatus
+	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
+	helperYesNo      = "answer"   // a column such as is_fraud, whose yes or no becomes a result
+	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
+	helperDay        = "day"      // the date for a column that has only the time of day
+	helperClock      = "clock"    // the time of day for a column that has only the date
 )
 
 var helperTitles = invertTitles(map[string]string{
 	helperAcquirer: "acquirer_id acquirer_no acquirer_code acquiring_institution acquirer_institution 收单机构 收单机构代码 收单机构编码 收单机构编号 收单机构号 收单机构标识 收单行 收单行代码 受理机构 受理机构代码 受理机构号",
 	helperBank:     "bank_code bank_no bank_id bank_number bic swift swift_code cnaps 开户行 开户行号 开户行行号 开户行代码 开户行联行号 开户银行 开户银行代码 开户机构 开户机构代码 银行 银行代码 银行行号 行号 联行号 所属银行 账户机构 账户机构代码",
 	helperOperator: "wallet_name wallet_operator wallet_provider wallet_brand 钱包名称 钱包机构 钱包机构代码 钱包运营机构 钱包运营机构代码 钱包运营商 钱包服务商 钱包品牌 所属钱包",
-	helperState: "status list_status listing_status active is_active enabled is_enabled valid is_valid to_ids 状态 名单状态 当前状态 数据状态 有效状态 生效状态 有效标志 有效标识 生效标志 " +
+	helperStatus: "status list_status listing_status active is_active enabled is_enabled valid is_valid to_ids 状态 名单状态 当前状态 数据状态 有效状态 生效状态 有效标志 有效标识 生效标志 " +
 		"是否有效 是否生效 是否启用 是否在列 是否列入 action operation operation_type change_type 操作 操作类型 变更类型 核查结果 核查结论 核实结果 核实结论 调查结果 调查结论 复核结果 复核结论 认定结果 名单性质 名单类别 名单类型 黑白名单",
 	helperDelisted: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
 		"是否解除 是否已解除 是否移除 是否移出 是否删除 是否已删除 是否撤销 是否已撤销 是否失效 是否已失效 是否过期 是否终止 是否白名单 白名单 是否误报 删除标志 删除标识 解除标志",
@@ -61,8 +61,9 @@ func invertTitles(fields map[string]string) map[string]string {
 var helperFieldByKind = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
 
 // helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
-// It recognises status columns only in blacklists, because payments are checked whatever their
-// status.
+//
+// The reader reads both blacklists and files of payments. A status column is a helper only in a
+// blacklist, because every payment is checked, whatever its status.
 func (o *RowOptions) helperField(title string) string {
 	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]
@@ -75,12 +76,12 @@ func (o *RowOptions) helperField(title string) string {
 		field, role = helperTitles[rest], prefix+"."
 	}
 	if field == "" {
-		field, role = stateField(title), ""
+		field, role = statusField(title), ""
 	}
 	switch {
 	case field == "" || slices.Contains(o.Fields, o.field(title)):
 		return ""
-	case field == helperState || field == helperDelisted:
+	case field == helperStatus || field == helperDelisted:
 		if role != "" || !slices.Contains(o.Fields, "delisted") {
 			return ""
 		}
@@ -148,7 +149,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 // keepHelpers stores the applicable helper columns in r.helpers and adds the rest to r.Unused.
 func (r *RowReader) keepHelpers(helpers []helperColumn) {
 	for _, helper := range helpers {
-		if helper.Field != helperState && helper.Field != helperDelisted {
+		if helper.Field != helperStatus && helper.Field != helperDelisted {
 			if helper.targets = r.columnsToComplete(&helper, helpers); len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue
@@ -172,16 +173,16 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		switch {
 		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = resultFor(helper.Name, row.Cells[helper.targets[0]])
-		case helper.Field == helperVictims:
+		case helper.Field == helperVictimRole:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.PartVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
-			if !r.joinDateAndTime(row, helper, cellAt(helper.index)) {
+			if !r.mergeTimeColumn(row, helper, cellAt(helper.index)) {
 				return true
 			}
 		case len(helper.targets) > 0:
 			r.addInstitutionCode(row.Cells, helper, cellAt(helper.index))
 		case r.hasEndDate(row.Cells): // an end date overrides the status column
-		case !r.isListedState(helper, cellAt(helper.index)):
+		case !r.isListedStatus(helper, cellAt(helper.index)):
 			return false
 		}
 	}

@@ -14,6 +14,7 @@ const maxIssuers = 4
 
 // issuers returns the codes of the countries that may have issued the document. words, number and
 // brackets are the text before the document number, the number itself and the note after it.
+// reg is the type of the document, such as a passport.
 func (d *document) issuers(words, number, brackets string, reg register) []string {
 	code, isNamed := d.issuer(words, number, brackets, reg)
 	if code != "" {
@@ -23,7 +24,7 @@ func (d *document) issuers(words, number, brackets string, reg register) []strin
 		return nil // an issuer is named, but we do not recognise it
 	}
 	var codes []string
-	for _, names := range [][]string{d.nationalities, d.fallbackCountries} {
+	for _, names := range [][]string{d.likelyIssuers, d.fallbackCountries} {
 		for _, name := range names {
 			if code := countryOf(name); code != "" && !slices.Contains(codes, code) && len(codes) < maxIssuers {
 				codes = append(codes, code)

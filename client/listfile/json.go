@@ -12,18 +12,21 @@ import (
 
 // readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
 // every field name is accepted as a key too.
+//
+// Some keys map to helper fields, which only the reader uses. Examples are a bank code and the
+// status of the row.
 func (r *RowReader) readKeys(o *RowOptions) error {
 	lines, err := r.lines.peekLines()
 	if err != nil {
 		return err
 	}
-	r.refusesUnknownKeys = len(o.Columns) == 0
+	r.isUnmappedJSON = len(o.Columns) == 0
 	titles := r.firstKeys(lines)
 	keysInFile := slices.Clone(titles)
 	mapsTo := func(field string) func(string) bool {
 		return func(key string) bool { return o.field(key) == field }
 	}
-	if r.refusesUnknownKeys {
+	if r.isUnmappedJSON {
 		titles = slices.DeleteFunc(titles, func(key string) bool {
 			return !slices.Contains(o.Fields, o.field(key)) && o.helperField(key) == "" && !o.isDateColumn(key) && !o.isUnitOrZone(key)
 		})
@@ -52,7 +55,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			return err
 		}
 	}
-	r.remarks.titles = titles
+	r.layout.titles = titles
 	if err := r.findCurrency(o, nil); err != nil {
 		return err
 	}
@@ -104,7 +107,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			return true
 		case ok:
 			fields[col] = text
-		case (r.refusesUnknownKeys || r.lateKeyField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
+		case (r.isUnmappedJSON || r.lateKeyField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
 			unknownKey = key
 		}
 	}
@@ -119,7 +122,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		return keep
 	case r.options.isUnitOrZone(unknownKey):
 		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: is not in the first lines; write it in each line", unknownKey))
-	case r.refusesUnknownKeys:
+	case r.isUnmappedJSON:
 		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
@@ -142,7 +145,7 @@ func (r *RowReader) lateKeyField(key string) string {
 	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isBlacklist && field != "delisted" {
 		field = ""
 	}
-	if helper := r.options.helperField(key); helper == helperState || helper == helperDelisted {
+	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {
 		field = helper
 	}
 	if len(r.lateKeys) < maxLateKeys {

@@ -25,7 +25,7 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	similarIndex, otherColumns := -1, []string(nil)
 	for i, c := range r.Columns {
 		kind, isKind := fieldKind(c.Field)
-		if r.refusesUnknownKeys && !slices.Contains(keysInFile, c.Name) {
+		if r.isUnmappedJSON && !slices.Contains(keysInFile, c.Name) {
 			continue
 		}
 		switch {

@@ -37,9 +37,9 @@ type lineReader struct {
 	// How the file was saved.
 	encoding     string
 	sheet        string
-	otherSheets  []string // sheets that are not read
-	laterSheets  []string // sheets that are read after this sheet
-	unreadTables []string // skipped sheets that contain a table
+	otherSheets  []string // all other non-empty sheets
+	laterSheets  []string // the other sheets that are read after this one
+	unreadTables []string // the other sheets that have a table but are skipped
 	separator    byte
 	pushedBack   []line // a stack of lines to be read again
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sdnReader reads the US Treasury's list of specially designated nationals (SDN). The list consists
-// of sdn.csv, with the records, and alt.csv, with aliases. The two files may be concatenated in
-// either order. They have no header, and write an empty field as -0-.
+// usTreasuryReader reads the US Treasury's list of specially designated nationals (SDN). The list
+// consists of sdn.csv, with the records, and alt.csv, with aliases. The two files may be
+// concatenated in either order. They have no header, and write an empty field as -0-.
 //
 // Names have dedicated fields. All other identifiers appear as free text in the remarks of sdn.csv.
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
-type sdnReader struct {
+type usTreasuryReader struct {
 	lines        *lineReader
 	kinds        map[string]risk.Kind // by record number; kind 0 means a ship or aircraft
 	earlyAliases []sdnAlias           // aliases that were read before their records
@@ -42,12 +42,12 @@ const (
 	skipReasonNumber = "numbers of unknown registers"
 )
 
-func newSDNReader(in io.Reader) (*sdnReader, error) {
+func newUSTreasuryReader(in io.Reader) (*usTreasuryReader, error) {
 	lines, err := newLineReader(in, &RowOptions{}, nil)
-	return &sdnReader{lines: lines, kinds: map[string]risk.Kind{}}, err
+	return &usTreasuryReader{lines: lines, kinds: map[string]risk.Kind{}}, err
 }
 
-func (r *sdnReader) next() (party, error) {
+func (r *usTreasuryReader) next() (party, error) {
 	rec, err := r.record()
 	if isEOF(err) && len(r.earlyAliases) > 0 {
 		return r.nextEarlyAlias()
@@ -74,7 +74,7 @@ func (r *sdnReader) next() (party, error) {
 }
 
 // record returns the next record, with -0- replaced by "". Line numbers restart in the second file.
-func (r *sdnReader) record() (record, error) {
+func (r *usTreasuryReader) record() (record, error) {
 	rec, err := nextRecord(r.lines)
 	for err == nil && rec.text == sdnEOF {
 		r.lines.number = 0
@@ -102,7 +102,7 @@ func (r *sdnReader) record() (record, error) {
 
 // nextEarlyAlias returns an alias that was read before its record. It is called after all records
 // have been read.
-func (r *sdnReader) nextEarlyAlias() (party, error) {
+func (r *usTreasuryReader) nextEarlyAlias() (party, error) {
 	if len(r.kinds) == 0 {
 		return party{}, bilingual.Errorf("文件：只有 alt.csv 中的别名，无法得知属于何人，请同时导入 sdn.csv 和 alt.csv",
 			"file: has only the aliases of alt.csv, without the records to which they belong; import both: sdn.csv alt.csv")
@@ -112,7 +112,7 @@ func (r *sdnReader) nextEarlyAlias() (party, error) {
 	return r.aliasParty(alias), nil
 }
 
-func (r *sdnReader) aliasParty(a sdnAlias) party {
+func (r *usTreasuryReader) aliasParty(a sdnAlias) party {
 	p := party{line: a.line, reference: a.number}
 	switch kind, isKnown := r.kinds[a.number]; {
 	case !isKnown:
@@ -129,7 +129,7 @@ func (r *sdnReader) aliasParty(a sdnAlias) party {
 }
 
 // lacksAliases reports whether aliases of a record may be missing, because alt.csv was not read.
-func (r *sdnReader) lacksAliases(number string) bool {
+func (r *usTreasuryReader) lacksAliases(number string) bool {
 	_, isKnown := r.kinds[number]
 	return isKnown && !r.hasAliases
 }
@@ -139,10 +139,10 @@ func (r *sdnReader) lacksAliases(number string) bool {
 func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.Kind {
 	kind := risk.KindCompany
 	items := strings.Split(remarks, "; ")
-	nationalities := sdnIssuers(items)
+	likelyIssuers := sdnIssuers(items)
 	switch partyType {
 	case "individual":
-		kind, nationalities = risk.KindPerson, sdnNationalities(items)
+		kind, likelyIssuers = risk.KindPerson, sdnNationalities(items)
 		p.addNames(kind, putFirstNameFirst(name), primaryName)
 	case "":
 		p.addNames(kind, name, primaryName)
@@ -155,9 +155,11 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 			"the remarks are cut off here after %d characters; list it by hand", sdnMaxRemarks)})
 		items = items[:n]
 	}
-	fallbackCountries := programmeTargets(programme)
+	// If a document names no issuer and likelyIssuers is empty, the sanctioned countries are
+	// assumed.
+	sanctionedCountries := programmeTargets(programme)
 	for _, item := range items {
-		p.addRemark(kind, trimRemark(item), nationalities, fallbackCountries)
+		p.addRemark(kind, trimRemark(item), likelyIssuers, sanctionedCountries)
 	}
 	return kind
 }
@@ -238,7 +240,7 @@ var (
 )
 
 // addRemark adds the identifier in a remark, if there is one.
-func (p *party) addRemark(kind risk.Kind, item string, nationalities, fallbackCountries []string) {
+func (p *party) addRemark(kind risk.Kind, item string, likelyIssuers, sanctionedCountries []string) {
 	if name, found := cutLabel(item, sdnAliasLabels); found {
 		if name = strings.Trim(name, "'"); kind == risk.KindPerson {
 			name = putFirstNameFirst(name)
@@ -255,15 +257,16 @@ func (p *party) addRemark(kind risk.Kind, item string, nationalities, fallbackCo
 	} else if bic, found := cutLabel(item, sdnBICLabels); found && kind == risk.KindCompany {
 		p.addBank(bic)
 	} else if _, isIgnored := cutLabel(item, sdnIgnoredLabels); !isIgnored {
-		p.addRemarkNumber(kind, item, nationalities, fallbackCountries)
+		p.addRemarkNumber(kind, item, likelyIssuers, sanctionedCountries)
 	}
 }
 
-func (p *party) addRemarkNumber(kind risk.Kind, item string, nationalities, fallbackCountries []string) {
+func (p *party) addRemarkNumber(kind risk.Kind, item string, likelyIssuers, sanctionedCountries []string) {
 	label, number, found := cutNumberLabel(item)
 	if !found {
 		return
 	}
+	// A register is the type of a number, such as a passport number or a tax ID.
 	registers := personRegisters
 	if kind == risk.KindCompany {
 		registers = companyRegisters
@@ -272,7 +275,7 @@ func (p *party) addRemarkNumber(kind risk.Kind, item string, nationalities, fall
 		p.ids = append(p.ids, identifier{kind: kind, text: item, skipReason: skipReasonNumber})
 		return
 	}
-	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), nationalities: nationalities, fallbackCountries: fallbackCountries})
+	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), likelyIssuers: likelyIssuers, fallbackCountries: sanctionedCountries})
 }
 
 // removeDates strips the issue and expiry dates that follow a document number.

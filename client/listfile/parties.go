@@ -72,7 +72,7 @@ func (p *party) row(id *identifier) Row {
 // nextParty returns the next row of the current record, or the first row of the next record.
 func (r *RowReader) nextParty() (Row, error) {
 	for len(r.queuedRows) == 0 {
-		p, err := r.parties.next()
+		p, err := r.sanctionsList.next()
 		if err != nil {
 			return Row{Line: p.line}, err
 		}
@@ -100,7 +100,7 @@ func (r *RowReader) SkippedByReason() map[string]int { return r.skipCounts }
 
 // MissingFile returns the name of a companion file of the published list that was not read, or "".
 func (r *RowReader) MissingFile() string {
-	if sdn, ok := r.parties.(*sdnReader); ok && !sdn.hasAliases {
+	if treasury, ok := r.sanctionsList.(*usTreasuryReader); ok && !treasury.hasAliases {
 		return "alt.csv"
 	}
 	return ""
@@ -108,13 +108,13 @@ func (r *RowReader) MissingFile() string {
 
 // IsPublishedList reports whether the file is a published list, whose records have several identifiers
 // each.
-func (r *RowReader) IsPublishedList() bool { return r.parties != nil }
+func (r *RowReader) IsPublishedList() bool { return r.sanctionsList != nil }
 
 // WeakAliasKinds returns the identifier kinds that may have weak (uncertain) aliases. These aliases go on
 // the watch list.
 func (r *RowReader) WeakAliasKinds() (kinds []risk.Kind) {
 	for _, kind := range []risk.Kind{risk.KindPerson, risk.KindCompany} {
-		if r.parties != nil && (r.onlyKind == 0 || r.onlyKind == kind) {
+		if r.sanctionsList != nil && (r.onlyKind == 0 || r.onlyKind == kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -124,8 +124,8 @@ func (r *RowReader) WeakAliasKinds() (kinds []risk.Kind) {
 // LacksAliases reports whether the record with the given reference may have aliases in a companion
 // file that was not read; see [RowReader.MissingFile].
 func (r *RowReader) LacksAliases(reference string) bool {
-	sdn, ok := r.parties.(*sdnReader)
-	return ok && sdn.lacksAliases(reference)
+	treasury, ok := r.sanctionsList.(*usTreasuryReader)
+	return ok && treasury.lacksAliases(reference)
 }
 
 // addSite adds a web site. An address without a path is added as a domain or IP address, to cover

@@ -67,9 +67,9 @@ func findRegister(registers []register, descriptions ...string) register {
 	return register{}
 }
 
-// labelEnds is the set of words that can end a label such as "Passport No.", without surrounding
+// labelLastWords is the set of words that can end a label such as "Passport No.", without surrounding
 // punctuation.
-var labelEnds = func() map[string]bool {
+var labelLastWords = func() map[string]bool {
 	words := map[string]bool{}
 	for _, word := range strings.Fields("no number # id card code passport license licence certificate account registry registration nacional electoral " +
 		"identidad identification laissez-passer visanumberid imo swift/bic uscc usccc ru ssn fein nit ruc rif rtn rfc rsin " +
@@ -84,7 +84,7 @@ func cutNumberLabel(item string) (label, number string, found bool) {
 	fields := strings.Fields(item)
 	end := 0
 	for i, field := range fields {
-		if labelEnds[strings.ToLower(strings.Trim(field, ".:(),"))] {
+		if labelLastWords[strings.ToLower(strings.Trim(field, ".:(),"))] {
 			end = i + 1
 		} else if hasDigit(field) {
 			break
@@ -126,7 +126,7 @@ func issuerFromLabel(label string) string {
 	return ""
 }
 
-// adjectives maps adjectives, abbreviations and regions such as Delaware to country codes.
+// countriesByWord maps adjectives, abbreviations and regions such as Delaware to country codes.
 var countriesByWord = map[string]string{
 	"afghan": "AF", "algerian": "DZ", "australian": "AU", "belgian": "BE", "bosnian": "BA", "british": "GB", "canadian": "CA", "car": "CF",
 	"chinese": "CN", "congolese": "CD", "danish": "DK", "delaware": "US", "dubai": "AE", "dutch": "NL", "egyptian": "EG", "filipino": "PH",
@@ -143,7 +143,7 @@ type document struct {
 	descriptions      []string // most specific first
 	number            string   // the number, perhaps with words around it
 	country           string   // English name of the issuer
-	nationalities     []string // for a company: the issuers of its other numbers
+	likelyIssuers     []string // a person's nationalities, or the issuers of a company's other numbers
 	fallbackCountries []string // countries of the address or the sanctions programme
 }
 

@@ -145,7 +145,7 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 // existingTitles returns the titles that actually occur in the file. For JSON, the titles argument
 // also contains field names that readKeys added, and these are left out.
 func (r *RowReader) existingTitles(titles []string) []string {
-	if !r.refusesUnknownKeys {
+	if !r.isUnmappedJSON {
 		return titles
 	}
 	lines, _ := r.lines.peekLines() // these lines were already read without error
@@ -181,7 +181,8 @@ func (r *RowReader) setVictimRole(titles []string) error {
 		role = len(r.Columns)
 		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
 	}
-	r.helpers = append(r.helpers, helperColumn{Column: Column{Name: victimTitle, Field: helperVictims}, index: r.columnIndexes[victimIndex], targets: []int{role}})
+	// A helper column adjusts each row as it is read. This one fills in the role.
+	r.helpers = append(r.helpers, helperColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
 	return nil
 }
 

@@ -44,14 +44,15 @@ func removeNoun(topic string) string {
 	return topic
 }
 
-// stateField returns helperState or helperDelisted if title is a yes-or-no question that decides
-// whether a row is imported. It returns "" for other titles.
-func stateField(title string) string {
+// statusField recognises a title that is a yes-or-no question about whether the row is imported. It
+// returns helperStatus if "yes" means that the row is imported, and helperDelisted if "yes" means
+// that the row is skipped. It returns "" for other titles.
+func statusField(title string) string {
 	switch topic := questionTopic(title); {
-	case unlistedStates[topic] && len(topic) > 1:
+	case unlistedStatuses[topic] && len(topic) > 1:
 		return helperDelisted
-	case listedStates[topic] && len(topic) > 1, accusationTopics[topic]:
-		return helperState
+	case listedStatuses[topic] && len(topic) > 1, accusationTopics[topic]:
+		return helperStatus
 	}
 	return ""
 }

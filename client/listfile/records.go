@@ -92,7 +92,7 @@ func (r *RowReader) sheetError(rec *record) error {
 func (r *RowReader) nextNonEmpty() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()
-		for err == nil && rec.fault == nil && hasNoValue(rec.fields) {
+		for err == nil && rec.fault == nil && isOnlySeparators(rec.fields) {
 			if r.isPayments {
 				r.emptyLines = append(r.emptyLines, rec.line)
 			}
@@ -116,6 +116,8 @@ func (r *RowReader) nextNonEmpty() (record, error) {
 	return rec, nil
 }
 
-func hasNoValue(fields []string) bool {
+// isOnlySeparators reports whether a record has several fields and all of them are blank, as in
+// ",,".
+func isOnlySeparators(fields []string) bool {
 	return len(fields) > 1 && !slices.ContainsFunc(fields, func(f string) bool { return strings.TrimSpace(f) != "" })
 }

@@ -15,8 +15,8 @@ import (
 // skipReasonRemark is the reason under which [RowReader.SkippedByReason] counts such rows.
 const skipReasonRemark = "sums, remarks and signatures beside the rows of the table"
 
-// remarkFinder recognises rows that are not data.
-type remarkFinder struct {
+// tableLayout describes the header of a table, and uses it to recognise rows that are not data.
+type tableLayout struct {
 	// isKnownTitle reports whether the reader recognises a column title.
 	isKnownTitle func(title string) bool
 	// isIdentifierTitle reports whether a title refers to an identifier column of this file. If so,
@@ -31,8 +31,8 @@ type remarkFinder struct {
 	isAfterSumTitles bool
 	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
-	// lastValueLabel caches the last prefix, such as "wallet", that isValueWithColons accepted.
-	lastValueLabel string
+	// lastIDLabel caches the last prefix, such as "wallet", that isIDWithColons accepted.
+	lastIDLabel string
 }
 
 type rowKind uint8
@@ -56,8 +56,9 @@ func (r *RowReader) nextRow() (record, error) {
 				return rec, err
 			}
 		}
-		kind := r.remarks.classify(&rec)
-		if isRemark, err := r.checkUnitRemark(&rec); err != nil {
+		kind := r.layout.classify(&rec)
+		// A remark such as "amounts in yuan" declares the unit of the amounts.
+		if isRemark, err := r.checkAmountUnitRemark(&rec); err != nil {
 			return rec, err
 		} else if isRemark {
 			kind = remarkRow
@@ -68,7 +69,7 @@ func (r *RowReader) nextRow() (record, error) {
 			r.countSkippedRemark()
 		case otherTableRow:
 			rec.fault = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
-				"a table with other columns begins in line %d; save it as a separate file", r.remarks.otherTableLine)
+				"a table with other columns begins in line %d; save it as a separate file", r.layout.otherTableLine)
 			return rec, nil
 		default:
 			return rec, nil
@@ -83,7 +84,7 @@ func (r *RowReader) countSkippedRemark() {
 	r.skipCounts[skipReasonRemark]++
 }
 
-func (f *remarkFinder) classify(rec *record) rowKind {
+func (f *tableLayout) classify(rec *record) rowKind {
 	if f.otherTableLine == 0 && !f.isAfterSumTitles && f.isClearlyData(rec.fields) {
 		return dataRow
 	}
@@ -123,7 +124,7 @@ func (f *remarkFinder) classify(rec *record) rowKind {
 
 // repeatsTitles reports whether a row has the titles of the table in the same columns, perhaps in
 // another language.
-func (f *remarkFinder) repeatsTitles(cells []string, filledCount int) bool {
+func (f *tableLayout) repeatsTitles(cells []string, filledCount int) bool {
 	matches := 0
 	for col, cell := range cells {
 		switch {
@@ -139,7 +140,7 @@ func (f *remarkFinder) repeatsTitles(cells []string, filledCount int) bool {
 
 // beginsOtherTable reports whether a row is the header of another table: most of its cells are
 // known titles, and the rest have no digits.
-func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
+func (f *tableLayout) beginsOtherTable(filledCells []string) bool {
 	if len(filledCells) == 1 && len(f.titles) > 1 {
 		return false
 	}
@@ -147,29 +148,29 @@ func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
 }
 
 // isClearlyData is the fast path of classify. It reports whether the first non-empty cell is a
-// value (see isValue), or is a word that is followed by a value. The word must not look like the
+// value (see isNumberOrID), or is a word that is followed by a value. The word must not look like the
 // start of a total, a signature or a header.
-func (f *remarkFinder) isClearlyData(fields []string) bool {
+func (f *tableLayout) isClearlyData(fields []string) bool {
 	for col, field := range fields {
 		first := strings.Trim(field, quoteCutset)
 		if first == "" {
 			continue
 		}
-		if isValue(first) {
+		if isNumberOrID(first) {
 			return true
 		}
 		if col < len(f.titles) && first == f.titles[col] || strings.HasSuffix(first, ":") || strings.HasSuffix(first, "：") {
 			return false
 		}
 		first = normaliseRemark(first)
-		return slices.ContainsFunc(fields[col+1:], isValue) && !sumWord.MatchString(first) && !signature.MatchString(first)
+		return slices.ContainsFunc(fields[col+1:], isNumberOrID) && !sumWord.MatchString(first) && !signature.MatchString(first)
 	}
 	return false
 }
 
-// isValue reports whether text looks like data: it contains a digit, and no spaces, non-ASCII
+// isNumberOrID reports whether text looks like data: it contains a digit, and no spaces, non-ASCII
 // characters, colons, opening parentheses or hash signs.
-func isValue(text string) bool {
+func isNumberOrID(text string) bool {
 	hasDigits := false
 	for i := range len(text) {
 		c := text[i]

@@ -32,14 +32,14 @@ func TestRemarksBelowTableAreIgnored(t *testing.T) {
 		}
 	}
 	for name, text := range map[string]string{
-		"a row with the sum of a column":          "设备号,amount\nAbCd-1,3\nAbCd-2,4\n合计,7\n",
-		"rows with the sums of groups":            "设备号,amount\nAbCd-1,3\nAbCd-1 汇总,3\nAbCd-2,4\nAbCd-2 Total,4\n总计,7\n",
-		"a signature below the table":             "设备号,备注\nAbCd-1,x\nAbCd-2,y\n制表人,张三\n日期,2026-12-23\n",
-		"a repeated header":                       "设备号,备注\nAbCd-1,x\n设备号,备注\nAbCd-2,y\n",
-		"a second header in another language":     "设备号,备注\ndevice_id,remark\nAbCd-1,x\nAbCd-2,y\n",
-		"totals under a separate header":          "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额\n`2,`7.00\n",
-		"sums with titles beside an empty column": "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额,\n2,7.00,\n",
-		"a data row after empty rows":             "设备号,备注\nAbCd-1,x\n,\n\n,\nAbCd-2,y\n",
+		"a row with the sum of a column":             "设备号,amount\nAbCd-1,3\nAbCd-2,4\n合计,7\n",
+		"rows with the sums of groups":               "设备号,amount\nAbCd-1,3\nAbCd-1 汇总,3\nAbCd-2,4\nAbCd-2 Total,4\n总计,7\n",
+		"a signature below the table":                "设备号,备注\nAbCd-1,x\nAbCd-2,y\n制表人,张三\n日期,2026-12-23\n",
+		"a repeated header":                          "设备号,备注\nAbCd-1,x\n设备号,备注\nAbCd-2,y\n",
+		"a second header in another language":        "设备号,备注\ndevice_id,remark\nAbCd-1,x\nAbCd-2,y\n",
+		"totals under a separate header":             "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额\n`2,`7.00\n",
+		"totals whose header has an empty last cell": "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额,\n2,7.00,\n",
+		"a data row after empty rows":                "设备号,备注\nAbCd-1,x\n,\n\n,\nAbCd-2,y\n",
 	} {
 		if rows := readAll(t, strings.NewReader(text), deviceOptions); len(rows) != 2 || !strings.HasPrefix(rows[1], "AbCd-2") {
 			t.Errorf("%s: got %q", name, rows)

@@ -64,7 +64,7 @@ func isRemarkRow(filledCells []string, isIdentifierTitle func(string) bool) bool
 
 // isRemarkText reports whether a text reads like a remark, and not like an identifier.
 func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
-	if isValue(cell) {
+	if isNumberOrID(cell) {
 		return false
 	}
 	inner := strings.Trim(cell, "-=*_#~—<>()[]【】 ")
@@ -88,39 +88,39 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 // isRemarkLine reports whether a line of a plain list is a remark or a total, and counts it as
 // skipped if so.
 func (r *RowReader) isRemarkLine(cells []string) bool {
-	if len(cells) == 1 && r.remarks.isValueWithColons(cells[0]) {
+	if len(cells) == 1 && r.layout.isIDWithColons(cells[0]) {
 		return false
 	}
 	var filledCells []string
 	for _, cell := range cells {
-		if isValue(cell) {
+		if isNumberOrID(cell) {
 			return false
 		}
 		if cell = normaliseRemark(cell); cell != "" {
 			filledCells = append(filledCells, cell)
 		}
 	}
-	if !isRemarkRow(filledCells, r.remarks.isIdentifierTitle) && (len(filledCells) == 0 || !isSumRow(filledCells)) {
+	if !isRemarkRow(filledCells, r.layout.isIdentifierTitle) && (len(filledCells) == 0 || !isSumRow(filledCells)) {
 		return false
 	}
 	r.countSkippedRemark()
 	return true
 }
 
-// isValueWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". It is
+// isIDWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". It is
 // only a shortcut: the regular expressions for remarks would give the same result, but would take a
 // third of an import's CPU time.
-func (f *remarkFinder) isValueWithColons(cell string) bool {
+func (f *tableLayout) isIDWithColons(cell string) bool {
 	label, _, hasColon := strings.Cut(cell, ":")
-	if !hasColon || strings.ContainsAny(cell, quoteCutset) || !isValue(strings.ReplaceAll(cell, ":", "")) {
+	if !hasColon || strings.ContainsAny(cell, quoteCutset) || !isNumberOrID(strings.ReplaceAll(cell, ":", "")) {
 		return false
 	}
-	if label == f.lastValueLabel || strings.ContainsAny(label, "0123456789") {
+	if label == f.lastIDLabel || strings.ContainsAny(label, "0123456789") {
 		return true
 	}
 	if remarkLabel.MatchString(label) || sumWord.MatchString(label) {
 		return false
 	}
-	f.lastValueLabel = strings.Clone(label)
+	f.lastIDLabel = strings.Clone(label)
 	return true
 }

@@ -10,22 +10,22 @@ func TestIsValueWithColonsRejectsRemarks(t *testing.T) {
 	parts := []string{":", ":", ":", "1", "2026", "key", "Total", "sum", "count", "date", "note", "version", "page", "end", "db8",
 		"=", "-", "--", "*", "(", ")", "#", "'", " ", ".", ",", "/", "注", "："}
 	random := rand.New(rand.NewPCG(1, 2))
-	var finder remarkFinder
+	var finder tableLayout
 	accepted := 0
 	for range 50_000 {
 		var cell strings.Builder
 		for range 2 + random.IntN(4) {
 			cell.WriteString(parts[random.IntN(len(parts))])
 		}
-		if !finder.isValueWithColons(cell.String()) {
+		if !finder.isIDWithColons(cell.String()) {
 			continue
 		}
 		accepted++
 		if row := []string{normaliseRemark(cell.String())}; isRemarkRow(row, func(string) bool { return false }) || isSumRow(row) {
-			t.Fatalf("%q is a remark, but isValueWithColons accepts it", cell.String())
+			t.Fatalf("%q is a remark, but isIDWithColons accepts it", cell.String())
 		}
 	}
-	if accepted < 500 || !finder.isValueWithColons("wallet:4711") || !finder.isValueWithColons("2001:db8::1") {
-		t.Errorf("isValueWithColons accepted %d texts, want at least 500 and both examples", accepted)
+	if accepted < 500 || !finder.isIDWithColons("wallet:4711") || !finder.isIDWithColons("2001:db8::1") {
+		t.Errorf("isIDWithColons accepted %d texts, want at least 500 and both examples", accepted)
 	}
 }

@@ -76,7 +76,7 @@ type Row struct {
 	Line  int    // line at which the record begins
 	Text  string // the record as it is in the file
 	Cells []string
-	Fault string // error message if the record is invalid; see Err
+	Fault string // English text of the error, if any; see Err
 
 	fault error          // Fault as a bilingual error
 	zone  *time.Location // time zone declared by the table, if any
@@ -98,13 +98,13 @@ type RowReader struct {
 
 	format        Format
 	lines         *lineReader
-	columnIndexes []int // CSV: index of each column in a record
-	width         int   // CSV: number of fields in the header
-	mappedCount   int   // Columns[:mappedCount] were mapped by the user
-	helpers       []helperColumn
+	columnIndexes []int             // CSV: index of each column in a record
+	width         int               // CSV: number of fields in the header
+	mappedCount   int               // Columns[:mappedCount] were mapped by the user
+	helpers       []helperColumn    // columns that complete other columns or give the row's status
 	keyIndexes    map[string]int    // NDJSON: index of each key among the titles
 	options       *RowOptions       // NDJSON only
-	lateKeys      map[string]string // NDJSON: cache for lateKeyField
+	lateKeys      map[string]string // NDJSON: fields of keys absent from the first lines
 	isBlacklist   bool              // the rows are being imported as a blacklist
 	headerLine    int               // CSV: line of the header
 	isDetected    bool              // the format was detected, not specified
@@ -112,7 +112,7 @@ type RowReader struct {
 	dateOrder     string            // dayFirst or monthFirst; empty if not known
 	cells         cellReader
 	unit          amountUnit // see tableunit.go
-	isInYuan      bool       // see InYuan
+	hasMajorUnits bool       // amounts are in yuan, dollars etc., not in cents
 	isPayments    bool       // the rows are payments
 	currency      tableCurrency
 	tableZone     tableZone
@@ -120,20 +120,20 @@ type RowReader struct {
 		hasAny  bool
 		missing int
 	}
-	remarks            remarkFinder
-	laterSheets        []laterSheet   // sheets that are read after the first sheet
-	sheetIndex         int            // the sheet being read; 0 is the first sheet
-	emptyLines         []int          // line numbers of empty records yet to be returned
-	recordAfterEmpty   *record        // the record after the empty records
-	refusesUnknownKeys bool           // NDJSON: an unknown key is an error
-	ignoresDuplicates  bool           // see IgnoresDuplicates
-	identity           string         // see RowOptions.Identity
-	kind               risk.Kind      // kind of identifiers in a list without columns; may be 0
-	parties            partyReader    // for a sanctions list; used instead of lines
-	queuedRows         []Row          // remaining rows of the current party
-	onlyKind           risk.Kind      // see RowOptions.Only
-	skipCounts         map[string]int // number of skipped records, by reason
-	createdAt          string         // see CreatedAt
+	layout            tableLayout
+	laterSheets       []laterSheet   // sheets that are read after the first sheet
+	sheetIndex        int            // the sheet being read; 0 is the first sheet
+	emptyLines        []int          // line numbers of empty records yet to be returned
+	recordAfterEmpty  *record        // the record after the empty records
+	isUnmappedJSON    bool           // NDJSON without column mappings; unknown keys are errors
+	ignoresDuplicates bool           // see IgnoresDuplicates
+	identity          string         // see RowOptions.Identity
+	kind              risk.Kind      // kind of identifiers in a list without columns; may be 0
+	sanctionsList     partyReader    // for a sanctions list; used instead of lines
+	queuedRows        []Row          // remaining rows of the current party
+	onlyKind          risk.Kind      // see RowOptions.Only
+	skipCounts        map[string]int // number of skipped records, by reason
+	createdAt         string         // see CreatedAt
 }
 
 // RowOptions describes the records of a file.
@@ -150,12 +150,14 @@ type RowOptions struct {
 	// and a tie is an error. If Rank is nil, the first column wins. Set it where picking the wrong
 	// column would do harm.
 	Rank func(title string) int
-	// Identity is the field of the identifiers in a file without columns, such as "phone".
+	// Identity is a field name, such as "phone". A file without columns has one identifier per
+	// line, and these identifiers are returned in this field.
 	Identity string
 	// Kind is the kind of the identifiers in a file without columns. It is needed only if Identity
 	// is a generic field such as "value".
 	Kind risk.Kind
-	// Repeat marks the file as containing payments. Several columns may then map to the same field.
+	// Repeat marks the file as containing payments. A field may then be repeated, that is, several
+	// columns may map to it.
 	Repeat bool
 	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
 	Only risk.Kind
@@ -213,13 +215,13 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.parties, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.createdAt
+		r.sanctionsList, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.createdAt
 	case FormatOFAC:
-		sdn, err := newSDNReader(in)
+		sdn, err := newUSTreasuryReader(in)
 		if err != nil {
 			return nil, err
 		}
-		r.parties, r.Columns, r.ignoresDuplicates = sdn, partyColumns, true
+		r.sanctionsList, r.Columns, r.ignoresDuplicates = sdn, partyColumns, true
 	case FormatCSV, FormatNDJSON:
 		if err := r.readTitles(&o); err != nil {
 			return nil, err
@@ -234,7 +236,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.refuseHiddenRows(&o); err != nil {
 		return nil, err
 	}
-	r.ignoresDuplicates = r.ignoresDuplicates || !r.refusesUnknownKeys && (r.hasField("listed") || r.hasField("delisted"))
+	r.ignoresDuplicates = r.ignoresDuplicates || !r.isUnmappedJSON && (r.hasField("listed") || r.hasField("delisted"))
 	if o.Sheet == AllSheets && r.lines != nil && r.lines.sheet != AllSheets {
 		err := r.openOtherSheets(o)
 		return r, err
@@ -272,7 +274,7 @@ func (r *RowReader) Kinds(valueKind risk.Kind) (kinds []risk.Kind) {
 	for _, c := range r.Columns {
 		if kind, err := risk.ParseKind(c.Field); err == nil && r.onlyKind != 0 && kind != r.onlyKind {
 			continue
-		} else if err == nil && !r.refusesUnknownKeys {
+		} else if err == nil && !r.isUnmappedJSON {
 			kinds = append(kinds, kind)
 		} else if c.Field == "value" && valueKind != 0 {
 			kinds = append(kinds, valueKind)
@@ -339,7 +341,7 @@ func (r *RowReader) Next() (Row, error) {
 
 func (r *RowReader) next() (Row, error) {
 	switch {
-	case r.parties != nil:
+	case r.sanctionsList != nil:
 		return r.nextParty()
 	case r.format == FormatCSV:
 		return r.nextTableRow()

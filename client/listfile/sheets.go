@@ -33,7 +33,7 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 	text := &Text{Encoding: textform.UTF8, others: others}
 	for _, s := range b.sheets {
 		lines, err := b.firstLines(s)
-		isWhiteList := isWhiteListCaption(s.name)
+		isWhiteList := announcesWhiteList(s.name)
 		isSkipped := readsAllSheets && isBlacklist && isWhiteList
 		isWanted := s.name == name || name == "" && !s.isHidden && !isSkipped
 		if err != nil && isWanted && chosen == nil {
@@ -75,7 +75,7 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 // isTableOrList reports whether the first rows of a sheet are a table or a list of identifiers, and
 // not text such as instructions.
 func isTableOrList(lines []string, isKnownTitle func(string) bool) bool {
-	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isValue(text) })
+	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isNumberOrID(text) })
 }
 
 // sheetCSVReader is an io.Reader that converts a sheet to CSV, one row at a time.

@@ -42,6 +42,7 @@ func TestSingleColumnStripsQuotesAndSeparators(t *testing.T) {
 		{risk.KindDevice, `a1b2;c3,d4`, "a1b2;c3,d4"},
 		{risk.KindDevice, `"a1b2"`, "a1b2"},
 	} {
+		// Identity names the field in which the reader returns each line's identifier.
 		rows, err := listfile.NewRowReader(strings.NewReader(c.line+"\n"), listfile.RowOptions{Format: listfile.FormatValues, Identity: "value", Kind: c.kind})
 		if err != nil {
 			t.Fatal(err)

@@ -12,10 +12,10 @@ import (
 // "disabled" are deliberately absent, because they may describe the merchant or account rather than
 // the blacklist entry. An account may have been closed precisely because it is blacklisted.
 var (
-	listedStates = wordSet("1 y yes true t on active current valid enabled listed effective in_force black blacklist blacklisted blocklist grey gray greylist watch watchlist hint " +
+	listedStatuses = wordSet("1 y yes true t on active current valid enabled listed effective in_force black blacklist blacklisted blocklist grey gray greylist watch watchlist hint " +
 		"add added insert create new update upsert 新增 增加 添加 修改 更新 属实 查实 已查实 核实 已核实 确认 已确认 确认欺诈 " +
 		"是 真 生效 生效中 已生效 有效 有效期内 正常 在列 列入 已列入 在册 启用 已启用 未解除 未移除 未移出 未失效 未过期 未撤销 未删除 黑 黑名单 灰 灰名单 关注 关注名单 观察名单")
-	unlistedStates = wordSet("0 n no false f off inactive invalid lifted removed revoked expired deleted withdrawn ended cleared released delisted unlisted obsolete archived white whitelist whitelisted allowlist allow_list false_positive " +
+	unlistedStatuses = wordSet("0 n no false f off inactive invalid lifted removed revoked expired deleted withdrawn ended cleared released delisted unlisted obsolete archived white whitelist whitelisted allowlist allow_list false_positive " +
 		"remove delete del drop not_fraud 不属实 查否 未查实 查无实据 排除 已排除 排除嫌疑 非欺诈 误判 " +
 		"否 假 未生效 失效 已失效 无效 解除 已解除 解除名单 撤销 已撤销 撤回 已撤回 撤出 已撤出 移除 已移除 移出 已移出 删除 已删除 作废 已作废 过期 已过期 到期 已到期 终止 已终止 已结束 不在列 未列入 " +
 		"白 白名单 误报 申诉成立 申诉成功 申诉通过")
@@ -31,19 +31,20 @@ func wordSet(text string) map[string]bool {
 	return set
 }
 
-// isStateWord reports whether text, such as "active", can be a value in a status column.
-func isStateWord(text string) bool {
-	return listedStates[NormaliseTitle(text)] || unlistedStates[NormaliseTitle(text)] || accusationTopics[NormaliseTitle(text)]
+// isStatusWord reports whether text, such as "active", can be a value in a status column.
+// Accusations such as "fraud" or "suspicious" count too.
+func isStatusWord(text string) bool {
+	return listedStatuses[NormaliseTitle(text)] || unlistedStatuses[NormaliseTitle(text)] || accusationTopics[NormaliseTitle(text)]
 }
 
-// isListedState reports whether a row should be imported, given its status cell. It counts skipped
-// rows and records unrecognised values.
-func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
+// isListedStatus reports whether a row should be imported, given its cell in the status column. It
+// counts skipped rows and records unrecognised values.
+func (r *RowReader) isListedStatus(statusColumn *helperColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
-	isDelisted := unlistedStates[word]
-	if helper.Field == helperDelisted && (yesWords[word] || noWords[word]) {
+	isDelisted := unlistedStatuses[word]
+	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
-	} else if helper.Field == helperDelisted && r.isPastDate(cell) {
+	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {
 		isDelisted, word = true, "a date that has passed"
 	}
 	switch {
@@ -51,10 +52,10 @@ func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
 		if r.skipCounts == nil {
 			r.skipCounts = map[string]int{}
 		}
-		r.skipCounts[fmt.Sprintf("%s: %s", helper.Name, word)]++
+		r.skipCounts[fmt.Sprintf("%s: %s", statusColumn.Name, word)]++
 		return false
-	case word != "" && !listedStates[word] && !noWords[word]:
-		r.recordUnknownState(helper.Name, word)
+	case word != "" && !listedStatuses[word] && !noWords[word]:
+		r.recordUnknownState(statusColumn.Name, word)
 	}
 	return true
 }

@@ -93,9 +93,9 @@ var fieldsByTitle = func() map[string]string {
 	return fields
 }()
 
-// eventTitles maps words for the end of a blacklist entry, such as "deleted", to date fields. In a
-// title, such a word is followed by one of dateWords, as in deleted_at.
-var eventTitles = invertTitles(map[string]string{
+// dateFieldsByEvent maps an event, such as "deleted" or "expired", to the field that holds the
+// event's date. In a title, the event is followed by one of dateWords, as in deleted_at.
+var dateFieldsByEvent = invertTitles(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",
 })
@@ -105,8 +105,8 @@ var dateWords = []string{"日期", "时间", "_on", "_at", "_date", "_time"}
 // eventDateField returns the field for a title such as deleted_at, or "".
 func eventDateField(name string) string {
 	for _, word := range dateWords {
-		if event, found := strings.CutSuffix(name, word); found && eventTitles[event] != "" {
-			return eventTitles[event]
+		if event, found := strings.CutSuffix(name, word); found && dateFieldsByEvent[event] != "" {
+			return dateFieldsByEvent[event]
 		}
 	}
 	return ""

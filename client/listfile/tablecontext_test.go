@@ -84,6 +84,7 @@ func FuzzWorkbook(f *testing.F) {
 	f.Add(`<row><c t="s"><v>0</v></c></row><row r="1048576"><c r="XFD1048576" t="b"><v>1</v></c></row>`, `<mergeCell ref="A1:XFD1048576"/>`, `<cellXfs><xf numFmtId="9999999999"/></cellXfs>`)
 	f.Add(`<row r="0"><c r="A0"><f/></c><c r="ZZZ1"><v>1E999</v></c></row>`, `</x>`, `<numFmt formatCode="&quot;"/>`)
 	f.Fuzz(func(t *testing.T, rows, afterRows, styles string) {
+		// pack would expand hugePlaceholder to 128 MiB of text, which is too slow for fuzzing.
 		if len(rows) > 1<<16 || strings.Contains(rows+afterRows+styles, hugePlaceholder) {
 			return
 		}

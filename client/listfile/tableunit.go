@@ -48,7 +48,8 @@ type amountUnit struct {
 
 // SetDefaultUnit tells the reader which unit, "yuan" or "fen", the caller assumes if the table
 // declares none. This matters when a remark declares a unit after amounts were already read. Such a
-// remark is an error unless it agrees with the default. Any unit other than fen agrees with "yuan".
+// remark is an error unless it agrees with the default. Here "yuan" stands for the major unit of
+// any currency, so a remark about dollars agrees with it.
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {
@@ -81,7 +82,8 @@ func titleHasUnit(title string) bool {
 }
 
 // findUnit looks for the amount unit in a unit column and in the lines around the header, unless
-// the titles already include it. Conflicting units are an error.
+// the titles already include it. Conflicting units are an error. So is a scaled unit, such as 万元
+// (ten thousand yuan).
 func (r *RowReader) findUnit(lines []string, header int, titles []string) error {
 	if err := r.refuseScaledUnitInLines(lines[:header]); err != nil {
 		return err
@@ -144,7 +146,7 @@ func (r *RowReader) addUnitToTitles() error {
 				"column: %q is in major units, but the table says that its amounts are in fen; write out each amount, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
 		}
 		c.Name += "(" + r.unit.word + ")"
-		r.isInYuan = r.isInYuan || c.Field == "amount" && r.unit.word != fenUnit
+		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.word != fenUnit
 	}
 	return nil
 }
@@ -156,7 +158,7 @@ func isRemarkOnly(cells []string) bool {
 		if cell = strings.Trim(cell, quoteCutset); cell == "" {
 			continue
 		}
-		if filledCount++; filledCount > 2 || isValue(cell) {
+		if filledCount++; filledCount > 2 || isNumberOrID(cell) {
 			return false
 		}
 	}
@@ -207,9 +209,9 @@ func (r *RowReader) unitError(fields []string) error {
 	return nil
 }
 
-// checkUnitRemark reports whether rec is a remark that declares a unit. It returns an error if
+// checkAmountUnitRemark reports whether rec is a remark that declares a unit. It returns an error if
 // earlier amounts were read in a different unit.
-func (r *RowReader) checkUnitRemark(rec *record) (isRemark bool, err error) {
+func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error) {
 	if !r.unit.isMissing || !isRemarkOnly(rec.fields) {
 		return false, nil
 	}

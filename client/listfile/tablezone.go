@@ -111,7 +111,7 @@ func (r *RowReader) readTitles(o *RowOptions) error {
 		if err := r.readKeys(o); err != nil {
 			return err
 		}
-		return r.findZone(r.remarks.titles, nil)
+		return r.findZone(r.layout.titles, nil)
 	}
 	firstLines, err := r.lines.peekLines()
 	if err != nil {
@@ -120,7 +120,7 @@ func (r *RowReader) readTitles(o *RowOptions) error {
 	if err := r.readHeader(o); err != nil {
 		return err
 	}
-	return r.findZone(r.remarks.titles, r.linesAboveHeader(firstLines))
+	return r.findZone(r.layout.titles, r.linesAboveHeader(firstLines))
 }
 
 // findZone looks for a time zone in the titles, in the lines above the header, and in an unused
@@ -160,7 +160,7 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 func (r *RowReader) linesAboveHeader(firstLines []string) []string {
 	header := slices.IndexFunc(firstLines, func(text string) bool {
 		return slices.ContainsFunc(Cells(text, r.lines.separator), func(cell string) bool {
-			return strings.TrimSpace(cell) != "" && slices.Contains(r.remarks.titles, cell)
+			return strings.TrimSpace(cell) != "" && slices.Contains(r.layout.titles, cell)
 		})
 	})
 	return firstLines[:max(0, header)]

@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// Each case expects a time, "error" if the row is invalid, or "refused" if the whole table is
+// invalid.
 func TestTimeZoneOfTableIsUsed(t *testing.T) {
 	const timestamp = "2026-12-21 18:00:00"
 	for table, want := range map[string]string{
@@ -46,7 +48,7 @@ func TestTimeZoneOfTableIsUsed(t *testing.T) {
 	}
 	o := RowOptions{Fields: []string{"ip", "time"}, Zone: time.FixedZone("", 8*60*60)}
 	if _, err := openTable("ip,时间(UTC)\n192.0.2.1,"+timestamp+"\n", o); err == nil {
-		t.Error("--zone is accepted although it contradicts the title")
+		t.Error("--zone is accepted although it contradicts the column heading")
 	}
 	if _, err := openTable("ip,时间(北京时间)\n192.0.2.1,"+timestamp+"\n", o); err != nil {
 		t.Error(err)

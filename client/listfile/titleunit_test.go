@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-func TestUnitAfterSlashInTitleIsRecognised(t *testing.T) {
+func TestYuanOrFenAfterSlashInColumnHeadingIsRecognised(t *testing.T) {
 	for title, isInYuan := range map[string]bool{"金额/元": true, "交易金额/分": false} {
+		// Repeat marks the file as a file of payments.
 		rows, err := NewRowReader(strings.NewReader("card,"+title+"\n4111111111111111,60000\n"), RowOptions{Format: FormatCSV, Fields: []string{"card", "amount"}, Repeat: true})
 		if err != nil || !rows.hasField("amount") || rows.InYuan() != isInYuan {
 			t.Errorf("%s: got %v", title, err)

@@ -11,6 +11,7 @@ import (
 
 // withRole adds a payment role to a user's column mapping if the title implies one. For example,
 // mapping "payer mobile" to "phone" yields "payer.phone".
+// It does so only in a file of payments, which is marked by o.Repeat.
 func (o *RowOptions) withRole(c Column, title string) Column {
 	if _, isKind := fieldKind(c.Field); !isKind || !o.Repeat || strings.Contains(c.Field, ".") {
 		return c

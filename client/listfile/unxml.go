@@ -173,7 +173,7 @@ func (un *unParty) party(line int, person bool) party {
 		if collapseSpaces(country) == "" {
 			country = d.At
 		}
-		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, nationalities: nations, fallbackCountries: un.near()})
+		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: nations, fallbackCountries: un.near()})
 	}
 	if person {
 		return p

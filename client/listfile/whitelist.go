@@ -31,12 +31,12 @@ func fitsCaption(text string) bool {
 	return (len(text)+utf8.RuneCountInString(text))/2 <= maxCaptionWidth
 }
 
-// isWhiteListCaption reports whether a caption says that the rows must not be blacklisted.
-func isWhiteListCaption(caption string) bool {
+// announcesWhiteList reports whether a caption says that the rows must not be blacklisted.
+func announcesWhiteList(caption string) bool {
 	return fitsCaption(caption) && whiteListWords.MatchString(caption) && !notWhiteListWords.MatchString(caption) && !identifierPattern.MatchString(caption)
 }
 
-// mayBeWhiteList is a quick test that excludes most lines before the slower isWhiteListCaption.
+// mayBeWhiteList is a quick test that excludes most lines before the slower announcesWhiteList.
 func mayBeWhiteList(line string) bool {
 	return len(line) < 1024 && strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
 }
@@ -69,7 +69,7 @@ func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
 // eventually return. It is faster than reading the rows. A caller that can read the file twice uses
 // it to find errors before sending anything.
 func (r *RowReader) ValidateRest() error {
-	for r.parties == nil {
+	for r.sanctionsList == nil {
 		var err error
 		if r.format == FormatCSV {
 			_, err = r.nextRow()
@@ -97,12 +97,14 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	if !r.isBlacklist || r.hasField("delisted") && !r.refusesUnknownKeys {
+	// A file with a column of delisting dates may contain removed entries. JSON without column
+	// mappings is still checked, because it has a column for every field, even for unused ones.
+	if !r.isBlacklist || r.hasField("delisted") && !r.isUnmappedJSON {
 		return nil
 	}
 	for _, text := range captions {
 		text = strings.Trim(normaliseRemark(text), ",;|\t ")
-		if isWhiteListCaption(text) {
+		if announcesWhiteList(text) {
 			position := ""
 			if line > 0 {
 				position = fmt.Sprintf(" in line %d", line)

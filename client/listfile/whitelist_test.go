@@ -5,6 +5,7 @@ import (
 	"testing"
 )
 
+// In the options below, Identity names the field for the identifiers of a list without columns.
 func TestWhiteListIsRefused(t *testing.T) {
 	longList := strings.Repeat("203.0.113.7\n", 100)
 	for text, wantErr := range map[string]bool{

@@ -13,8 +13,9 @@ import (
 )
 
 // This package parses workbooks itself because it needs to stream rows in bounded memory. The
-// Excelize library unpacks all sheets into memory and copies long cells several times. After one
-// cell in the last column, it also returns 16,384 cells for every later row.
+// Excelize library unpacks all sheets into memory and copies long cells several times. Also, a
+// sheet can have 16,384 columns. If a single cell is in the last of them, Excelize returns 16,384
+// cells for every later row.
 //
 // The compressed workbook is kept in memory, because raw identifiers must not be written to a
 // temporary file.

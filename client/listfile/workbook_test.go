@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// failer is a *testing.T or a *rapid.T.
+// testingT is a *testing.T or a *rapid.T.
 type testingT interface {
 	Helper()
 	Fatal(...any)

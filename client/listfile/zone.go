@@ -33,8 +33,11 @@ const zonedLayout = "2006-01-02T15:04:05.999Z07:00"
 var instantFields = []string{"time", "transaction_date"}
 
 // addZone adds a zone to a time that lacks one. It uses declaredZone, or the default zone if
-// declaredZone is nil. Most dates without a time are left unchanged, because only the caller knows
-// whether they mean the start or the end of the day.
+// declaredZone is nil.
+//
+// A date without a time is left unchanged, with two exceptions. In instantFields it becomes the
+// start of the day, if the user or the table specified a zone. In the field "until" it becomes the
+// end of the day, if the user specified a zone.
 func (c *cellReader) addZone(field, text string, declaredZone *time.Location) string {
 	zone := declaredZone
 	if zone == nil {
