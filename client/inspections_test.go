@@ -40,7 +40,7 @@ func TestInspectionTablesAreRead(t *testing.T) {
 			t.Errorf("%s: got %s (%v), want %s", name, got, err, c.want)
 		}
 	}
-	if _, err := OpenInspections(strings.NewReader("merchant,next\n"), RowOptions{Format: FormatCSV}); err == nil || !strings.Contains(err.Error(), "none has the result") {
+	if _, err := OpenInspections(strings.NewReader("merchant,next\n"), RowOptions{Format: FormatCSV}); err == nil || !strings.Contains(err.Error(), "no column contains the result") {
 		t.Error(err)
 	}
 	if _, isStandardCode := risk.RiskTypeOf(InspectionCode); isStandardCode {

@@ -134,7 +134,7 @@ var commands = [...]commandSpec{
 
 	KindSetProducts: {name: "set_products", purpose: "enter products", chinese: "登记产品", params: newParams[SetProducts], protocol: 7, authors: hubOnly, quorum: true},
 	KindPermits:     {name: "permits", purpose: "open products to acquirers", chinese: "向收单机构开放产品", params: newParams[Permits], protocol: 7, authors: hubOnly},
-	KindCloseDays:   {name: "close_days", purpose: "close days of payments", chinese: "报送日结数据", params: newParams[CloseDays], protocol: 7, authors: hubAndMembers},
+	KindCloseDays:   {name: "close_days", purpose: "submit daily payment totals", chinese: "报送日结数据", params: newParams[CloseDays], protocol: 7, authors: hubAndMembers},
 
 	KindUndo: {name: "undo", purpose: "take back changes of listings", chinese: "撤回名单变更", params: newParams[Undo], protocol: 8, authors: hubAndMembers},
 

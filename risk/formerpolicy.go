@@ -80,7 +80,7 @@ func (p *RollbackPolicy) apply(s *stateMachine) error {
 	case activeRaw == nil:
 		return refuse(NothingToDo, "from", "policy 0, which is built in, is in force, and there was none before it")
 	case former == nil:
-		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; put its numbers in force with risknet policy set", active.Version, active.Version)
+		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; set its parameters again with risknet policy set", active.Version, active.Version)
 	}
 	next := former.Policy
 	next.Version = active.Version + 1

@@ -168,7 +168,7 @@ func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCo
 		case found:
 			next.List = slices.Delete(next.List, index, index+1)
 		default:
-			return nil, refuse(NotFound, "code", "no institution has the code %q; see institution code list", entry.Code())
+			return nil, refuse(NotFound, "code", "no institution has the code %q; run risknet institution code list to see all codes", entry.Code())
 		}
 	}
 	return next, next.Check()

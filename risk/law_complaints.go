@@ -115,7 +115,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	case err != nil:
 		return err
 	case f.Complaint.IsZero() || existing != nil:
-		return refuse(AlreadyExists, "complaint", "its id is taken; make a new receipt")
+		return refuse(AlreadyExists, "complaint", "its id is already in use; file the complaint again with a new id")
 	case !f.Ground.Valid():
 		return refuse(BadField, "ground", "must be one of not_me, identity_stolen, wrong_facts, cured and no_reason_given")
 	case l.StateAt(s.now).Terminal():

@@ -106,9 +106,9 @@ func (s *stateMachine) validateLink(item *Item) error {
 	id := item.Origin.LinkSource()
 	switch {
 	case !s.isHub():
-		return refuse(NotPermitted, "origin", "only the hub enters links; answer with risknet link yes")
+		return refuse(NotPermitted, "origin", "only the hub may create links; to agree to a proposed link, run risknet link yes")
 	case item.Kind != KindMerchant || item.Origin != LinkOrigin(id):
-		return refuse(BadField, "origin", "a link is about one merchant, and names the listing of a credit code")
+		return refuse(BadField, "origin", "a link must list one merchant number, and must refer to the listing of a company")
 	}
 	source, _, err := s.loadTarget(id)
 	switch {

@@ -234,7 +234,7 @@ func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	next, isPossible := c.Act.NextState(state, RoleHub)
 	switch {
 	case c.Act == AskPermit:
-		return refuse(NotPermitted, "act", "the ledger has no requests, because they would reveal which institution has the code; send yours with risknet permit ask")
+		return refuse(NotPermitted, "act", "requests cannot go into the ledger, because they would reveal the acquirer behind a pseudonym; send yours with risknet permit ask")
 	case c.Act == 0 || c.Act >= permitActCount:
 		return refuse(BadField, "act", "must be grant, refuse or revoke")
 	case !isPossible:

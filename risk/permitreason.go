@@ -24,7 +24,7 @@ var permitReasonNames = [permitReasonCount]string{NotConnected: "not_connected",
 
 // permitNextSteps holds the texts of [PermitReason.NextStep], in English and Chinese.
 var permitNextSteps = [permitReasonCount][2]string{
-	NotConnected:     {"connect your production to the shared risk control, then ask again", "请先将生产系统接入联防联控，再重新申请"},
+	NotConnected:     {"connect your production systems to the risk-sharing network, then ask again", "请先将生产系统接入联防联控，再重新申请"},
 	AgreementMissing: {"sign the agreement of the product, then ask again", "请先签署该产品的协议，再重新申请"},
 	TestsMissing:     {"pass the tests of the product with its owner, then ask again", "请先与产品方完成联调测试，再重新申请"},
 	PapersMissing:    {"hand the papers that are missing to the hub, then ask again", "请向清算机构补齐材料，再重新申请"},

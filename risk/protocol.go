@@ -14,7 +14,7 @@ func (s *stateMachine) validateProtocol() error {
 	// Policy.Rest is the number of institutions that must find a listed shop safe again before its
 	// listing stops no more payments.
 	if p, ok := s.cmd.Params.(*SetPolicy); ok && p.Policy.Rest != 0 && s.net.Protocol < firstProtocolWithRest {
-		return refuse(Malformed, "command", "has a policy with rest, which protocol %d does not know; raise the protocol first", s.net.Protocol)
+		return refuse(Malformed, "command", "sets the policy field rest, which protocol %d does not know; raise the protocol first", s.net.Protocol)
 	}
 	for i := range s.cmd.Items {
 		if op := s.cmd.Items[i].Op; s.net.Protocol < op.Protocol() {

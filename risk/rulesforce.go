@@ -273,7 +273,7 @@ func (s *stateMachine) switchRule(ruleOff *RuleOff, millis int64) error {
 		until = min(until, ruleOff.First+MaxRuleOffMillis)
 	}
 	if until <= s.now {
-		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and its day is over, so it needs %d hub keys, and %d signed; write it for the holder of another key to sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
+		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and the 24 hours that one key may grant have passed; this command needs %d hub keys, and %d signed; save a draft for the holder of another key to sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
 	}
 	ruleOff.Until = until
 	return nil

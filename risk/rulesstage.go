@@ -192,7 +192,7 @@ func (p *StageRules) validateFields() error {
 	case !stopsPayments && p.StopLimit != 0:
 		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set stops no payment yet")
 	case (p.Stage == RulesAtSomeInstitutions) != (len(p.Institutions) > 0):
-		return refuse(BadField, "institutions", "must be given for the stage some, and for no other stage")
+		return refuse(BadField, "institutions", `must be given for the stage "some", and for no other stage`)
 	}
 	for i, name := range p.Institutions {
 		if name == "" || hasControlCharacter(name) || i > 0 && p.Institutions[i-1] >= name {
@@ -231,7 +231,7 @@ func (p *StageRules) nextRecord(previous *StagedRules, now int64) (*StagedRules,
 		}
 	}
 	if string(next.appendTo(nil)) == string(previous.appendTo(nil)) {
-		return nil, refuse(NothingToDo, "stage", "rule set %d is in this stage already, with the same bound", p.Version)
+		return nil, refuse(NothingToDo, "stage", "rule set %d is in this stage already, with the same stop limit", p.Version)
 	}
 	return &next, nil
 }

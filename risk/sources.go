@@ -92,7 +92,7 @@ func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Bo
 }
 
 func tooManySourcesError(parallelCount int) error {
-	return refuse(TooMany, "origin", "the subject has %d listings from other sources already; use another code", parallelCount+1)
+	return refuse(TooMany, "origin", "the subject has %d listings from other sources already, which is the limit for one risk code; report it under another risk code", parallelCount+1)
 }
 
 // replayShared validates a recorded [Shared] outcome when the ledger is replayed, as far as this is

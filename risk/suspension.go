@@ -69,7 +69,7 @@ func (s *stateMachine) validateReinstatement(p *Advance) error {
 	case s.hubSigners() < int(s.net.Threshold):
 		return refuse(NeedsCosigner, "signers", "to undo a suspension takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
 	case !p.Proof.IsZero() || p.Size > 0 || !p.Root.IsZero() || p.Purposes != 0: // these fields are only for admissions
-		return refuse(BadField, "to", "proof, size, root and purposes stay as they were; leave them out")
+		return refuse(BadField, "to", "the fields proof, size, root and purposes are not used to undo a suspension; leave them out")
 	case hasControlCharacter(p.Comment):
 		return refuse(BadField, "comment", "must be text on one line")
 	}

@@ -50,7 +50,7 @@ func (p *Undo) validate(s *stateMachine) error {
 	case isOnBehalf && !s.isHub():
 		return refuse(NotPermitted, "reporter", "an institution can take back only its own changes; ask the hub to take back others")
 	case isOnBehalf && s.hubSigners() < int(s.net.Threshold):
-		return refuse(NeedsCosigner, "signers", "to take back the changes of another institution takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
+		return refuse(NeedsCosigner, "signers", "undoing another institution's changes needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
 	case p.IsAbuse && !isOnBehalf:
 		return refuse(BadField, "abuse", "can be set only by the hub, for another institution; leave it out")
 	case p.From >= p.To || p.To > s.leaf:

@@ -125,7 +125,7 @@ func TestYAMLSpecialCharactersAreExplained(t *testing.T) {
 func TestInlineRuleErrorsSuggestQuotes(t *testing.T) {
 	const rule = `{id: a, phase: in, when: CONDITION, advice: deny, reason: {en: Black., zh: 黑。}}`
 	for condition, want := range map[string]string{
-		`payee.codes.exists(c, c > 40)`: "a comma ends a text within {…}; put the text in quotes",
+		`payee.codes.exists(c, c > 40)`: "within {…}, a comma ends an unquoted value; put the value in quotes",
 		`!payee.victim && payee.black`:  "begins with !",
 	} {
 		_, err := rules.Merge([]byte(plainSet), []byte(strings.Replace(rule, "CONDITION", condition, 1)))

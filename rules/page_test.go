@@ -82,8 +82,8 @@ const activationSection = `## How a set comes into force
 | ` + "`risknet rules stage 3 everywhere`" + ` | set 3 replaces the one in force |
 | ` + "`risknet rules stage 3 off`" + ` | set 3 runs nowhere |
 
-- Between the steps, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It counts apart at nodes that run set 3 in shadow, at nodes where it is in force, and for the rule of the previous set.
-- A new set is allowed to stop more payments than the previous set, but the difference must stay within 1% of all payments. If it is larger at a node within its first day, that node [returns to the previous version of the rules at fault](brake.md). ` + "`--may-stop 3%`" + ` sets another bound, also for the set in force. A bound above 1% needs [the signatures of two persons](signing.md), like a new set.
+- Between the steps, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It shows three separate counts: for set 3 in shadow, for set 3 in force, and for the same rule in the previous set.
+- A new set is allowed to stop more payments than the previous set, but the difference must stay within 1% of all payments. If a node sees a larger difference on the set's first day, the node finds the rules that cause it and [reverts them to their previous version](brake.md). ` + "`--may-stop 3%`" + ` sets another bound, also for the set in force. A bound above 1% needs [the signatures of two persons](signing.md), like a new set.
 - Only one set at a time can be in a stage. When another set comes into force, the stage ends. Stages need protocol 8 ([upgrading.md](upgrading.md)).
 
 `
@@ -92,7 +92,7 @@ func TestPageOfRulesIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Rules
 
-A node answers a check from two sources: the listings about the payer, the payee and other parties, and the rule set. The hub publishes it for the whole network. ` + "`risknet rules lint FILE`" + ` checks a set, ` + "`risknet rules test FILE TESTS`" + ` runs its tests, ` + "`risknet rules facts`" + ` shows what a condition can read, ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
+A node answers a check from two sources: the listings about the payer, the payee and other parties, and the rule set. The network's operator, the hub, publishes the rule set for all nodes. ` + "`risknet rules lint FILE`" + ` checks a set, ` + "`risknet rules test FILE TESTS`" + ` runs its tests, ` + "`risknet rules facts`" + ` shows what a condition can read, ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
 
 ## A rule set
 
@@ -200,15 +200,15 @@ A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nCounts, amounts, counterparties and habits are this node's own (`dynamics` in [config.md](config.md)) and differ between nodes. A restart keeps them, and at most the last minute is missing. For the first moments, while the node reads them back, its answers say so in a reason with the id `input`.\n" + velocityText)
+	page.WriteString("\nA habit is a subject's usual payment amount. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. A restart keeps them, and at most the last minute is missing. For the first moments, while the node reads them back, its answers say so in a reason with the id `input`.\n" + velocityText)
 }
 
 const velocityText = `
-A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. The facts in answers about this payment leave the payment itself out. A check within a day with the same ` + "`transaction_id`" + `, amount, currency and payee is about the same payment. Without a ` + "`transaction_id`" + `, or with a value that stands for none (` + "`null`, `0`, `N/A`" + `), two checks are about the same payment if they have the same payer, payee, amount and currency, and their times are at most a minute apart. So two real payments like that count as one. If payer, payee or amount is missing too, each check counts.
+A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. When a payment is checked, the counts do not include that payment. A check within a day with the same ` + "`transaction_id`" + `, amount, currency and payee is about the same payment. Without a ` + "`transaction_id`" + `, or with a value that stands for none (` + "`null`, `0`, `N/A`" + `), two checks are about the same payment if they have the same payer, payee, amount and currency, and their times are at most a minute apart. So two real payments like that count as one. If payer, payee or amount is missing too, each check counts.
 
 - In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is a look-up and does not count, and neither does one for onboarding or an investigation.
 - The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the payers count: ` + "`device.parties_1h`" + ` is how many have paid with a device within an hour.
-- A node has 32 times ` + "`dynamics.subjects`" + ` places for payments, of 8 bytes each. A payment takes one place for each of its subjects that rules count. When all places are taken, the node forgets the oldest payments. It counts such a payment again if it is checked again.
+- A node remembers recent payments in a table. The number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot for each of its subjects that rules count. When all slots are taken, the node forgets the oldest payments. It counts such a payment again if it is checked again.
 `
 
 func writeWords(page *strings.Builder) {

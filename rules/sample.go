@@ -120,12 +120,12 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 	if share := r.ordinary.percent(r.ordinary.fired); share >= limit {
 		r.stopsMany = true
-		v.warn(r, "would %s %d%% of ordinary payments with nobody listed; %s", adviceVerbs[r.Advice], share, r.suggest())
+		v.warn(r, "would %s %d%% of ordinary payments in which no party is listed; %s", adviceVerbs[r.Advice], share, r.suggest())
 		return
 	}
 	if share := r.ordinary.percent(r.ordinary.failed); share >= warnPercent {
 		phase, _ := risk.ParsePhase(r.PhaseNames()[0])
-		v.warn(r, "cannot be computed for %d%% of ordinary payments with nobody listed, and on_error then advises %s; %s", share, v.program.OnError(phase), r.suggest())
+		v.warn(r, "cannot be computed for %d%% of ordinary payments in which no party is listed, and on_error then advises %s; %s", share, v.program.OnError(phase), r.suggest())
 		return
 	}
 	for fieldIndex := range r.blank {

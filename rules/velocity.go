@@ -46,7 +46,7 @@ func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*
 			func(m *Velocity) int64 { return m.Count[w] })
 		num("amount_"+window, "sum of the amounts of these payments in the last "+window+", in minor units, of ", windowZH[w]+"内交易金额",
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, "approximate number of different counterparties (see below) in the last "+window+", of ", windowZH[w]+"内对手方数",
+		num("parties_"+window, "approximate number of different counterparties that, in the last "+window+", paid or were paid by ", windowZH[w]+"内对手方数",
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
@@ -63,7 +63,7 @@ const firstWithSigns = 8
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *table) addStolenCardFacts(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
-		doc: "payments of the last 7 days that were stopped for their amount and not cleared, or proved to be fraud where no listing had stopped them; two of each day count at most",
+		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and not found to be genuine. It is also suspicious if it proved to be fraud and no listing had stopped it",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
 }
 
@@ -193,7 +193,7 @@ func (s *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 		for j := 0; j+1 < len(facts.Content); j += 2 {
 			into := about.Moves.field(facts.Content[j].Value)
 			if into == nil {
-				s.errorAt(facts.Content[j], "%q is nothing that a node sees of a subject; there are count, amount and parties with a window, as count_1h, and habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
+				s.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
 				continue
 			}
 			*into = s.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)

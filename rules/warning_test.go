@@ -55,7 +55,7 @@ func TestStarterSetHasNoWarnings(t *testing.T) {
 
 func TestWarnHighStopRate(t *testing.T) {
 	for when, want := range map[string]string{
-		"deny payment.amount >= 0":                                      "would deny 100% of ordinary payments with nobody listed",
+		"deny payment.amount >= 0":                                      "would deny 100% of ordinary payments in which no party is listed",
 		"deny payment.amount > 0":                                       "would deny 99%",
 		"deny true":                                                     "would deny 100%",
 		"deny !payee.black":                                             "payee.black is false if nothing is listed; add the condition payee.listed",

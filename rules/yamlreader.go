@@ -101,7 +101,7 @@ func (s *yamlReader) fields(n *yaml.Node, what string, known ...string) map[stri
 		case strings.ContainsAny(key.Value, curlyQuotes):
 			s.errorAt(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", what)
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !contains(known, key.Value):
-			s.errorAt(key, "a comma ends a text within {…}; put the text in quotes")
+			s.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !contains(known, key.Value):
 			s.errorAt(key, "unknown field %q in %s%s", key.Value, what, Suggest(key.Value, known))
 		case values[key.Value] != nil:

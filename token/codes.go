@@ -290,7 +290,7 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 // UnknownCode returns the note that a check's answer carries when an identifier's code is not in
 // the directory.
 func UnknownCode(kind risk.Kind, code string) string {
-	return fmt.Sprintf("no institution has the code %q of this %s, so it was looked up under that code alone; see institution code list", code, kind)
+	return fmt.Sprintf("no institution has the code %q of this %s, so it was looked up under that code alone; run risknet institution code list to see all codes", code, kind)
 }
 
 // UnknownCodeChinese is [UnknownCode] in Chinese.

@@ -39,7 +39,7 @@ var kindDocs = []kindDoc{
 		placeholders: []string{"null@null.com"}, examples: []example{
 			{"A.b+c@Example.ORG", "a.b+c@example.org"}, {"123456789@QQ.com", "123456789@qq.com"}, {`"john.doe"@example.org`, "john.doe@example.org"},
 			{"John Doe <john@example.org>", ""}, {"john@example,org", ""}}},
-	{kind: risk.KindURL, zh: "网址", form: "scheme and host in lower case; no user, default port and fragment; path and query keep their capitals", alsoLookedUp: "its host, as a domain or an ip",
+	{kind: risk.KindURL, zh: "网址", form: "scheme and host in lower case; user, default port and fragment are removed; path and query keep their capitals", alsoLookedUp: "its host, as a domain or an ip",
 		placeholders: []string{"http://192.168.0.1/"}, examples: []example{
 			{"HTTPS://Example.ORG:443/a/../Pay?Id=7#top", "https://example.org/Pay?Id=7"}, {"https://user:pass@example.org", "https://example.org/"},
 			{"weixin://wxpay/bizpayurl?pr=AbCdEfG", "weixin://wxpay/bizpayurl?pr=AbCdEfG"}, {"wxp://f2f0AbCdEf", "wxp://f2f0AbCdEf"}, {"example.org/login", ""}, {"mailto:a@example.org", ""}}},
@@ -78,7 +78,7 @@ func TestPageOfIdentifiers(t *testing.T) {
 
 An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. Each value is brought into one normal form, so that all spellings of it find one listing. Then a keyed token takes its place: what is stored and shared with other institutions is the token. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
 
-For every kind, white space around the value does not count, nor do quotation marks around it or the apostrophe or backtick before it that keep a spreadsheet from reading a number. Other quotation marks are refused in numbers that an acquirer or a system gave out. A value that is empty, not UTF-8, or has a control character is refused.
+For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. A double quote or backtick inside the value is refused for merchants, terminals, stores, accounts, devices and mini programs. A value that is empty, not UTF-8, or has a control character is refused.
 
 | kind | 中文 | normal form | a check also looks up |
 |---|---|---|---|
@@ -128,13 +128,13 @@ func writeCodes(page *strings.Builder) {
 	page.WriteString(`
 ## Codes of institutions
 
-A merchant, terminal, store or account begins with a code or name of an institution, followed by a slash. So does a wallet that is on no chain, with a colon. The hub keeps a directory of these codes, which all nodes and programs use:
+A merchant, terminal, store or account begins with a code or name of an institution, followed by a slash. A wallet that is not on a blockchain begins with its operator's code or name, followed by a colon. The hub keeps a directory of these codes, which all nodes and programs use:
 
     risknet institution code add 48021000 jialian 嘉联 --kind merchant,terminal,store
     risknet institution code add 102 ICBKCNBJ 工商银行 --kind account
     risknet institution code add 48060001 "K PLUS" --kind wallet
 
-New listings are then made under the first code, and checks find listings under each of them, also those from before:
+New listings are then made under the institution's first code. A check looks up all of its codes and names, so it also finds listings that are older than the directory:
 
 | written | listed as | also looked up as |
 |---|---|---|
@@ -147,10 +147,10 @@ New listings are then made under the first code, and checks find listings under 
 		fmt.Fprintf(page, "| %s `%s` | `%s` | `%s` |\n", e.kind, e.written, codes.Canonical(e.kind, s.Value), strings.Join(codes.AppendAliases(nil, e.kind, s.Value), "` `"))
 	}
 	page.WriteString(`
-- **A bank's branches** need no entry. A CNAPS number of 12 digits belongs to the bank that its first three name, and a BIC of 11 characters to that of its first 8. Some first digits stand for many banks, such as 313 for all city commercial banks. Add such a bank by its BIC, its name and the full numbers of its branches.
+- **A bank's branches** need no entry. In China's payment system CNAPS, a branch has a 12-digit number, whose first three digits identify the bank. In an 11-character BIC, the first 8 characters identify the bank. Some first digits stand for many banks, such as 313 for all city commercial banks. Add such a bank by its BIC, its name and the full numbers of its branches.
 - **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` mean the same. The most usual wallets are known without an entry, by their English and Chinese names.
-- **An unknown code** is looked up unchanged, and a reason ` + "`input`" + ` of the answer names it. Imports warn of it. After ` + "`risknet institution code close`" + ` they refuse such a record and name the nearest code.
-- **A retired name** (` + "`risknet institution code retire`" + `) is looked up as long as there can be listings under it, which is five years. Imports warn of it. If the first code is retired, the institution is gone, and a closed directory refuses it.
+- **An unknown code** is looked up unchanged. The check's answer then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn of the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports refuse such a record and name the nearest code.
+- **A retired name** (` + "`risknet institution code retire`" + `) is looked up as long as there can be listings under it, which is five years. Imports warn of it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then refuse the institution's identifiers.
 - **Upgrade all programs** that make tokens themselves before you add codes. Earlier versions look up only the written code, and miss listings under the first one.
 - The directory holds codes and names, and never the reporting ids of institutions.
 `)
@@ -160,7 +160,7 @@ func writeNonIdentifying(page *strings.Builder) {
 	page.WriteString(`
 ## Values that name nobody in particular
 
-A listing of such a value would affect everybody who has it. Imports and ` + "`risknet override put`" + ` refuse them, and also ranges shorter than /16 (IPv6: /32). A check ignores what members have listed of them. With ` + "`list import --anybody`" + ` the hub can list one, and its listing counts. An exception that you put with ` + "`--anybody`" + ` counts on your own nodes.
+A listing of such a value would affect everybody who has it. Imports and ` + "`risknet override put`" + ` refuse them, and also ranges shorter than /16 (IPv6: /32). A check ignores what members have listed of them. With ` + "`list import --anybody`" + ` the hub can list one, and its listing counts. ` + "`risknet override put --anybody`" + ` accepts such a value too, but an override applies only on your own nodes.
 
 | the value | 中文 | for example | instead |
 |---|---|---|---|
@@ -177,7 +177,7 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 	for reason := Placeholder; reason < numReasons; reason++ {
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
-	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
+	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. These words count too, except as the name of a person or company: %s. Further placeholders are numbers that consist of zeros, numbers that repeat one digit %d times or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), merchants, terminals and stores whose acquirer is `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
 	page.WriteString("\nPublic suffixes are those of [publicsuffix.org](https://publicsuffix.org).\n")
 }

@@ -129,7 +129,7 @@ func (r *RowReader) setRowCurrency(row *Row) {
 	case currency.isAdded:
 		row.Cells[currency.column] = currency.codes[0]
 	case len(rowCodes) > 0 && !slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
-		row.setError(bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种", "currency: is %s, and %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
+		row.setError(bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种", "currency: the value is %s, but %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
 		row.Cells = nil
 	case keywordCell.normalise(cell) == "" && len(currency.codes) == 1:
 		row.Cells[currency.column] = currency.codes[0]
@@ -140,7 +140,7 @@ func (r *RowReader) setRowCurrency(row *Row) {
 func (r *RowReader) RefuseOtherCurrency(code string) error {
 	if currency := &r.currency; len(currency.codes) > 0 && !slices.Contains(currency.codes, code) {
 		return bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种",
-			"currency: is %s, and %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
+			"currency: the value is %s, but %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
 	}
 	return nil
 }

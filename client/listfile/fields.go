@@ -64,7 +64,7 @@ func (r *RowReader) requireFields(required []Field) error {
 		if f.Hint != "" {
 			hint = ", " + f.Hint
 		}
-		return bilingual.Errorf("没有任何一列是 %s：%v", "column: none has the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, hint)
+		return bilingual.Errorf("没有任何一列是 %s：%v", "column: no column contains the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, hint)
 	}
 	return nil
 }

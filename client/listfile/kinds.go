@@ -53,7 +53,7 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 		}
 	}
 	return bilingual.Errorf("主体类型：文件中没有%[1]s列（%[2]s）；请用 --column 列名=%[3]s 指定，或用 --kind 选择其他类型",
-		"kind: the file has no column of kind %s, and %s; choose the column with --column NAME=%s, or another kind with --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
+		"kind: the file has no column of kind %s, only %s; choose the column with --column NAME=%s, or another kind with --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
 }
 
 // fieldKind returns the identifier kind of a field such as "phone" or "payee.phone".

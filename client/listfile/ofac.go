@@ -39,7 +39,7 @@ const (
 
 const (
 	skipReasonShip   = "ships and aircraft, because there is no kind of identifier for them"
-	skipReasonNumber = "numbers of unknown registers"
+	skipReasonNumber = "document numbers of an unknown type"
 )
 
 func newUSTreasuryReader(in io.Reader) (*usTreasuryReader, error) {

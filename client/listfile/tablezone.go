@@ -179,7 +179,7 @@ func (r *RowReader) recordZone(text string, source sourceText) error {
 	case zone == nil:
 		return nil
 	case userZone != nil && !sameZone(userZone, zone):
-		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: is %s, and %s says %s; leave --zone out", userZone, source, zone)
+		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: you specified %s, but %s says %s; leave --zone out", userZone, source, zone)
 	case declared.zone != nil && !sameZone(declared.zone, zone):
 		return bilingual.Errorf("时间：%s 注明时区 %s，而 %s 注明 %s，请在每个时间后写明时区，例如 2026-12-31T10:00:00+08:00",
 			"time: %s says %s, and %s says %s; write the zone after each time, such as 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)

@@ -76,10 +76,10 @@ func TestAmountsInThousandsAreRefused(t *testing.T) {
 
 func TestCurrencyInATitleMustMatchTheFlag(t *testing.T) {
 	defaults := member2Defaults
-	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: is CNY, and the title "金额(美元)" says USD`) {
+	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: the value is CNY, but the title "金额(美元)" says USD`) {
 		t.Error(err)
 	}
-	if _, err := readHoldFile(t, "订单号,金额(美元),币种\nG-1,5,CNY\n", &holdDefaults{texts: fields.Texts{"partner": "member-2", "code": "12"}}); err == nil || !strings.Contains(err.Error(), `line 2, column "币种": currency: is CNY`) {
+	if _, err := readHoldFile(t, "订单号,金额(美元),币种\nG-1,5,CNY\n", &holdDefaults{texts: fields.Texts{"partner": "member-2", "code": "12"}}); err == nil || !strings.Contains(err.Error(), `line 2, column "币种": currency: the value is CNY`) {
 		t.Error(err)
 	}
 	for _, currency := range []string{"USD", ""} {
