@@ -106,7 +106,7 @@ func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subjec
 func (h *searchHandlers) addHolds(ctx context.Context, orderIDs map[string]bool, result *activity) error {
 	readCount := 0
 	err := h.node.Holds(ctx, &apiv1.ListHoldsRequest{NewestFirst: true}, func(hold *apiv1.Hold) error {
-		if readCount++; readCount > maxHoldsToRead || len(result.holds) == maxHits {
+		if readCount++; readCount > maxPartnerRecords || len(result.holds) == maxHits {
 			return errLimitReached
 		}
 		if orderIDs[hold.Order] {
@@ -181,8 +181,8 @@ func (h *searchHandlers) alertGroupsForListings(pc *pageContext, list []*apiv1.L
 	return groups, err
 }
 
-// isSuspectInForce reports whether a listing is in force and treats its subject as a suspect rather
+// isActiveAccusation reports whether a listing is in force and treats its subject as a suspect rather
 // than a victim.
-func isSuspectInForce(l *apiv1.Listing) bool {
+func isActiveAccusation(l *apiv1.Listing) bool {
 	return !listingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
 }

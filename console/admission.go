@@ -59,7 +59,9 @@ func (c *Console) admitInstitution(pc *pageContext) error {
 }
 
 // writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
-// "admit", it instead admits the institution at once, skipping the admission stages.
+// "admit", it instead admits the institution at once, skipping the admission stages. Admitting
+// creates an opening. An opening is the secret record that links the institution's name to its
+// pseudonymous reporter id.
 func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {

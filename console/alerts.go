@@ -35,7 +35,8 @@ type alertsView struct {
 	NodeEndpoint string
 }
 
-// newAlertView is the template data for an alertGroup.
+// alertView is the template data for an alertGroup. An alert reports that an earlier payment would
+// get a different answer now. The pages call it a "look-back alert".
 type alertView struct {
 	ID, Title, Level, Advice  string
 	AlertState                string // "listed", "suspended", "withdrawn", …
@@ -43,11 +44,13 @@ type alertView struct {
 	AtMS                      int64  // time of the newest alert
 	Payments                  []alertPayment
 	PaymentCount              int
-	Amounts                   []string // by currency: sum of the unblocked or released payments
-	ReleaseText               string   // how a rule change lets the stopped payments proceed
-	ListingURL                string
-	SubjectURL                string
-	Identifier                string // the subject's raw identifier, if still in memory
+	// Amounts has one sum per currency. It covers the payments that were never blocked. After a
+	// rule change, it covers the payments that can now proceed.
+	Amounts     []string
+	ReleaseText string // how a rule change lets the stopped payments proceed
+	ListingURL  string
+	SubjectURL  string
+	Identifier  string // the subject's raw identifier, if still in memory
 
 	ActionField, ResultField field
 	Error                    *errorView

@@ -44,12 +44,14 @@ type reasonView struct {
 	Condition   string
 }
 
+// weightView shows the combined strength of all reports about one subject of the payment.
 type weightView struct {
 	apiv1.AnswerWeight
 	SubjectName string
 }
 
-// ruleView is one rule with its result in an answer.
+// ruleView is one rule with its result in an answer. A shadow rule is evaluated, but does not
+// affect the advice.
 type ruleView struct {
 	ID, Text, Condition, Advice, Error string
 	Matched, IsShadow                  bool

@@ -12,8 +12,9 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// noticeView is a printable notice that tells a merchant how to appeal a stopped payment. It is in
-// the merchant's language and does not reveal which institution reported the merchant.
+// noticeView is a printable notice that tells a person, such as a merchant, how to appeal a stopped
+// payment. It is in the person's language and does not reveal who reported the person. Its template
+// is wayout.html.
 type noticeView struct {
 	Language         string // language of the notice, as a BCP 47 tag
 	Title            string
@@ -30,7 +31,7 @@ type noticeSection struct {
 }
 
 // showNotice renders the appeal notice for a decision. If an objection was filed, the notice
-// includes the receipts with which the merchant can track it. noticeURL is the URL of this page in
+// includes the receipts with which the person can track it. noticeURL is the URL of this page in
 // the current session. sharedURL, if not empty, is a permanent URL for colleagues.
 func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision, noticeURL, sharedURL string) error {
 	query := pc.URL.Query()

@@ -13,20 +13,21 @@ import (
 // auditLedger reads the ledger for an auditor. It trusts no node and verifies every response. Each
 // page or task opens its own auditLedger and closes it when done.
 type auditLedger interface {
+	// Checkpoint returns the ledger's current size and root hash, signed by a node.
 	Checkpoint(ctx context.Context) (*audit.Signed, error)
 	// Nodes returns the network's nodes as reported by one node.
 	Nodes(ctx context.Context) ([]*apiv1.Node, error)
 	Verify(ctx context.Context, v audit.Verification) (*audit.VerificationResult, error)
 	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the
-	// filter. It stops once it has found maxLines matches or scanned maxLeaves entries. It also
+	// filter. It stops once it has found maxMatches matches or scanned maxScanned entries. It also
 	// returns the part of the span that it did not read.
-	ReadBackwards(ctx context.Context, signed *audit.Signed, span audit.Span, filter audit.Filter, maxLines, maxLeaves int) ([]*audit.Line, audit.Span, error)
-	SizeAt(ctx context.Context, signed *audit.Signed, at time.Time) (uint64, error)
-	Entry(ctx context.Context, signed *audit.Signed, index uint64) (*audit.Line, error)
+	ReadBackwards(ctx context.Context, checkpoint *audit.Signed, span audit.Span, filter audit.Filter, maxMatches, maxScanned int) ([]*audit.Line, audit.Span, error)
+	SizeAt(ctx context.Context, checkpoint *audit.Signed, at time.Time) (uint64, error)
+	Entry(ctx context.Context, checkpoint *audit.Signed, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
 	// Then rebuilds the past state of the network at the given ledger size and time. keyFile is
 	// needed only if identifiers were then hashed with a key that has since been retired.
-	Then(ctx context.Context, signed *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
+	Then(ctx context.Context, checkpoint *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 

@@ -21,6 +21,8 @@ type auditNode interface {
 
 func (c *Console) auditPages() routeTable {
 	h := &auditHandlers{Console: c, verifyTask: -1}
+	// Only the hub and auditors have openingsPath, the file of institution names next to the
+	// profile.
 	if c.openingsPath != "" {
 		h.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
 		if fullPath, err := filepath.Abs(h.resultsDir); err == nil { // pages show the full path
@@ -57,7 +59,7 @@ func (l locale) explainAuditError(err error) *errorView {
 	if isPageError(err) {
 		return l.explainError(err)
 	}
-	view := l.explainCallError(err)
+	view := l.newErrorView(err)
 	if view == nil || view.Hint != "" {
 		return view
 	}

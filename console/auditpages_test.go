@@ -74,10 +74,10 @@ func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Ver
 	return &result, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
 }
 
-func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxLines, _ int) ([]*audit.Line, audit.Span, error) {
+func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxMatches, _ int) ([]*audit.Line, audit.Span, error) {
 	size := uint64(len(l.lines))
 	lines := l.lines[size-span.Until : size-span.From]
-	lines = lines[:min(maxLines, len(lines))]
+	lines = lines[:min(maxMatches, len(lines))]
 	return lines, audit.Span{From: span.From, Until: span.Until - uint64(len(lines))}, nil
 }
 
@@ -89,6 +89,7 @@ func (l *fakeLedger) Entry(_ context.Context, _ *audit.Signed, index uint64) (*a
 	return l.lines[uint64(len(l.lines))-1-index], nil
 }
 
+// Then pretends to rebuild the past state of the network at the given ledger size.
 func (l *fakeLedger) Then(_ context.Context, _ *audit.Signed, size uint64, _ time.Time, _ string, progress func(done, total uint64)) (console.RestoredNetwork, error) {
 	progress(size, size)
 	l.rebuiltHeads = append(l.rebuiltHeads, risk.Head{Size: size})
@@ -198,6 +199,7 @@ func TestFailedVerificationKeepsLastReport(t *testing.T) {
 }
 
 func TestVerificationPageCountsNewEntries(t *testing.T) {
+	// A ledger starts with an entry of kind "found", which founds the network.
 	ledger := &fakeLedger{lines: []*audit.Line{newLedgerLine(0, "found", audit.Phrase{})}, result: audit.VerificationResult{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")

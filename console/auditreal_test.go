@@ -104,8 +104,8 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	wantTexts(t, web.checkPastState("size", entry), "Not listed", "allow")
 	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
 
-	// Lifting a listing as an error erases its contents, so the past answer can no longer be
-	// reconstructed.
+	// Withdrawing a listing as a false report erases its contents, so the past answer can no longer
+	// be reconstructed.
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	withdrawAsFalseReport(t, network, entry+".0")
 	wantTexts(t, web.checkPastState("size", size), "Not known any more", "listing "+entry+".0 was ended as an error on ")

@@ -74,6 +74,7 @@ func (office *hubOffice) setReporter(reporter string) {
 	}
 }
 
+// stage returns an institution's admission stage. It uses the client of Ann, a hub employee.
 func (office *hubOffice) stage(reporter string) string {
 	office.t.Helper()
 	institution, err := office.ann.FindInstitution(context.Background(), reporter)

@@ -11,18 +11,18 @@ import (
 )
 
 // checkPrintView verifies that the print view contains the texts and no links or buttons.
-func (phone *phoneBrowser) checkPrintView(texts ...string) {
-	phone.t.Helper()
+func (chrome *testBrowser) checkPrintView(texts ...string) {
+	chrome.t.Helper()
 	setMedia := func(media string) {
-		if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media}); err != nil {
-			phone.t.Fatal(err)
+		if _, err := chromedp.Call(chrome.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media}); err != nil {
+			chrome.t.Fatal(err)
 		}
 	}
 	setMedia("print")
 	defer setMedia("")
-	phone.wantShown("printed", "#verdict", texts...)
-	if runAction(phone, chromedp.Evaluate[bool]("[...document.querySelectorAll('button, nav, main a')].some(e => e.checkVisibility())")) {
-		phone.t.Error("print view contains links or buttons")
+	chrome.wantShown("printed", "#verdict", texts...)
+	if runAction(chrome, chromedp.Evaluate[bool]("[...document.querySelectorAll('button, nav, main a')].some(e => e.checkVisibility())")) {
+		chrome.t.Error("print view contains links or buttons")
 	}
 }
 
@@ -34,43 +34,43 @@ func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	}
 	for _, tc := range cases {
 		t.Run(tc.language, func(t *testing.T) {
-			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("")))
-			phone.checkPage("verify", "main form", tc.notVerified)
-			phone.focusElement("main button")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("verified", "#verdict", tc.passed, "n1", "n2")
-			phone.checkPrintView(tc.passed, "member-1")
+			chrome := startBrowser(t, tc.language)
+			chrome.run(chromedp.Navigate(startConsole(t, auditor).Link("")))
+			chrome.checkPage("verify", "main form", tc.notVerified)
+			chrome.focusElement("main button")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("verified", "#verdict", tc.passed, "n1", "n2")
+			chrome.checkPrintView(tc.passed, "member-1")
 
-			phone.focusElement("nav a[href$='/ledger']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("ledger", "main table", tc.entry)
-			phone.focusElement("main table a")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("entry", "main dl", tc.proof)
+			chrome.focusElement("nav a[href$='/ledger']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("ledger", "main table", tc.entry)
+			chrome.focusElement("main table a")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("entry", "main dl", tc.proof)
 
-			phone.focusElement("nav a[href$='/then']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("then", "main form", tc.pastForm)
-			phone.focusElement("#size")
-			phone.pressKeys("8")
-			phone.focusElement("select[name=kind]")
-			phone.pressKeys(kb.Home) // selects "merchant"
-			phone.focusElement("input[name=value]")
-			phone.pressKeys(badMerchant, kb.Enter)
-			phone.checkPage("answer of then", ".verdict", tc.answer, badMerchant, "7.0")
+			chrome.focusElement("nav a[href$='/then']") // the page for checks against a past state
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("past check form", "main form", tc.pastForm)
+			chrome.focusElement("#size")
+			chrome.pressKeys("8")
+			chrome.focusElement("select[name=kind]")
+			chrome.pressKeys(kb.Home) // selects "merchant"
+			chrome.focusElement("input[name=value]")
+			chrome.pressKeys(badMerchant, kb.Enter)
+			chrome.checkPage("past answer", ".verdict", tc.answer, badMerchant, "7.0")
 		})
 	}
 
 	institution := corruptListing(t, network)
 	for _, tc := range []struct{ language, wantProblem string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
 		t.Run("corrupted node, "+tc.language, func(t *testing.T) {
-			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("verify")))
-			phone.checkPage("verify again", "main form")
-			phone.focusElement("main button")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("wrong", "#verdict", tc.wantProblem)
+			chrome := startBrowser(t, tc.language)
+			chrome.run(chromedp.Navigate(startConsole(t, auditor).Link("verify")))
+			chrome.checkPage("verify again", "main form")
+			chrome.focusElement("main button")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("wrong", "#verdict", tc.wantProblem)
 		})
 	}
 }

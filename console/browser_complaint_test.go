@@ -15,7 +15,9 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 	hub, reporter, acquirer := network.startConsole("hub"), network.startConsole("member-1"), network.startConsole("member-2")
 	openLink(t, hub, "").post(200, "complaints/key")
 	openLink(t, acquirer, "").post(200, "complaints/key")
-	decisions := map[string]string{} // stop both payments first; lifting one listing weakens the other
+	// Stop both payments first. Overturning a listing lowers trust in its reporter, so the second
+	// listing might no longer stop a payment.
+	decisions := map[string]string{}
 	for _, language := range []string{"en", "zh-CN"} {
 		decisions[language] = network.stopPayment("0102/M-"+language, "T-"+language)
 	}
@@ -24,58 +26,58 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 		{"zh-CN", "处置措施", "请记录当事人的陈述", "申诉受理编号", "待受理异议：1 件", "已受理", "终端已转让", "清算机构将在 14 天内裁定", "误报 3 次", "已办结：清算机构裁定解除名单记录"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {
-			phone := startBrowser(t, tc.language)
-			pressElement := func(selector string) { phone.focusElement(selector); phone.pressKeys(kb.Enter) }
+			chrome := startBrowser(t, tc.language)
+			pressElement := func(selector string) { chrome.focusElement(selector); chrome.pressKeys(kb.Enter) }
 
-			phone.run(chromedp.Navigate(acquirer.Link("decisions/" + decisions[tc.language] + "/appeal")))
-			phone.checkPage("notice", "#notice", tc.notice)
+			chrome.run(chromedp.Navigate(acquirer.Link("decisions/" + decisions[tc.language] + "/appeal")))
+			chrome.checkPage("notice", "#notice", tc.notice)
 			pressElement("main a[href*='/complaints/new']")
-			phone.checkPage("object", "#ground", tc.objectionForm)
-			phone.focusElement("#ground")
-			phone.pressKeys(kb.ArrowDown, kb.ArrowDown, kb.ArrowDown) // selects "wrong_facts"
-			phone.focusElement("#note")
-			phone.pressKeys(tc.statement)
+			chrome.checkPage("object", "#ground", tc.objectionForm)
+			chrome.focusElement("#ground")
+			chrome.pressKeys(kb.ArrowDown, kb.ArrowDown, kb.ArrowDown) // selects "wrong_facts"
+			chrome.focusElement("#note")
+			chrome.pressKeys(tc.statement)
 			pressElement("#preview")
-			phone.checkPage("object-confirm", "form[action*='/objected/']", tc.statement)
+			chrome.checkPage("object-confirm", "form[action*='/objected/']", tc.statement)
 			pressElement("#go")
-			phone.checkPage("receipt", ".receipt", tc.receipt)
-			receipt := runAction(phone, chromedp.Text(chromedp.CSS(".receipt")))
+			chrome.checkPage("receipt", ".receipt", tc.receipt)
+			receipt := runAction(chrome, chromedp.Text(chromedp.CSS(".receipt")))
 
-			phone.run(chromedp.Navigate(hub.Link("complaints")))
-			phone.checkPage("queue", "#open", tc.queue, "member-2")
+			chrome.run(chromedp.Navigate(hub.Link("complaints")))
+			chrome.checkPage("queue", "#open", tc.queue, "member-2")
 			pressElement("#open")
-			phone.checkPage("opened", "main:not(:has(#open)) table", tc.opened)
+			chrome.checkPage("opened", "main:not(:has(#open)) table", tc.opened)
 
-			phone.run(chromedp.Navigate(reporter.Link("complaints")))
-			phone.checkPage("complaints", "main table")
+			chrome.run(chromedp.Navigate(reporter.Link("complaints")))
+			chrome.checkPage("complaints", "main table")
 			if tc.language == "en" { // first run: the reporter has no encryption key yet
 				pressElement("#key")
-				phone.run(chromedp.WaitNotPresent(chromedp.CSS("#key")))
+				chrome.run(chromedp.WaitNotPresent(chromedp.CSS("#key")))
 			}
 			pressElement("main td a")
-			phone.checkPage("complaint", "#act")
-			phone.focusElement("#act")
-			phone.pressKeys(kb.ArrowDown, kb.ArrowDown, kb.ArrowDown) // selects "facts_checked"
+			chrome.checkPage("complaint", "#act")
+			chrome.focusElement("#act")
+			chrome.pressKeys(kb.ArrowDown, kb.ArrowDown, kb.ArrowDown) // selects "facts_checked"
 			pressElement("#go")
-			phone.checkPage("answer-confirm", ".deed+ul", tc.effect)
+			chrome.checkPage("answer-confirm", ".deed+ul", tc.effect) // .deed is the chosen answer; ul lists its effects
 			pressElement("#go")
-			phone.checkPage("answered", "main ol")
+			chrome.checkPage("answered", "main ol")
 
-			phone.run(chromedp.Navigate(hub.Link("complaints")))
-			phone.checkPage("hub-complaints", "main table")
+			chrome.run(chromedp.Navigate(hub.Link("complaints")))
+			chrome.checkPage("hub-complaints", "main table")
 			pressElement("main td a")
-			phone.checkPage("hub-complaint", "#act", tc.statement)
-			phone.focusElement("#act")
-			phone.pressKeys(kb.End, kb.ArrowUp) // selects "overturn"
+			chrome.checkPage("hub-complaint", "#act", tc.statement)
+			chrome.focusElement("#act")
+			chrome.pressKeys(kb.End, kb.ArrowUp) // selects "overturn"
 			pressElement("#go")
-			phone.checkPage("decide-confirm", ".deed+ul", tc.decisionEffect)
+			chrome.checkPage("decide-confirm", ".deed+ul", tc.decisionEffect)
 			pressElement("#go")
-			phone.checkPage("decided", "main ol", tc.result)
+			chrome.checkPage("decided", "main ol", tc.result)
 
-			phone.run(chromedp.Navigate(acquirer.Link("complaints")))
-			phone.focusElement("#receipt")
-			phone.pressKeys(receipt, kb.Enter)
-			phone.checkPage("end", "main ol", tc.result, tc.statement)
+			chrome.run(chromedp.Navigate(acquirer.Link("complaints")))
+			chrome.focusElement("#receipt")
+			chrome.pressKeys(receipt, kb.Enter)
+			chrome.checkPage("end", "main ol", tc.result, tc.statement)
 		})
 	}
 }

@@ -26,7 +26,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var largeScreenshotDir = flag.String("crowd", "", "directory for pictures of the pages of a network of 170 institutions; empty writes none")
+var largeScreenshotDir = flag.String("large-pictures", "", "directory for pictures of the pages of a network of 170 institutions; empty writes none")
 
 // findBadLayoutScript is a script that finds clipped or overlapping text.
 const findBadLayoutScript = `(() => {
@@ -76,7 +76,7 @@ func (node *fakeNode) addDailyFigures(t *testing.T) {
 	for i := range institutionCount {
 		for _, date := range []string{endOfLastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
 			text, err := json.Marshal(figures.Day{Date: date, Version: 1, Institution: bankName(i), Figures: []figures.Figure{
-				{Words: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}})
+				{Words: figures.Dimensions{Rail: "netsunion", Channel: "qr_static", Scene: "domestic", Country: "CN", Currency: "CNY"}, Count: 2_427_107, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -143,16 +143,16 @@ func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 		}
 		for language, scheme := range map[string]string{"en": "light", "zh-CN": "dark"} {
 			t.Run(role+" "+language, func(t *testing.T) {
-				phone := startBrowser(t, language)
+				chrome := startBrowser(t, language)
 				colours := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
-				if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, colours); err != nil {
+				if _, err := chromedp.Call(chrome.ctx, emulation.SetEmulatedMedia, colours); err != nil {
 					t.Fatal(err)
 				}
-				phone.run(chromedp.Navigate(c.Link("")), chromedp.WaitVisible(chromedp.CSS("main")))
+				chrome.run(chromedp.Navigate(c.Link("")), chromedp.WaitVisible(chromedp.CSS("main")))
 				root, _, _ := strings.Cut(c.Link(""), "open/")
 				for page := range strings.FieldsSeq(pages) {
-					phone.run(chromedp.Navigate(root+page), chromedp.Poll[chromedp.Void](`!document.querySelector('[data-every="1"]')`))
-					phone.checkLayout(role + "-" + language + "-" + page)
+					chrome.run(chromedp.Navigate(root+page), chromedp.Poll[chromedp.Void](`!document.querySelector('[data-every="1"]')`))
+					chrome.checkLayout(role + "-" + language + "-" + page)
 				}
 			})
 		}
@@ -161,19 +161,19 @@ func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 
 // checkLayout verifies that all text on the current page fits at phone and desktop widths. It saves
 // screenshots if largeScreenshotDir is set.
-func (phone *phoneBrowser) checkLayout(name string) {
-	phone.t.Helper()
+func (chrome *testBrowser) checkLayout(name string) {
+	chrome.t.Helper()
 	for _, width := range []int64{390, 1280} {
-		phone.run(chromedp.EmulateViewport(width, 900))
-		for _, problem := range append(runAction(phone, chromedp.Evaluate[[]string](findTooWideScript)), runAction(phone, chromedp.Evaluate[[]string](findBadLayoutScript))...) {
-			phone.t.Errorf("%s, %d px: %s", name, width, problem)
+		chrome.run(chromedp.EmulateViewport(width, 900))
+		for _, problem := range append(runAction(chrome, chromedp.Evaluate[[]string](findTooWideScript)), runAction(chrome, chromedp.Evaluate[[]string](findBadLayoutScript))...) {
+			chrome.t.Errorf("%s, %d px: %s", name, width, problem)
 		}
 		if *largeScreenshotDir == "" {
 			continue
 		}
 		file := filepath.Join(*largeScreenshotDir, regexp.MustCompile(`[^A-Za-z0-9-]+`).ReplaceAllString(fmt.Sprint(name, "-", width), "-")+".png")
-		if err := os.WriteFile(file, runAction(phone, chromedp.CaptureScreenshot()), 0o600); err != nil {
-			phone.t.Fatal(err)
+		if err := os.WriteFile(file, runAction(chrome, chromedp.CaptureScreenshot()), 0o600); err != nil {
+			chrome.t.Fatal(err)
 		}
 	}
 }

@@ -29,29 +29,29 @@ const maxPictureBytes = 100 << 10
 
 // takeScreenshot checks a page's accessibility and takes a screenshot for the manual. The
 // screenshot shows the given element or, if element is empty, the top of the page at desktop width.
-func (phone *phoneBrowser) takeScreenshot(name, page, element string) {
-	phone.t.Helper()
-	phone.run(chromedp.EmulateViewport(1180, 960), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
+func (chrome *testBrowser) takeScreenshot(name, page, element string) {
+	chrome.t.Helper()
+	chrome.run(chromedp.EmulateViewport(1180, 960), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
 	action := chromedp.CaptureScreenshot()
 	if element != "" {
 		action = chromedp.Screenshot(chromedp.CSS(element))
 	}
-	screenshot := runAction(phone, action)
-	phone.checkAccessible(name)
+	screenshot := runAction(chrome, action)
+	chrome.checkAccessible(name)
 	picture, err := png.Decode(bytes.NewReader(screenshot))
 	if err != nil {
-		phone.t.Fatal(err)
+		chrome.t.Fatal(err)
 	}
 	var compressed bytes.Buffer
 	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&compressed, reduceColours(picture)); err != nil {
-		phone.t.Fatal(err)
+		chrome.t.Fatal(err)
 	}
 	if compressed.Len() > maxPictureBytes {
-		phone.t.Errorf("%s: got %d bytes, want at most %d", name, compressed.Len(), maxPictureBytes)
+		chrome.t.Errorf("%s: got %d bytes, want at most %d", name, compressed.Len(), maxPictureBytes)
 	}
 	if *screenshotDir != "" {
 		if err := os.WriteFile(filepath.Join(*screenshotDir, name+".png"), compressed.Bytes(), 0o644); err != nil { //nolint:gosec // for all to read
-			phone.t.Error(err)
+			chrome.t.Error(err)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func reduceColours(picture image.Image) image.Image {
 }
 
 func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
-	office := newHubOffice(t)
+	office := newHubOffice(t) // a test network, and two employees of its operator
 	size, err := reportBadMerchant(t, office.network.Local)
 	if err != nil {
 		t.Fatal(err)
@@ -122,13 +122,13 @@ func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
 	auditor.waitForPage("verify")
 
 	for _, language := range []string{"en", "zh"} {
-		phone := startBrowser(t, language)
+		chrome := startBrowser(t, language)
 		for _, p := range []struct{ languages, name, consoleName, page, element string }{
 			{"en zh", "start", "start", "inbox", ""}, {"en", "ask", "ask", "ask/0", ""}, {"en", "today", "hub", "today", ""}, {"zh", "draft", "draft", "drafts/" + draft, ""},
 			{"en", "verify", "verify", "verify", "#report"}, // omits the local path shown further down
 		} {
 			if strings.Contains(p.languages, language) {
-				phone.takeScreenshot(p.name+"-"+language, consoles[p.consoleName].Link(p.page), p.element)
+				chrome.takeScreenshot(p.name+"-"+language, consoles[p.consoleName].Link(p.page), p.element)
 			}
 		}
 	}

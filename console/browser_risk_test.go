@@ -14,39 +14,39 @@ import (
 
 func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 	member, _ := startRealNodes(t)
-	for _, tc := range []struct{ language, stopped, notice, otherLanguageText string }{
+	for _, tc := range []struct{ language, verdictText, notice, otherLanguageText string }{
 		{"en", "merchant is on the black list", "If you object", "异议申诉"},
 		{"zh-CN", "黑名单", "异议申诉", "If you object"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {
-			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, member).Link("ask")))
-			phone.checkPage("ask", "form")
-			phone.focusElement("select[name=kind]")
-			phone.pressKeys(kb.Home) // selects "merchant"
-			phone.focusElement("input[name=value]")
-			phone.pressKeys(badMerchant)
-			phone.focusElement("#transaction_id")
-			phone.pressKeys("P-"+tc.language, kb.Enter)
-			phone.checkPage("answer", ".verdict", tc.stopped)
+			chrome := startBrowser(t, tc.language)
+			chrome.run(chromedp.Navigate(startConsole(t, member).Link("ask")))
+			chrome.checkPage("ask", "form")
+			chrome.focusElement("select[name=kind]")
+			chrome.pressKeys(kb.Home) // selects "merchant"
+			chrome.focusElement("input[name=value]")
+			chrome.pressKeys(badMerchant)
+			chrome.focusElement("#transaction_id")
+			chrome.pressKeys("P-"+tc.language, kb.Enter)
+			chrome.checkPage("answer", ".verdict", tc.verdictText)
 
-			phone.focusElement("nav a[href$='/decisions']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("decisions", "main table", "P-"+tc.language)
-			phone.focusElement("main td a[href*='/decisions/']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("decision", "#result", tc.stopped)
-			phone.focusElement("a[href$='/appeal']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("notice", "#notice", tc.notice, "P-"+tc.language)
-			phone.focusElement("main a[href*='?in=']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("notice-in-the-other-language", "#notice", tc.otherLanguageText)
+			chrome.focusElement("nav a[href$='/decisions']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("decisions", "main table", "P-"+tc.language)
+			chrome.focusElement("main td a[href*='/decisions/']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("decision", "#result", tc.verdictText)
+			chrome.focusElement("a[href$='/appeal']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("notice", "#notice", tc.notice, "P-"+tc.language)
+			chrome.focusElement("main a[href*='?in=']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("notice-in-the-other-language", "#notice", tc.otherLanguageText)
 
-			if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
+			if _, err := chromedp.Call(chrome.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
 				t.Fatal(err)
 			}
-			if text := runAction(phone, chromedp.Evaluate[string]("[...document.querySelectorAll('.top, .side, .tabs, .foot, .small, h1')].filter(e => e.checkVisibility()).map(e => e.innerText).join()")); text != "" {
+			if text := runAction(chrome, chromedp.Evaluate[string]("[...document.querySelectorAll('.top, .side, .tabs, .foot, .small, h1')].filter(e => e.checkVisibility()).map(e => e.innerText).join()")); text != "" {
 				t.Errorf("print view contains unwanted text %q", text)
 			}
 		})
@@ -64,23 +64,23 @@ func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 			if err := os.WriteFile(file, []byte(tc.phones), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			phone := startBrowser(t, tc.language)
-			phone.run(chromedp.Navigate(startConsole(t, member).Link("report")))
-			phone.checkPage("report", "form")
-			phone.focusElement("#file") // pressing Enter would open a native file dialog
-			phone.run(chromedp.SetUploadFiles(chromedp.CSS("#file"), []string{file}))
-			phone.focusElement("main form > p button")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("trial", "main table", tc.dryRun, tc.wantErr)
-			phone.focusElement("main form button")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("reported", ".notice.good", tc.done)
-			phone.focusElement("main a[href$='/listings']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("listings-that-end-soon", "main form")
-			phone.focusElement("main a[href$='view=all']")
-			phone.pressKeys(kb.Enter)
-			phone.checkPage("listings", "main table")
+			chrome := startBrowser(t, tc.language)
+			chrome.run(chromedp.Navigate(startConsole(t, member).Link("report")))
+			chrome.checkPage("report", "form")
+			chrome.focusElement("#file") // pressing Enter would open a native file dialog
+			chrome.run(chromedp.SetUploadFiles(chromedp.CSS("#file"), []string{file}))
+			chrome.focusElement("main form > p button")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("trial", "main table", tc.dryRun, tc.wantErr)
+			chrome.focusElement("main form button")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("reported", ".notice.good", tc.done)
+			chrome.focusElement("main a[href$='/listings']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("listings-that-end-soon", "main form")
+			chrome.focusElement("main a[href$='view=all']")
+			chrome.pressKeys(kb.Enter)
+			chrome.checkPage("listings", "main table")
 		})
 	}
 }

@@ -50,52 +50,52 @@ const watchFocusScript = `(() => {
 
 // checkAccessible verifies that the current page fits a phone and passes the named axe-core rules,
 // or all rules if none is given.
-func (phone *phoneBrowser) checkAccessible(name string, rules ...string) {
-	phone.t.Helper()
-	phone.run(chromedp.Evaluate[chromedp.Void]("window.folded = [...document.querySelectorAll('details:not([open])')]; folded.forEach(d => d.open = true)"))
-	defer phone.run(chromedp.Evaluate[chromedp.Void]("folded.forEach(d => d.open = false)"))
-	for _, violation := range runAction(phone, chromedp.Evaluate[[]string](findTooWideScript)) {
-		phone.t.Errorf("%s: is wider than the phone: %s", name, violation)
+func (chrome *testBrowser) checkAccessible(name string, rules ...string) {
+	chrome.t.Helper()
+	chrome.run(chromedp.Evaluate[chromedp.Void]("window.folded = [...document.querySelectorAll('details:not([open])')]; folded.forEach(d => d.open = true)"))
+	defer chrome.run(chromedp.Evaluate[chromedp.Void]("folded.forEach(d => d.open = false)"))
+	for _, violation := range runAction(chrome, chromedp.Evaluate[[]string](findTooWideScript)) {
+		chrome.t.Errorf("%s: is wider than the phone: %s", name, violation)
 	}
 	script, err := os.ReadFile(axePath)
 	if err != nil {
-		phone.t.Fatalf("axe-core is missing, .ci/languages installs it: %v", err)
+		chrome.t.Fatalf("axe-core is missing, .ci/languages installs it: %v", err)
 	}
-	phone.run(chromedp.Evaluate[chromedp.Void](string(script) + ";0"))
+	chrome.run(chromedp.Evaluate[chromedp.Void](string(script) + ";0"))
 	rulesJSON, err := json.Marshal(append([]string{}, rules...))
 	if err != nil {
-		phone.t.Fatal(err)
+		chrome.t.Fatal(err)
 	}
-	for _, violation := range runAction(phone, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxeScript, rulesJSON), chromedp.EvalAwaitPromise)) {
-		phone.t.Errorf("%s: %s", name, violation)
+	for _, violation := range runAction(chrome, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxeScript, rulesJSON), chromedp.EvalAwaitPromise)) {
+		chrome.t.Errorf("%s: %s", name, violation)
 	}
 }
 
 // pressTab presses Tab repeatedly without waiting for the browser in between.
-func (phone *phoneBrowser) pressTab(times int) {
-	phone.t.Helper()
+func (chrome *testBrowser) pressTab(times int) {
+	chrome.t.Helper()
 	var group errgroup.Group
 	for range times {
 		group.Go(func() error {
-			_, err := chromedp.Call(phone.ctx, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: input.DispatchKeyEventTypeRawKeyDown, Key: "Tab", Code: "Tab", WindowsVirtualKeyCode: 9})
+			_, err := chromedp.Call(chrome.ctx, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: input.DispatchKeyEventTypeRawKeyDown, Key: "Tab", Code: "Tab", WindowsVirtualKeyCode: 9})
 			return err
 		})
 	}
 	if err := group.Wait(); err != nil {
-		phone.t.Fatal(err)
+		chrome.t.Fatal(err)
 	}
 }
 
 // checkTabReachability verifies that the Tab key reaches every clickable element.
-func (phone *phoneBrowser) checkTabReachability(name string) {
-	phone.t.Helper()
-	presses := runAction(phone, chromedp.Evaluate[int](watchFocusScript))
+func (chrome *testBrowser) checkTabReachability(name string) {
+	chrome.t.Helper()
+	presses := runAction(chrome, chromedp.Evaluate[int](watchFocusScript))
 	var unreached []string
 	for range 5 { // a date field takes several presses
-		phone.pressTab(presses + 2)
-		if unreached = runAction(phone, chromedp.Evaluate[[]string]("unreached()")); len(unreached) == 0 {
+		chrome.pressTab(presses + 2)
+		if unreached = runAction(chrome, chromedp.Evaluate[[]string]("unreached()")); len(unreached) == 0 {
 			return
 		}
 	}
-	phone.t.Errorf("%s:\n%s", name, strings.Join(unreached, "\n"))
+	chrome.t.Errorf("%s:\n%s", name, strings.Join(unreached, "\n"))
 }

@@ -78,7 +78,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		if !slices.Contains(c.MenuPatterns(), pattern) { // the role does not have this page
 			continue
 		}
-		if pattern == "complaints/objected/{number}" && !slices.Contains(c.MenuPatterns(), "decisions") { // roles without payments cannot file objections
+		if pattern == "complaints/objected/{number}" && !slices.Contains(c.MenuPatterns(), "decisions") { // an objection needs the "decisions" page
 			pages[pattern], pages["complaints/new"] = "", ""
 			continue
 		}
@@ -119,13 +119,13 @@ func TestEachPageOfEachRoleIsAccessible(t *testing.T) {
 		for language, scheme := range map[string]string{"en": "light", "zh-CN": "dark"} {
 			t.Run(role+" "+language, func(t *testing.T) {
 				c, draft := startHostileConsole(t, role)
-				pages, phone := pageAddresses(t, c, draft), startBrowser(t, language)
+				pages, chrome := pageAddresses(t, c, draft), startBrowser(t, language)
 				colours := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
-				if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, colours); err != nil {
+				if _, err := chromedp.Call(chrome.ctx, emulation.SetEmulatedMedia, colours); err != nil {
 					t.Fatal(err)
 				}
 				root, _, _ := strings.Cut(c.Link(""), "open/")
-				phone.run(chromedp.Navigate(c.Link("")), chromedp.WaitVisible(chromedp.CSS("main")))
+				chrome.run(chromedp.Navigate(c.Link("")), chromedp.WaitVisible(chromedp.CSS("main")))
 				for _, pattern := range append(c.MenuPatterns(), "a running task") {
 					page, isKnown := pages[pattern]
 					switch {
@@ -139,13 +139,13 @@ func TestEachPageOfEachRoleIsAccessible(t *testing.T) {
 					if page == "" {
 						continue
 					}
-					phone.run(chromedp.Navigate(root + page))
+					chrome.run(chromedp.Navigate(root + page))
 					if language != "en" { // only colours and widths differ from the English run
-						phone.checkAccessible(page, "color-contrast", "html-has-lang", "html-lang-valid")
+						chrome.checkAccessible(page, "color-contrast", "html-has-lang", "html-lang-valid")
 						continue
 					}
-					phone.checkAccessible(page)
-					phone.checkTabReachability(page)
+					chrome.checkAccessible(page)
+					chrome.checkTabReachability(page)
 				}
 			})
 		}

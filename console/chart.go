@@ -46,11 +46,11 @@ func (c *column) sum() (n uint64) {
 }
 
 const (
-	textHeight  = 20  // height of the texts below the columns, in pixels
-	markHeight  = 14  // height of a column's annotation, in pixels
-	columnWidth = 0.8 // fraction of its slot that a column fills
-	minHeight   = 0.8 // minimum height of a non-zero part, in pixels
-	partSpacing = 1.0 // space between two parts, in pixels
+	textHeight       = 20  // height of the texts below the columns, in pixels
+	annotationHeight = 14  // height of a column's annotation, in pixels
+	columnWidth      = 0.8 // fraction of its slot that a column fills
+	minHeight        = 0.8 // minimum height of a non-zero part, in pixels
+	partSpacing      = 1.0 // space between two parts, in pixels
 )
 
 // SVG renders the chart.
@@ -58,7 +58,7 @@ func (c *chart) SVG() template.HTML {
 	var svg strings.Builder
 	top, height := 0, c.Height
 	if c.HasScale {
-		top, height = markHeight, markHeight+c.Height+textHeight
+		top, height = annotationHeight, annotationHeight+c.Height+textHeight
 	}
 	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`, map[bool]string{true: " axis"}[c.HasScale || c.AlignsWithScale], height+1, template.HTMLEscapeString(c.Label))
 	bottom, highest := float64(top+c.Height), uint64(1)

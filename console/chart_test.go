@@ -74,7 +74,7 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 			if x, width := parseNumber(t, e.attributes["x"]), parseNumber(t, e.attributes["width"]); !strings.HasSuffix(e.attributes["x"], "%") || x < 0 || width <= 0 || x+width > 100 {
 				t.Errorf("a column is outside the chart: %v", e.attributes)
 			}
-			if y, height := parseNumber(t, e.attributes["y"]), parseNumber(t, e.attributes["height"]); y < markHeight-0.1 || height <= 0 || y+height > markHeight+120 {
+			if y, height := parseNumber(t, e.attributes["y"]), parseNumber(t, e.attributes["height"]); y < annotationHeight-0.1 || height <= 0 || y+height > annotationHeight+120 {
 				t.Errorf("a column segment is outside the chart: %v", e.attributes)
 			}
 		}

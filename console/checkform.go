@@ -36,7 +36,9 @@ type field struct {
 	Terms                       []string
 	Options                     []option // like Terms, but with labels and no empty default
 	Institutions                []institutionChoice
-	isAboutPerson               bool // list the risk types for individuals first
+	// isAboutPerson applies to the drop-down list of risk types. If it is set, the types for
+	// individuals come first.
+	isAboutPerson bool
 }
 
 // option is an entry in a drop-down list.
@@ -53,7 +55,7 @@ func paymentForm() []field {
 		{Name: "transaction_id", Label: "Transaction id"},
 		{Name: "channel", Label: "Channel", Terms: risk.Channels.Words()},
 		{Name: "phase", Label: "Phase", Terms: phases},
-		{Name: "scene", Label: "Scene", Terms: risk.Scenes.Words()},
+		{Name: "scene", Label: "Scene", Terms: risk.Scenes.Words()}, // such as domestic or inbound
 		{Name: "mcc", Label: "Merchant category code", Example: "5411"},
 		{Name: "country", Label: "Country of acceptance", Example: "CN"},
 		{Name: "payer_country", Label: "Country of the payer's account", Example: "CN"},
@@ -144,12 +146,14 @@ type checkView struct {
 	CheckNumber string // the check's number in Console.recentChecks
 }
 
-func (pc *pageContext) showCheckForm(status int, form *checkForm, sharedURL string, answer *answerView, err error) error {
+// showCheckForm renders the form. permalink is a URL that the user can send to a colleague, or
+// empty if the page has none.
+func (pc *pageContext) showCheckForm(status int, form *checkForm, permalink string, answer *answerView, err error) error {
 	page := checkView{Form: form, CheckNumber: pc.PathValue("number"), Error: pc.explainError(err), Answer: answer}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, allSubjectOptions})
 	}
-	return pc.render(status, "ask.html", "Ask about a payment", sharedURL, page)
+	return pc.render(status, "ask.html", "Ask about a payment", permalink, page)
 }
 
 func (c *Console) checkFormPage(pc *pageContext) error {
@@ -195,13 +199,13 @@ func (c *Console) answerPage(pc *pageContext) error {
 	for _, s := range check.form.filledRows() {
 		subjects = append(subjects, pc.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
-	sharedURL := ""
+	permalink := ""
 	if check.answer.DecisionId != "" {
-		sharedURL = "decisions/" + check.answer.DecisionId
+		permalink = "decisions/" + check.answer.DecisionId
 	}
 	answer := c.newAnswerView(pc, check.answer, subjects)
 	answer.HasDevice = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
-	return pc.showCheckForm(http.StatusOK, check.form, sharedURL, answer, nil)
+	return pc.showCheckForm(http.StatusOK, check.form, permalink, answer, nil)
 }
 
 var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")

@@ -76,8 +76,8 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 	return view
 }
 
-// modeName translates the name of a rule's mode. "shadow" is special, because the general
-// translation of that word refers to an admission stage.
+// modeName translates the name of a rule's mode. The mode "shadow" has its own text, because
+// termLabel translates that word in a different sense.
 func (l locale) modeName(name string) string {
 	if name == "shadow" {
 		return l.translate("in shadow mode")
@@ -131,22 +131,22 @@ func (c *Console) readComparison(pc *pageContext) (*compareView, error) {
 	}
 	view := &compareView{From: field{Name: "from", Label: "From rule set"}, To: field{Name: "to", Label: "To rule set"}}
 	query := pc.URL.Query()
-	newest := sets.Active
+	defaultVersion := sets.Active
 	for _, set := range sets.RuleSets {
 		view.From.Terms = append(view.From.Terms, fmt.Sprint(set.Version))
-		if newest == 0 {
-			newest = set.Version
+		if defaultVersion == 0 {
+			defaultVersion = set.Version
 		}
 	}
 	view.To.Terms = view.From.Terms
 	view.From.Value, view.To.Value = query.Get("from"), query.Get("to")
 	if view.To.Value == "" {
-		view.To.Value = fmt.Sprint(newest)
+		view.To.Value = fmt.Sprint(defaultVersion)
 	}
 	if view.From.Value == "" {
-		view.From.Value = fmt.Sprint(newest)
+		view.From.Value = fmt.Sprint(defaultVersion)
 		if view.To.Value == view.From.Value {
-			view.From.Value = fmt.Sprint(previousVersion(sets, newest))
+			view.From.Value = fmt.Sprint(previousVersion(sets, defaultVersion))
 		}
 	}
 	var parsedSets [2]*rules.Set

@@ -118,7 +118,7 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 		return err
 	}
 	if len(page.PossibleAnswers) > 0 {
-		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil {
+		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // "said" is the id of the HTML form
 			return err
 		}
 	}

@@ -67,14 +67,14 @@ func TestUnsentObjectionKeepsItsReceipt(t *testing.T) {
 	node.hubError = nil
 	web.post(200, "complaints/objected/0")
 	wantTexts(t, web.post(200, "complaints/objected/0"), `class="receipt"`)
-	if len(node.passedRequests) != 1 {
-		t.Errorf("hub received the objection %d times, want 1", len(node.passedRequests))
+	if len(node.forwardedToHub) != 1 {
+		t.Errorf("hub received the objection %d times, want 1", len(node.forwardedToHub))
 	}
 }
 
-func TestNoNoticeForMoneyLaunderingListing(t *testing.T) {
+func TestPersonIsNotToldOfMoneyLaunderingListing(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
-	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 29, Advice: "deny"}}}
+	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 29, Advice: "deny"}}} // code 29 is money laundering
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "decisions/"+decisionID+"/appeal"), "The law forbids telling the person")
 	wantTexts(t, web.get(400, "complaints/new?decision="+decisionID), "The law forbids telling the person")

@@ -18,7 +18,7 @@ import (
 // handleComplaintForm reads an objection or an answer and asks the user to confirm it. Of the
 // attached files, called papers, only the names and hashes are kept.
 func (h *complaintHandlers) handleComplaintForm(pc *pageContext) error {
-	form, err := readFormWithPapers(pc, h.node.Profile().Institution)
+	form, err := readFormWithAttachments(pc, h.node.Profile().Institution)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	if err != nil {
 		return err
 	}
-	message, err := readNoteAndPapers(form)
+	message, err := readNoteAndAttachments(form)
 	var answer risk.ComplaintAnswer
 	if err == nil {
 		answer, err = parseComplaintAnswer(form.Get("act"))
@@ -147,7 +147,7 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	message, err := readNoteAndPapers(form)
+	message, err := readNoteAndAttachments(form)
 	if err != nil {
 		return err
 	}
@@ -384,7 +384,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 			}
 		}
 	}
-	_, page.Comment = client.ParseOpenings(draft.Comment)
+	_, page.Comment = client.ParseOpenings(draft.Comment) // strips the lines that name institutions
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

@@ -64,12 +64,14 @@ func TestRefusedAnswerToComplaintIsExplained(t *testing.T) {
 	node.complaints = []*apiv1.Complaint{newComplaint(7, "1", "open", "reporter", time.Hour)}
 	node.receipt = &apiv1.Receipt{Result: "accepted", Outcomes: []*apiv1.Outcome{{Status: "refused", Refusal: risk.TooMany.String()}}}
 	web := openConsole(t, node, "")
+	// The action "ask_papers" asks the complainant for supporting documents.
 	wantTexts(t, web.post(400, "complaints/"+node.complaints[0].Id, "act", "ask_papers"), "papers can be requested only once")
 	web.get(200, "complaints?lang=zh-CN")
 	wantTexts(t, web.post(400, "complaints/"+node.complaints[0].Id, "act", "ask_papers"), "补充材料仅可要求一次")
 }
 
-func TestObjectionShowsRefusedListings(t *testing.T) {
+// A customer's objection becomes one complaint per listing. The network can refuse some of them.
+func TestObjectionShowsRefusedComplaints(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 12, Advice: "deny"}, {Listing: "41.8", Code: 12, Advice: "deny"}}}
 	node.refusals = []string{"", risk.AlreadyExists.String()}
@@ -78,7 +80,7 @@ func TestObjectionShowsRefusedListings(t *testing.T) {
 	wantTexts(t, page, "The objection is about: 41.7<", "listing 41.8: complaint: there is an open one about this listing already")
 	page = web.post(200, "complaints/objected/0")
 	wantTexts(t, page, "listing 41.8: complaint: there is an open one", `class="receipt"`)
-	if receipts := strings.Count(page, `class="receipt"`); receipts != 1 || len(node.passedRequests) != 1 || len(node.passedRequests[0].Complaints) != 1 {
-		t.Errorf("got %d receipts and requests %+v; want 1 receipt and 1 complaint", receipts, node.passedRequests)
+	if receipts := strings.Count(page, `class="receipt"`); receipts != 1 || len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Complaints) != 1 {
+		t.Errorf("got %d receipts and requests %+v; want 1 receipt and 1 complaint", receipts, node.forwardedToHub)
 	}
 }

@@ -19,7 +19,7 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
-		case risk.Confirm.String():
+		case risk.Confirm.String(): // the reporter stands firm, so the hub's deadline starts
 			return holidays.AddDays(step.AtMs, risk.DecisionDays), false
 		case risk.Concede.String():
 			waitedForReporter = true
@@ -40,6 +40,8 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 // recorded yet. That can happen when a deadline is missed: the complaint closes immediately, but
 // the closing step reaches the ledger later.
 func closingTime(complaint *apiv1.Complaint) int64 {
+	// A Share step only gives another institution access to the texts. It can follow the closing
+	// step, so it is skipped.
 	for i, step := range slices.Backward(complaint.Steps) {
 		switch {
 		case i == 0 || complaint.State == risk.Lapsed.String() && step.Act != "" && step.Act != risk.Share.String():
@@ -53,13 +55,13 @@ func closingTime(complaint *apiv1.Complaint) int64 {
 
 // addLastDeadline sets the deadline in the row of a closed complaint. If the answer was late, it
 // also sets the delay.
-func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, closedPeriods []*apiv1.ClosedPeriod) {
+func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, holidayPeriods []*apiv1.ClosedPeriod) {
 	closedAt := closingTime(complaint)
 	if complaint.WaitsFor != "" || closedAt == 0 {
 		return
 	}
 	holidays := &risk.Holidays{}
-	for _, p := range closedPeriods {
+	for _, p := range holidayPeriods {
 		holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 	}
 	due, isUpperBound := lastDeadline(complaint, holidays)

@@ -18,7 +18,7 @@ func newSteps(acts []string, days ...int64) (steps []*apiv1.ComplaintStep) {
 
 func TestClosedComplaintDeadline(t *testing.T) {
 	day := 24 * time.Hour.Milliseconds()
-	holiday := []*apiv1.ClosedPeriod{{FromMs: 110 * day, ToMs: 117 * day}}
+	holiday := []*apiv1.ClosedPeriod{{FromMs: 110 * day, ToMs: 117 * day}} // a period in which deadlines are paused
 	for _, tc := range []struct {
 		name           string
 		state          string

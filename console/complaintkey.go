@@ -39,7 +39,8 @@ func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*key
 	return nil, nil
 }
 
-// errNoHubKey replaces [client.ErrNoHubKey], whose advice suits only the command line.
+// errNoHubKey replaces [client.ErrNoHubKey], whose advice suits only the command line. An objection
+// is a customer's request to review a listing. The hub opens a complaint for it.
 var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
 	"the hub has no sealing key yet, so it cannot take objections; ask it to make one in its console, under Complaints, and try again")
 
@@ -66,7 +67,7 @@ func (h *complaintHandlers) createKey(pc *pageContext) error {
 	form := url.Values{}
 	if strings.HasPrefix(pc.Header.Get("Content-Type"), "multipart/") {
 		var err error
-		if form, err = readFormWithPapers(pc, h.node.Profile().Institution); err != nil {
+		if form, err = readFormWithAttachments(pc, h.node.Profile().Institution); err != nil {
 			return err
 		}
 	}

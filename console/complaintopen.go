@@ -19,11 +19,12 @@ const maxObjections = 50
 
 // objection is a customer's objection to the listings that stopped a payment. It becomes one
 // complaint per listing, each with a receipt that lets the customer track it. The receipts are
-// generated before sending, so a retry reuses them.
+// generated before sending, so a retry reuses them. The customer's statement is encrypted for each
+// institution that may read it.
 type objection struct {
 	decision, ground, note string
-	papers                 []client.Paper
-	keylessReaders         []string // intended readers that have no encryption key
+	papers                 []client.Paper // attached files
+	keylessReaders         []string       // institutions that should read it but have no key
 	complaints             []client.Objection
 
 	mu      sync.Mutex
@@ -127,7 +128,7 @@ func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, 
 	for _, g := range groundLabels {
 		page.Grounds = append(page.Grounds, option{g.Name, pc.translate(g.Label)})
 	}
-	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil {
+	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // "said" is the id of the HTML form
 		return err
 	}
 	hubKeyErr, err := h.checkHubKey(pc)
@@ -190,7 +191,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 	if err != nil {
 		return err
 	}
-	message, err := readNoteAndPapers(form)
+	message, err := readNoteAndAttachments(form)
 	if err != nil {
 		return h.showObjectionForm(pc, form, err)
 	}

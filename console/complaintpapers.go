@@ -58,9 +58,9 @@ func parseHiddenPapers(form url.Values) (papers []client.Paper, err error) {
 	return papers, nil
 }
 
-// readFormWithPapers reads a multipart form. It hashes the attached files and discards their
+// readFormWithAttachments reads a multipart form. It hashes the attached files and discards their
 // content. holder is the institution that retains the originals.
-func readFormWithPapers(pc *pageContext, holder string) (form url.Values, err error) {
+func readFormWithAttachments(pc *pageContext, holder string) (form url.Values, err error) {
 	pc.Body = http.MaxBytesReader(pc.w, pc.Body, maxPapersSize)
 	parts, err := pc.MultipartReader()
 	if err != nil {
@@ -112,9 +112,9 @@ func cleanFileName(name string) string {
 	return name
 }
 
-// readNoteAndPapers reads the note and the papers of a form. It masks personal numbers in the note
+// readNoteAndAttachments reads the note and the papers of a form. It masks personal numbers in the note
 // and the file names, so that the preview matches what will be sent.
-func readNoteAndPapers(form url.Values) (message client.ComplaintContent, err error) {
+func readNoteAndAttachments(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
 	if len(message.Text) > maxNoteSize {
 		return message, fmt.Errorf("note: has %d bytes; at most %d are possible. Put the rest into a paper", len(message.Text), maxNoteSize)

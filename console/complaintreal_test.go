@@ -117,11 +117,12 @@ func firstComplaint(t *testing.T, page string) string {
 }
 
 // checkObjectionFailsWithoutHubKey verifies that an objection fails while the hub has no encryption
-// key. As a side effect, it creates the objecting institution's key.
+// key. The pages call that key a "sealing key". An objection is a customer's request to open a
+// complaint. As a side effect, the function creates the objecting institution's key.
 func checkObjectionFailsWithoutHubKey(t *testing.T, web *webClient, decision string) {
 	t.Helper()
 	if page := web.get(200, "complaints/new?decision="+decision); !strings.Contains(page, "ask it to make one in its console") || strings.Contains(page, "<textarea") {
-		t.Errorf("the form accepts a text although the hub has no sealing key: %s", page)
+		t.Errorf("the form accepts a text although the hub has no encryption key: %s", page)
 	}
 	fields := []string{"do", "object", "decision", decision, "ground", "cured", "note", "He sold the shop."}
 	wantTexts(t, web.postWithDocument(200, "complaints/key", "lease.pdf", "a lease", fields...), "He sold the shop.", `value="cured" selected`, "lease.pdf", "ask it to make one in its console")

@@ -14,9 +14,9 @@ import (
 // answers together with the complainant's receipt, a secret code that authorizes them.
 const receiptSuffix = " receipt"
 
-// answersNeedingReceipt returns the answers that must be forwarded through the hub. Most users do
-// not have the receipt, so withdrawal is offered only to a user who found the complaint by entering
-// it.
+// answersNeedingReceipt returns the answers that must be forwarded through the hub. One such answer
+// cancels the complaint. It is offered only after the user has entered the receipt. The query
+// parameter "shown" records that the user has done so.
 func (h *complaintHandlers) answersNeedingReceipt(pc *pageContext, complaint *apiv1.Complaint, hub string) (answers []option) {
 	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
 		return nil
@@ -26,7 +26,7 @@ func (h *complaintHandlers) answersNeedingReceipt(pc *pageContext, complaint *ap
 		{risk.Cancel.String(), pc.translate("Take the complaint back, as the person wishes")},
 	} {
 		act, err := risk.ParseComplaintAct(answer.Value)
-		if err != nil || client.ValidatePassedAct(complaint, act) != nil || act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") {
+		if err != nil || client.ValidatePassedAct(complaint, act) != nil || act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") { // skip answers that cannot be forwarded now
 			continue
 		}
 		answers = append(answers, option{answer.Value + receiptSuffix, answer.Text})

@@ -30,14 +30,14 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 		t.Error("sending papers is offered although none were requested")
 	}
 
-	c.State = risk.MorePapers.String()
+	c.State = risk.MorePapers.String() // waiting for supporting documents, called papers
 	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "The 32 digits of the receipt")
 	fields := []string{"do", "answer", "id", c.Id, "act", "send_papers receipt"}
 	otherReceipt, _ := client.NewReceipt()
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
 	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
 	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your answer")
-	if len(node.passedRequests) != 1 || len(node.passedRequests[0].Answers) != 1 || node.passedRequests[0].Answers[0].Act != "send_papers" || node.passedRequests[0].Answers[0].Receipt != receipt {
-		t.Errorf("hub received %+v, want one send_papers answer with the receipt", node.passedRequests)
+	if len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Answers) != 1 || node.forwardedToHub[0].Answers[0].Act != "send_papers" || node.forwardedToHub[0].Answers[0].Receipt != receipt {
+		t.Errorf("hub received %+v, want one send_papers answer with the receipt", node.forwardedToHub)
 	}
 }

@@ -18,13 +18,14 @@ import (
 // complaintNode is the part of the node API that the complaint pages use.
 type complaintNode interface {
 	client.SealingNode
-	client.PassedNode
+	client.PassedNode // reads the requests that were forwarded to the hub
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visitPage func(*apiv1.ListComplaintsResponse) error) (next string, err error)
 	PassToHub(ctx context.Context, r *client.ComplaintRequest) (node string, err error)
 }
 
-// complaintHandlers serves the complaint pages. A complaint is a listed person's objection to the
+// complaintHandlers serves the complaint pages. A listed person can object to the listings. The
+// console stores that objection and forwards it to the hub. The hub then opens one complaint per
 // listing.
 type complaintHandlers struct {
 	*Console
@@ -92,7 +93,7 @@ func (l locale) lookupLabel(labels []field, name string) string {
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
 	WaitingFor                           string // whose turn it is; empty if the complaint is closed
-	TimeLeft                             string // time left; once closed, how late the last answer was
+	TimeLeft                             string // such as "3 days left" or "was late by 2 days"
 	Due                                  string
 	DueMS                                int64
 	IsLate                               bool
@@ -241,6 +242,7 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	switch pc.URL.Query().Get("view") {
 	case "":
 		if isMember { // complaints against us, and ours that await documents
+			// Passed adds the complaints that this institution forwarded to the hub.
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
 		}
 	case "all":

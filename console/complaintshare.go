@@ -59,14 +59,14 @@ func (h *complaintHandlers) shareTexts(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	size, err := h.shareTextsWith(pc, complaint, pc.PostForm.Get("reader"))
+	ledgerSize, err := h.shareTextsWith(pc, complaint, pc.PostForm.Get("reader"))
 	if err != nil {
 		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
 	}
-	return pc.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
+	return pc.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, ledgerSize))
 }
 
-func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Complaint, reader string) (size uint64, err error) {
+func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Complaint, reader string) (ledgerSize uint64, err error) {
 	if reader == "" {
 		return 0, errors.New(pc.translate("reader: is missing; choose an institution"))
 	}
@@ -82,7 +82,7 @@ func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Com
 		return 0, err
 	}
 	h.keysMu.RLock()
-	shareAct, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
+	shareStep, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
 	h.keysMu.RUnlock()
 	if errors.Is(err, client.ErrNothingToShare) {
 		err = errors.New(pc.translate("complaint: has no text that the sealing_keys of your profile can open"))
@@ -94,5 +94,6 @@ func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Com
 	if err != nil {
 		return 0, err
 	}
-	return pc.submitComplaintAnswer(author, shareAct)
+	// Sharing is a step of the complaint, and is submitted in the same way as an answer.
+	return pc.submitComplaintAnswer(author, shareStep)
 }

@@ -50,26 +50,26 @@ type Console struct {
 	// keysMu guards the profile's encryption keys.
 	keysMu sync.RWMutex
 
-	language       atomic.Pointer[locale] // nil means the browser's preference
-	theme          atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
-	userName       atomic.Pointer[string] // the user's name; nil if unknown
-	fieldLabels    fieldLabels
-	recentChecks   recentChecks
-	reports        reportStore
-	alerts         alertCache
-	identifiers    knownIdentifiers
-	ruleSets       sync.Map      // ruleSet by version; a published set never changes
-	trialSummaries sync.Map      // summary of the last trial, by the SHA-256 of the rule set
-	todayCounter   ledgerCounter // events for the hub's start page
-	weeklyCounter  ledgerCounter // new listings per institution and week
-	nodeStatus     nodeStatusCache
-	outages        outageTracker
-	menuCounts     menuCounts
-	stoppedCache   backgroundValue[*stoppedSummary]
-	yesterdayCache backgroundValue[*dayTotals]
-	monthCounts    sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
-	lastDayCache   backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
-	newLeafReader  func() (leafReader, error)
+	language             atomic.Pointer[locale] // nil means the browser's preference
+	theme                atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
+	userName             atomic.Pointer[string] // the user's name; nil if unknown
+	fieldLabels          fieldLabels
+	recentChecks         recentChecks
+	reports              reportStore
+	alerts               alertCache
+	identifiers          knownIdentifiers
+	ruleSets             sync.Map      // ruleSet by version; a published set never changes
+	trialSummaries       sync.Map      // summary of the last trial, by the SHA-256 of the rule set
+	todayCounter         ledgerCounter // events for the hub's start page
+	weeklyCounter        ledgerCounter // new listings per institution and week
+	nodeStatus           nodeStatusCache
+	outages              outageTracker
+	menuCounts           menuCounts
+	stoppedPaymentsCache backgroundValue[*stoppedSummary]
+	yesterdayCache       backgroundValue[*dayTotals]
+	monthCounts          sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
+	lastDayCache         backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
+	newLeafReader        func() (leafReader, error)
 }
 
 // New returns a console. address is the host:port that browsers must use. directory holds the

@@ -238,8 +238,8 @@ func TestUsedLinkWorksOnlyInFirstBrowser(t *testing.T) {
 	wantTexts(t, web.readBody(403, response, err), "each link works once", "start risknet demo again")
 }
 
-// An imported file can have a column of Chinese notes. These notes are original texts rather than
-// translations, so pages in both languages show them.
+// An imported listing can have a Chinese note. The note arrives in Text, while TextZh holds only a
+// generic reason. A Chinese page must show the note.
 func TestChinesePagesShowChineseNoteOfListing(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{answer: &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Advice: "deny", Listing: "11.0", Text: "冒充客服", TextZh: "黑名单"}}}}}
 	web := openConsole(t, node, "")

@@ -57,8 +57,8 @@ func factsText(facts *apiv1.Facts) string {
 	return strings.Join(parts, ", ")
 }
 
-// recordOutcome handles the form that records how a payment ended. If the payment has a transaction
-// id, the outcome applies to all of its decisions.
+// recordOutcome handles the form that records how a payment ended. A payment that was checked
+// several times has several decisions.
 func (c *Console) recordOutcome(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
@@ -82,8 +82,8 @@ func (c *Console) recordOutcome(pc *pageContext) error {
 	return pc.redirect("decisions/" + decision.Id)
 }
 
-// saveOutcome records an outcome for the decision's payment only, even if other payments share
-// its transaction id.
+// saveOutcome records an outcome for all decisions of one payment. Other payments are not affected,
+// even if they have the same transaction id.
 func (c *Console) saveOutcome(ctx context.Context, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
 	decisions, err := c.decisionsWithTransactionID(ctx, decision.Payment.GetTransactionId())
 	if err != nil {

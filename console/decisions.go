@@ -128,12 +128,12 @@ func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsReque
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps, pc.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", results.lastResponse.LeftOut))
 	}
-	switch allowedFrom, advisedFrom := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
+	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
-	case allowedFrom > 0 && advisedFrom > 0:
-		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowedFrom), formatTime(advisedFrom)))
-	case allowedFrom > 0:
-		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowedFrom)))
+	case allowKeptSince > 0 && othersKeptSince > 0:
+		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowKeptSince), formatTime(othersKeptSince)))
+	case allowKeptSince > 0:
+		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowKeptSince)))
 	default:
 		gaps = append(gaps, pc.translate("Answers are kept since %s.", formatTime(results.lastResponse.KeptFromMs)))
 	}

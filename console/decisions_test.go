@@ -87,15 +87,15 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 	web, page, decision := openConsole(t, node, ""), "decisions/"+decisionID, node.pastDecisions.Decisions[0]
 	decision.Subjects = []*apiv1.Subject{{Kind: "phone", Role: "payer"}, {Kind: "device", Role: "other"}}
 	if strings.Contains(web.get(200, page), button) {
-		t.Error("page of a refused payment offers the identity check button")
+		t.Error("page of a refused payment offers to record a verification")
 	}
 	decision.Answer.Advice = "step_up"
-	wantTexts(t, web.get(200, page), button, page+"/identified")
+	wantTexts(t, web.get(200, page), button, page+"/identified") // the URL that records the verification
 	wantTexts(t, web.post(200, page+"/identified"), "ask about the payment again")
 	if len(node.identifiedDecisions) != 1 || node.identifiedDecisions[0] != decisionID {
 		t.Errorf("got identity checks for %v, want 1 for the decision", node.identifiedDecisions)
 	}
 	if decision.Subjects = decision.Subjects[:1]; strings.Contains(web.get(200, page), button) {
-		t.Error("page of a payment without a device offers the identity check button")
+		t.Error("page of a payment without a device offers to record a verification")
 	}
 }

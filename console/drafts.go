@@ -20,7 +20,7 @@ import (
 // collecting signatures. A node stores up to 64 drafts.
 const draftsPerPage = 20
 
-// newDraftRow is one draft in the list.
+// draftRow is one draft in the list.
 type draftRow struct {
 	ID, Summary, Author, Comment, Error string
 	WarningCount                        int
@@ -126,7 +126,7 @@ func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKe
 	}
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
-	_, r.Comment = client.ParseOpenings(draft.Comment)
+	_, r.Comment = client.ParseOpenings(draft.Comment) // strips the lines that name institutions
 	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
 	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
@@ -182,7 +182,9 @@ type draftView struct {
 // draftEffect describes the effect of one command in a draft.
 type draftEffect struct {
 	effectView
-	OwnTrial string // result of this console's trial of the rule set, if any
+	// OwnTrial is set only for a command that activates new rules. It is the result of replaying
+	// past payments against those rules in this console.
+	OwnTrial string
 }
 
 func (c *Console) describeDraftEffect(pc *pageContext, effect *explain.Effect, params risk.Params) draftEffect {
@@ -234,8 +236,9 @@ func (c *Console) showDraft(pc *pageContext, formErr error, subject subjectRow) 
 }
 
 // explainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
-// set, it fails unless the draft concerns that subject.
-func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, readerProfile *client.Profile) ([]explain.Effect, string, error) {
+// set, it fails unless the draft concerns that subject. decryptionProfile holds the keys for the
+// draft's encrypted texts. If it is nil, those texts are omitted.
+func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, decryptionProfile *client.Profile) ([]explain.Effect, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
 		kind, err := risk.ParseKind(subject.Kind)
@@ -256,7 +259,7 @@ func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subj
 	if err != nil {
 		return nil, "", err
 	}
-	explainer.ReaderProfile = readerProfile
+	explainer.ReaderProfile = decryptionProfile
 	author := pc.format(explainer.NameInstitution(draft.Author()))
 	effects, err := explainer.Draft(pc.Context(), draft)
 	if err != nil {
@@ -353,7 +356,7 @@ func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject
 		}
 	}
 	if _, missing := draft.Signers(); action == "sign" || len(missing) > 0 {
-		return 0, c.saveOpenings(pc, draft)
+		return 0, c.saveInstitutionNames(pc, draft)
 	}
 	receipts, err := draft.Send(pc.Context(), signer)
 	if alreadySent, ok := errors.AsType[*client.SentBeforeError](err); ok {
@@ -371,7 +374,7 @@ func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject
 			}
 		}
 	}
-	if err := errors.Join(c.node.RemoveDraft(pc.Context(), draft.ID().String()), c.saveOpenings(pc, draft)); err != nil {
+	if err := errors.Join(c.node.RemoveDraft(pc.Context(), draft.ID().String()), c.saveInstitutionNames(pc, draft)); err != nil {
 		return size, err
 	}
 	if refusal != "" {

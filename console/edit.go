@@ -185,7 +185,9 @@ func (c *Console) publishSource(pc *pageContext, source []byte) (uint32, error) 
 	if err != nil {
 		return 0, err
 	}
-	if summary, ok := c.trialSummaries.Load(sha256.Sum256(source)); ok { // publishing masks comments, which can change the hash
+	// Personal numbers in comments are masked when a rule set is published. The published text can
+	// therefore have a different hash.
+	if summary, ok := c.trialSummaries.Load(sha256.Sum256(source)); ok {
 		published, err := c.node.RuleSource(pc.Context(), version)
 		if err != nil {
 			return version, err
@@ -238,7 +240,7 @@ func taskResult[T any](c *Console, pc *pageContext, pathVar, title string) (resu
 	return result, nil
 }
 
-// formatOneLine formats a trial's result as a single line, as drafts require.
+// formatOneLine formats a text as a single line.
 func (l locale) formatOneLine(t explain.Text) string {
 	return strings.Join(strings.Fields(l.format(t)), " ")
 }

@@ -48,19 +48,20 @@ type entryTopic struct {
 }
 
 var (
-	holdTopic      = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
-	escrowTopic    = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
-	warningTopic   = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
-	lookBackTopic  = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back what your system has not settled yet", "尚未结算的交易请暂缓结算"}}
-	objectionTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
-	complaintTopic = &entryTopic{"complaints", objectionTopic.badge, phrase{}}
-	customerTopic  = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
-	linkTopic      = &entryTopic{"links", phrase{"Moved merchants", "商户关联"}, phrase{}}
-	reportTopic    = &entryTopic{"reports", phrase{"Your reports", "本机构报送"}, phrase{}}
-	paymentTopic   = &entryTopic{"payments", phrase{"Payments", "交易"}, phrase{}}
-	productTopic   = &entryTopic{"products", phrase{"Products", "产品"}, phrase{}}
-	ruleTopic      = &entryTopic{"rules", phrase{"Rules", "规则"}, phrase{}}
-	otherTopic     = &entryTopic{"others", phrase{"Notice", "通知"}, phrase{}}
+	holdTopic     = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
+	escrowTopic   = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
+	warningTopic  = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
+	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back what your system has not settled yet", "尚未结算的交易请暂缓结算"}}
+	// waitingComplaintTopic is complaintTopic with a reminder of the deadline.
+	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
+	complaintTopic        = &entryTopic{"complaints", waitingComplaintTopic.badge, phrase{}}
+	customerTopic         = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
+	linkTopic             = &entryTopic{"links", phrase{"Moved merchants", "商户关联"}, phrase{}}
+	reportTopic           = &entryTopic{"reports", phrase{"Your reports", "本机构报送"}, phrase{}}
+	paymentTopic          = &entryTopic{"payments", phrase{"Payments", "交易"}, phrase{}}
+	productTopic          = &entryTopic{"products", phrase{"Products", "产品"}, phrase{}}
+	ruleTopic             = &entryTopic{"rules", phrase{"Rules", "规则"}, phrase{}}
+	otherTopic            = &entryTopic{"others", phrase{"Notice", "通知"}, phrase{}}
 
 	decideButton, viewButton, answerButton, openButton = phrase{"Decide", "处理"}, phrase{"Look", "查看"}, phrase{"Answer", "答复"}, phrase{"Open", "查看"}
 )
@@ -94,7 +95,7 @@ var entryKinds = []entryKind{
 	{"escrow_ended", escrowTopic, phrase{"An escrow has ended: the merchant gets its money", "一项资金监管已结束：资金应结算给商户"}, phrase{"%d escrows have ended: the merchants get their money", "%d 项资金监管已结束：资金应结算给商户"}, viewButton, twelveHours, false},
 	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended, and takes no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended, and take no new orders", "%d 项资金监管已暂停，不再接收新订单"}, viewButton, twelveHours, false},
 	{"escrow_needs_merchant", escrowTopic, phrase{"Name the merchant of an escrow again", "请重新指定资金监管的商户"}, phrase{"Name the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, viewButton, twelveHours, false},
-	{"complaint_waits", objectionTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, twelveHours, true},
+	{"complaint_waits", waitingComplaintTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, twelveHours, true},
 	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is late", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, oneMinute, true},
 	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, twelveHours, false},
 	{"products_asked", productTopic, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, openButton, twelveHours, false},
@@ -115,6 +116,7 @@ var entryKinds = []entryKind{
 	{"report_suspended", reportTopic, phrase{"The hub has suspended a listing of yours", "本机构报送的一条记录已被暂停"}, phrase{"The hub has suspended listings of yours: %d", "本机构报送的 %d 条记录已被暂停"}, viewButton, sevenDays, false},
 	{"report_resumed", reportTopic, phrase{"A listing of yours is in force again", "本机构报送的一条记录已恢复"}, phrase{"%d listings of yours are in force again", "本机构报送的 %d 条记录已恢复"}, viewButton, thirtyDays, false},
 	{"reports_undone", reportTopic, phrase{"The hub has taken back reports of yours", "清算机构已撤回本机构的报送"}, phrase{"The hub has taken back %d imports of yours", "清算机构已撤回本机构的 %d 次导入"}, viewButton, sevenDays, true},
+	// The network trusts this institution's reports less than before.
 	{"word_lost_weight", reportTopic, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, phrase{"Your reports weigh less than before", "本机构报送的权重已降低"}, viewButton, sevenDays, false},
 	{"hold_answered", holdTopic, phrase{"A partner has answered your request", "合作机构已答复本机构的止付请求"}, phrase{"Partners have answered %d requests of yours", "合作机构已答复本机构的 %d 份止付请求"}, viewButton, sevenDays, false},
 	{"hold_lapsed", holdTopic, phrase{"Nobody has answered your request in time", "本机构的止付请求逾期未获答复"}, phrase{"Nobody has answered %d requests of yours in time", "本机构的 %d 份止付请求逾期未获答复"}, viewButton, sevenDays, false},
@@ -127,6 +129,7 @@ var entryKinds = []entryKind{
 	{"product_decided", productTopic, phrase{"The hub has decided about a product", "清算机构已处理产品申请"}, phrase{"The hub has decided about %d products", "清算机构已处理 %d 项产品申请"}, viewButton, sevenDays, false},
 	{"exceptions_unneeded", customerTopic, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, phrase{"Exceptions of yours are not needed any more", "本机构的部分例外已无必要"}, viewButton, sevenDays, false},
 	{"rule_refuses_good_customers", ruleTopic, phrase{"A rule refuses mostly good customers", "规则拦截的多为正常客户"}, phrase{"%d rules refuse mostly good customers", "%d 条规则拦截的多为正常客户"}, viewButton, twelveHours, true},
+	// The next two kinds report that nodes have automatically reverted ("braked") new rules.
 	{"members_braked", ruleTopic, phrase{"A new rule set stops good payments", "新规则集误拦正常交易"}, phrase{"%d new rule sets stop good payments", "%d 个新规则集误拦正常交易"}, viewButton, oneMinute, true},
 	{"rules_braked", ruleTopic, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, viewButton, threeHours, true},
 	{"purposes_changed", otherTopic, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, viewButton, threeHours, true},

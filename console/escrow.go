@@ -31,7 +31,7 @@ type escrowView struct {
 	pager
 	Facts              []option   // label and value pairs
 	SumRows, OrderRows [][]string // the first row holds the column titles
-	HasExcess          bool
+	HasExcess          bool       // an order's payments add up to more than its amount
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
 	Notice             string
@@ -83,6 +83,7 @@ func (c *Console) showEscrow(pc *pageContext, formErr error) error {
 	if page.pager, err = pc.newPager(path, len(orders), escrowOrdersPerPage); err != nil {
 		return err
 	}
+	// The column "words" holds the user's note.
 	facts := fields.Escrow.Sheet([]*apiv1.Escrow{record}, pc.format, "state", "end_reason", "ended_at", "suspended_until", "decide_by", "expires_at", "words", "code", "clause", "started_at", "started_by", "id")
 	for i, value := range facts[1] {
 		if value != "" {
@@ -110,7 +111,7 @@ func (c *Console) decideEscrow(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")}
+	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words: the user's note
 	switch {
 	case request.Change == escrow.Keep:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {

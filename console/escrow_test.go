@@ -44,7 +44,7 @@ func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, e
 }
 
 func (*fakeEscrowData) EscrowOrders(context.Context, *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
-	return []*apiv1.EscrowOrder{{Order: "T-<i>1", PaidBy: "wallet", Amount: 360000, Open: 300000, Currency: "CNY", State: "kept"}}, nil
+	return []*apiv1.EscrowOrder{{Order: "T-<i>1", PaidBy: "wallet", Amount: 360000, Open: 300000, Currency: "CNY", State: "kept"}}, nil // kept: the money is withheld
 }
 
 func (*fakeEscrowData) EscrowNotice(_ context.Context, in *apiv1.GetEscrowNoticeRequest) (string, error) {
@@ -56,6 +56,8 @@ func (node *fakeEscrowData) ChangeEscrow(_ context.Context, in *apiv1.ChangeEscr
 	return &apiv1.Escrow{}, nil
 }
 
+// In the form, "words" is the user's note, and "kept" is the number of withheld orders that the
+// page showed.
 func TestEscrowDecisionForm(t *testing.T) {
 	const page = "escrows/" + escrowID
 	node := busyNode(time.Now())

@@ -54,7 +54,7 @@ type exceptionRow struct {
 // readExceptions returns the exceptions that were not created by an import. They are sorted by
 // [exceptionRow.rank] and then by expiry.
 func (c *Console) readExceptions(pc *pageContext) (rows []exceptionRow, hasMore, isPartial bool, err error) {
-	exceptions, hasMore, err := c.node.OverridesWithoutListing(pc.Context(), maxExceptionsToRead)
+	exceptions, hasMore, err := c.node.OverridesWithoutListing(pc.Context(), maxExceptionsToRead) // skips exceptions created by imports
 	if err != nil {
 		return nil, false, false, err
 	}
@@ -279,11 +279,11 @@ func (c *Console) exceptionsCSV(pc *pageContext) error {
 	}
 	table := [][]string{{pc.translate("Kind"), pc.translate("Advice"), pc.translate("Ends"), pc.translate("Why"), pc.translate("Listing taken back"), pc.translate("Without effect")}}
 	for _, r := range rows {
-		ended := ""
+		withoutEffect := ""
 		if r.IsIneffective {
-			ended = pc.translate("yes")
+			withoutEffect = pc.translate("yes")
 		}
-		table = append(table, []string{r.Kind, r.Advice, formatTime(r.ExpiresMS), r.Comment, formatTime(r.ClearedMS), ended})
+		table = append(table, []string{r.Kind, r.Advice, formatTime(r.ExpiresMS), r.Comment, formatTime(r.ClearedMS), withoutEffect})
 	}
 	name := "exceptions"
 	if hasMore {

@@ -19,7 +19,8 @@ func UseAuditLedger(t *testing.T, ledger AuditLedger) {
 	t.Cleanup(func() { openAuditLedger = original })
 }
 
-// ExplainedAlarms returns the words that identify each alarm that has a Chinese explanation.
+// ExplainedAlarms lists the alarms that have a Chinese explanation. Each alarm is represented by a
+// fragment of its English message.
 func ExplainedAlarms() (words []string) {
 	for _, kind := range alarmsInChinese {
 		words = append(words, kind.words)

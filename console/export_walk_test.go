@@ -12,7 +12,7 @@ func (c *Console) MenuPatterns() (patterns []string) {
 	for _, group := range c.pageGroups() {
 		for pattern := range group {
 			path, isPage := strings.CutPrefix(pattern, "GET /")
-			_, tab := c.findMenuEntry(path)
+			_, tab := c.findMenuEntry(path) // tab is empty if the role's menu lacks the page
 			isInNoMenu := !slices.ContainsFunc(sections, func(s section) bool { return s.Path == firstSegment(path) })
 			if isPage && !strings.HasSuffix(path, ".csv") && !strings.HasSuffix(path, ".xlsx") && (tab != "" || isInNoMenu) {
 				patterns = append(patterns, path)

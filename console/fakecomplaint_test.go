@@ -14,7 +14,7 @@ type fakeComplaintData struct {
 	complaints      []*apiv1.Complaint
 	sealingKeys     map[string][]byte
 	waitingRequests []client.PassedRequest
-	passedRequests  []*client.ComplaintRequest // recorded by PassToHub
+	forwardedToHub  []*client.ComplaintRequest // recorded by PassToHub
 	hubError        error
 	refusals        []string // returned by ComplaintRefusals
 }
@@ -27,6 +27,7 @@ func (n *fakeComplaintData) SealingKeys(_ context.Context, listings ...risk.List
 	return n.sealingKeys, make([]string, len(listings)), nil
 }
 
+// PassedToHub returns the forwarded requests that the hub has not handled yet.
 func (n *fakeComplaintData) PassedToHub(_ context.Context, answeredIDs ...string) ([]client.PassedRequest, error) {
 	if len(answeredIDs) > 0 {
 		n.waitingRequests = n.waitingRequests[1:]
@@ -51,6 +52,6 @@ func (n *fakeComplaintData) PassToHub(_ context.Context, r *client.ComplaintRequ
 	if n.hubError != nil {
 		return "", n.hubError
 	}
-	n.passedRequests = append(n.passedRequests, r)
+	n.forwardedToHub = append(n.forwardedToHub, r)
 	return "n1", nil
 }

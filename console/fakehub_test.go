@@ -96,10 +96,12 @@ func (n *fakeHubData) DropAnswered(context.Context, []risk.PermitChange) error {
 	return nil
 }
 
+// ItsNode looks up an institution's node. The fake has no nodes.
 func (n *fakeHubData) ItsNode(context.Context, client.Opening, string) (*apiv1.Node, error) {
 	return nil, errors.New("node: there is none")
 }
 
+// KnowsItsReporter verifies that a node is configured with its institution's reporter id.
 func (n *fakeHubData) KnowsItsReporter(context.Context, string) error { return nil }
 
 func (n *fakeHubData) ProveNode(context.Context, *apiv1.Node, []byte) (risk.Hash, error) {
@@ -125,6 +127,7 @@ func (node *fakeNode) Status(context.Context) ([]*apiv1.StatusRow, error) {
 
 func (node *fakeNode) Policy(context.Context) (*risk.Policy, error) { return &risk.Policy{}, nil }
 
+// Lives returns the maximum lifetimes of listings.
 func (node *fakeNode) Lives(context.Context) ([]risk.MaxLifetime, uint32, error) { return nil, 0, nil }
 
 func (node *fakeNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {

@@ -65,6 +65,7 @@ func (n *fakeRiskData) CountPayments(context.Context, time.Time) (*apiv1.CountPa
 	return n.counts, nil
 }
 
+// KeptDays returns the stored daily payment totals in a range of dates.
 func (n *fakeRiskData) KeptDays(_ context.Context, from, to string, _ bool) (days []*apiv1.ClosedDay, _ error) {
 	for _, day := range n.days {
 		if from <= day.Date && day.Date <= to {
@@ -114,6 +115,8 @@ func (n *fakeRiskData) Inbox(_ context.Context, _ uint64, _ []string, each func(
 	return nil
 }
 
+// TellOfEntry would tell the network how the institution acted on an inbox entry. The fake only
+// records the action.
 func (n *fakeRiskData) TellOfEntry(_ context.Context, entry *apiv1.InboxEntry, action risk.Advice, result string) (bool, error) {
 	n.reportedActions = append(n.reportedActions, entry.Listing+" "+action.String()+" "+result)
 	return true, nil
@@ -146,6 +149,7 @@ func (n *fakeRiskData) WatchSubjects(_ context.Context, _ risk.Kind, tokens []*a
 	return uint64(len(tokens)), nil
 }
 
+// FitLife would cap a report's expiry at the maximum lifetime. The fake has no maximum.
 func (n *fakeRiskData) FitLife(context.Context, *client.Report, bool) error { return nil }
 
 func (n *fakeRiskData) PrepareInspections(ctx context.Context, im *client.Importer, reporter risk.ID) error {

@@ -40,7 +40,7 @@ func isPageError(err error) bool {
 // pageError is shown in Chinese. Errors from a node or from package client stay in English so that
 // the user can quote them, and get a Chinese hint.
 func (l locale) explainError(err error) *errorView {
-	view := l.explainCallError(err)
+	view := l.newErrorView(err)
 	if view == nil || !l.chinese {
 		return view
 	}
@@ -59,9 +59,10 @@ func (l locale) explainError(err error) *errorView {
 	return view
 }
 
-// explainCallError prepares err for display, and returns nil if err is nil. On Chinese pages, it
-// translates texts found in the catalogue, and adds a hint for a failed call or a refused command.
-func (l locale) explainCallError(err error) *errorView {
+// newErrorView does the first step of explainError, and returns nil if err is nil. On Chinese
+// pages, it translates texts found in the catalogue. It also adds a hint for a failed call or a
+// refused command.
+func (l locale) newErrorView(err error) *errorView {
 	if err == nil {
 		return nil
 	}

@@ -12,13 +12,14 @@ import (
 )
 
 // findForwardedObjection returns the inbox entry for an objection that this institution forwarded
-// to the hub, or nil. Until the hub opens the complaint, this entry is the only record of it.
+// to the hub, or nil. The hub later creates a complaint from the objection. Until then, the inbox
+// entry is the only record.
 func (c *Console) findForwardedObjection(ctx context.Context, complaintID string) *apiv1.InboxEntry {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || complaintID == "" {
 		return nil
 	}
-	entries, err := c.inboxEntries(ctx, true) // includes entries that a colleague has closed
-	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID })
+	entries, err := c.inboxEntries(ctx, true)                                                                                                // includes entries that a colleague has closed
+	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID }) // passed means forwarded
 	if err != nil || index < 0 {
 		return nil
 	}

@@ -17,12 +17,12 @@ type headline struct {
 // that precedes it.
 type headlinePart struct{ Separator, Text, Link string }
 
-// newHeadline joins the parts into a headline. It starts with unusualHead if there are unusual
-// parts, and with usualHead otherwise.
-func (l locale) newHeadline(usualHead, unusualHead string, unusualParts, usualParts []headlinePart) *headline {
-	line := &headline{Text: usualHead}
+// newHeadline joins the parts into a headline. It starts with unusualIntro if there are unusual
+// parts, and with usualIntro otherwise.
+func (l locale) newHeadline(usualIntro, unusualIntro string, unusualParts, usualParts []headlinePart) *headline {
+	line := &headline{Text: usualIntro}
 	if len(unusualParts) > 0 {
-		line.Text, line.IsUnusual = unusualHead, true
+		line.Text, line.IsUnusual = unusualIntro, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
 		switch p.Separator = l.localize(", ", "，"); {

@@ -8,9 +8,9 @@ import (
 )
 
 func TestHitsShowOneRowPerRuleAndMode(t *testing.T) {
-	suppressedTally := &apiv1.Tally{All: &apiv1.Count{Few: 2}}
+	suppressedTally := &apiv1.Tally{All: &apiv1.Count{Few: 2}} // two members withheld their small counts
 	exactTally := func(n uint64) *apiv1.Tally { return &apiv1.Tally{All: &apiv1.Count{Payments: n}} }
-	node, _ := hostileHubNode(t)
+	node, _ := hostileHubNode(t) // its hostile texts do not matter here
 	node.hits = &apiv1.HitsResult{Reach: &apiv1.Reach{Institutions: 1, Missing: []*apiv1.Missing{{Name: "bank", Why: "cannot be reached"}}}, Rules: []*apiv1.RuleHits{
 		{Rule: "rare", Mode: "on", Live: suppressedTally, Shadow: suppressedTally},
 		{Rule: "tried", Mode: "shadow", Live: suppressedTally, Shadow: suppressedTally},

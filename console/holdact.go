@@ -152,7 +152,7 @@ func (c *Console) changeHold(pc *pageContext, h *apiv1.Hold, act string, formVal
 func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
 	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
 	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
-		request.Said = uint32(seenMessages)
+		request.Said = uint32(seenMessages) // lets the node detect newer messages
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
 		return errNoReason

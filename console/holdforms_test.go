@@ -105,7 +105,7 @@ func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 		"node a1 of wallet has signed for 3 of 4 messages":                   "wallet 的节点 a1 只签收了 4 条消息中的 3 条",
 		"hours: 80 must be from 1 to 72":                                     "时长须为 1 至 72 小时",
 		"until: must lie ahead, and not behind 2026-12-01 10:00 UTC":         "止付截止时间须晚于当前时间，且不晚于 2026-12-01 10:00 UTC",
-		"a sentence of a newer node, which sends the Chinese one":            "",
+		"an unknown error from a newer node":                                 "",
 	} {
 		if got := translatePartnerFault(text); got != want {
 			t.Errorf("translatePartnerFault(%q) = %q, want %q", text, got, want)
@@ -127,7 +127,7 @@ func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 	if got := (locale{}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
 		t.Errorf("English page: got %q, want no hint", got)
 	}
-	hold := &apiv1.Hold{Waits: "new words", WaitsInChinese: "新的说法"}
+	hold := &apiv1.Hold{Waits: "new words", WaitsInChinese: "新的说法"} // Waits: why the hold was not delivered
 	if got := (locale{chinese: true}).undeliveredReason(hold) + (locale{}).undeliveredReason(hold); got != "新的说法new words" {
 		t.Errorf("got reasons %q, want the Chinese and then the English text", got)
 	}

@@ -17,7 +17,8 @@ type holdGroupNode interface {
 	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 }
 
-// holdGroupView shows a group of holds that were requested together, on orders of one merchant.
+// holdGroupView shows a group of holds that were requested together, on orders of one merchant. A
+// hold is a request to withhold the money of an order.
 type holdGroupView struct {
 	ID, Summary, RiskType, Note string
 	TrackRecord                 string // how the partner's earlier requests ended
@@ -52,7 +53,7 @@ func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values
 		return nil, errNoPartnerRecord
 	}
 	first := group[0]
-	page := &holdGroupView{ID: id, RiskType: pc.riskTypeName(first.Code), Note: first.Words,
+	page := &holdGroupView{ID: id, RiskType: pc.riskTypeName(first.Code), Note: first.Words, // Words: a free-text note
 		Summary: pc.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
 	if first.Received {
 		page.Summary = pc.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))

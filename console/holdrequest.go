@@ -79,7 +79,9 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if request.Hours = cmp.Or(request.Hours, partner.MaxHours); request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
-	request.Words, request.Reference = mask.Text(request.Words), mask.WholeNumber(request.Reference) // the node masks them too; the preview must match
+	// The node masks personal numbers, and the preview must match. The reference is masked only if
+	// it consists of nothing but such a number.
+	request.Words, request.Reference = mask.Text(request.Words), mask.WholeNumber(request.Reference)
 	return request, fields.ValidHoldRequest(request)
 }
 

@@ -14,11 +14,11 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxHoldsToRead limits how many holds or warnings a page reads. The most recently changed are read
+// maxPartnerRecords limits how many holds or warnings a page reads. The most recently changed are read
 // first.
-const maxHoldsToRead = 5_000
+const maxPartnerRecords = 5_000
 
-// newHoldRow is a hold with its display texts. A hold is one institution's request that another
+// holdRow is a hold with its display texts. A hold is one institution's request that another
 // withhold the money of an order.
 type holdRow struct {
 	*apiv1.Hold
@@ -106,10 +106,10 @@ func (c *Console) findHolds(pc *pageContext) (holds []*apiv1.Hold, isPartial boo
 		request.States = nil
 	}
 	err = c.node.Holds(pc.Context(), request, func(hold *apiv1.Hold) error {
-		if len(holds) == maxHoldsToRead {
+		if len(holds) == maxPartnerRecords {
 			return errLimitReached
 		}
-		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, translatePartnerFault(hold.Waits))
+		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, translatePartnerFault(hold.Waits)) // Waits: why delivery has failed so far
 		holds = append(holds, hold)
 		return nil
 	})

@@ -62,6 +62,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	node := acquirerNode()
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
 	page := web.get(200, holdPage)
+	// The page shows how many of the partner's earlier requests proved right.
 	wantTexts(t, page, "the payer was deceived", "1,250.00 CNY", "proved right: 5", "Allow it", "Refuse")
 	if strings.Contains(page, "It is held") || strings.Contains(page, "It is released") {
 		t.Error("the page offers answers that are not possible yet")
@@ -69,6 +70,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is missing", `value="sorry"`)
 	web.post(200, holdPage, "act", "allow")
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
+	// The next form confirms the hold. Its field "held-whole" is the total amount of the order.
 	wantTexts(t, web.get(200, holdPage), "It is held", `value="1,250.00"`)
 	for _, tc := range []struct {
 		name, wantErr string

@@ -41,6 +41,7 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
 		web := openHostileAuditorConsole(t)
 		web.get(200, "network?lang="+language)
+		// The page "then" answers a check as of a past time.
 		web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40])
 		for name, page := range map[string]string{
 			"verify":      web.get(200, "verify"),
@@ -51,7 +52,7 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 					t.Error("the page has unescaped markup from the data")
 				}
@@ -62,7 +63,7 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 			if strings.HasPrefix(page, "then") {
 				status = 200 // redisplays the form
 			}
-			wantNoControls(t, web.get(status, page+"%3Cscript%3E%1b%E2%80%AE"))
+			wantNoControlChars(t, web.get(status, page+"%3Cscript%3E%1b%E2%80%AE"))
 		}
 	}
 }
@@ -71,7 +72,7 @@ func TestAuditorCSVsHaveNoFormulas(t *testing.T) {
 	web := openHostileAuditorConsole(t)
 	for _, name := range []string{"verify.csv", "ledger.csv", "ledger/0.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)

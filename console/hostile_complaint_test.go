@@ -29,9 +29,9 @@ func hostileComplaintNode(t *testing.T) *fakeNode {
 		t.Fatal(err)
 	}
 	c := fillHostile(&apiv1.Complaint{})
-	c.Id, c.Steps[0].Words = complaintID, statement.Data
+	c.Id, c.Steps[0].Words = complaintID, statement.Data // Words: the encrypted statement
 	node.complaints = []*apiv1.Complaint{c}
-	node.waitingRequests = []client.PassedRequest{{ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}, {ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}}
+	node.waitingRequests = []client.PassedRequest{{ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}, {ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}} // forwarded to the hub
 	return node
 }
 
@@ -53,7 +53,7 @@ func TestHostileTextsAreEscapedInComplaints(t *testing.T) {
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f`)
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 					t.Error("the page has unescaped markup from the data")
 				}
@@ -66,7 +66,7 @@ func TestComplaintCSVHasNoFormulas(t *testing.T) {
 	node := hostileComplaintNode(t)
 	node.complaints[0].Id = hostileText
 	text := strings.TrimPrefix(openConsole(t, node, "").get(200, "complaints.csv"), "\ufeff")
-	wantNoControls(t, text)
+	wantNoControlChars(t, text)
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(rows) != 2 || !strings.HasPrefix(rows[1][0], "'=cmd()") {
 		t.Fatalf("%q (%v)", rows, err)
@@ -99,7 +99,7 @@ func TestComplaintPagesRejectBadInput(t *testing.T) {
 	web.post(400, "complaints/"+complaintID, "act", "because")
 	web.post(400, "complaints/"+complaintID, "act", "confirm because")
 	wantTexts(t, web.post(400, "complaints/key"), "risknet key seal")
-	if len(node.sentCommands)+len(node.passedRequests) > 0 {
-		t.Errorf("got %d commands and %d requests, want none", len(node.sentCommands), len(node.passedRequests))
+	if len(node.sentCommands)+len(node.forwardedToHub) > 0 {
+		t.Errorf("got %d commands and %d requests, want none", len(node.sentCommands), len(node.forwardedToHub))
 	}
 }

@@ -105,7 +105,7 @@ func TestHostileTextsAreEscapedForHub(t *testing.T) {
 			"admission":    web.postFile(400, "institutions/new", "key.pub", []byte(hostileText), "name", hostileText[:40]),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if name != "compare" && name != "institutions" { // these two pages show no hostile text
 					wantTexts(t, page, "&lt;script&gt;alert(1)&lt;/script&gt;")
 				}
@@ -124,7 +124,7 @@ func TestHubCSVsHaveNoFormulas(t *testing.T) {
 	web.post(200, "rules/hits")                   // task 1
 	for _, name := range []string{"drafts.csv", "rules.csv", "rules/compare.csv?from=1&to=2", "institutions.csv", "permits.csv", "rules/trials/0/sheet.csv", "rules/hits/1/sheet.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) == 0 || len(rows) == 1 && !strings.Contains(name, "compare") {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)
@@ -147,14 +147,14 @@ func TestHostileTextsOfLedgerAreEscaped(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := startConsole(t, node)
-	c.UseLeaves((&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: time.Now().UnixMilli()}).Encode())
+	c.UseLeaves((&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: time.Now().UnixMilli()}).Encode()) // a ledger with this one entry
 	web := openLink(t, c, "today")
 	page := web.get(200, "today")
 	wantTexts(t, page, "Rule =cmd()|&lt;script&gt;alert(1)&lt;/script&gt;\\u202e was turned on again.")
-	wantNoControls(t, page)
+	wantNoControlChars(t, page)
 	table := web.get(200, "today.csv")
 	wantTexts(t, table, "was turned on again.")
-	wantNoControls(t, table)
+	wantNoControlChars(t, table)
 }
 
 func TestChangedDraftIsNotSigned(t *testing.T) {

@@ -46,7 +46,7 @@ func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 					t.Error("the page has unescaped markup from the data")
 				}
@@ -59,7 +59,7 @@ func TestPartnerCSVsHaveNoFormulas(t *testing.T) {
 	web := openConsole(t, addHostilePartners(&fakeNode{}), "")
 	for _, name := range []string{"holds.csv", "warnings.csv", "holds/partners.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)

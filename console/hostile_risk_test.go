@@ -44,14 +44,14 @@ func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 					t.Error("the page has unescaped markup from the data")
 				}
 			})
 		}
 		for _, page := range []string{"listings/41.7/extend" + subjectQuery, "listings/41.7/lift" + subjectQuery, "exceptions/extend" + subjectQuery} {
-			wantNoControls(t, web.get(200, page))
+			wantNoControlChars(t, web.get(200, page))
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestRiskCSVsHaveNoFormulas(t *testing.T) {
 	web.postReport(200, "bad.txt", "=cmd()|x\n", "kind", "phone")
 	for _, name := range []string{"alerts.csv", "listings.csv", "listings.csv?subject=" + testSubject, "exceptions.csv", "report/0/rejects.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)

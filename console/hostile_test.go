@@ -66,7 +66,7 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
-				wantNoControls(t, page)
+				wantNoControlChars(t, page)
 				if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 					t.Error("the page has unescaped markup from the data")
 				}
@@ -75,8 +75,8 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 	}
 }
 
-// wantNoControls fails the test if text contains any of the control characters in hostileText.
-func wantNoControls(t *testing.T, text string) {
+// wantNoControlChars fails the test if text contains any of the control characters in hostileText.
+func wantNoControlChars(t *testing.T, text string) {
 	t.Helper()
 	if index := strings.IndexAny(text, "\x1b\u202e\u200f\u2028"); index >= 0 {
 		t.Errorf("unescaped control character in %q", text[max(0, index-40):index+10])
@@ -87,7 +87,7 @@ func TestCSVsHaveNoFormulas(t *testing.T) {
 	web := openConsole(t, hostileNode(), "")
 	for _, name := range []string{"decisions.csv", "network.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
 			t.Fatalf("%s: %d rows (%v)", name, len(rows), err)

@@ -17,39 +17,39 @@ import (
 )
 
 // openPage opens a console page through a new link.
-func (phone *phoneBrowser) openPage(c *console.Console, page string) *phoneBrowser {
-	phone.t.Helper()
-	phone.run(chromedp.Navigate(c.Link(page)))
-	return phone
+func (chrome *testBrowser) openPage(c *console.Console, page string) *testBrowser {
+	chrome.t.Helper()
+	chrome.run(chromedp.Navigate(c.Link(page)))
+	return chrome
 }
 
 // pressElement focuses a button or link and presses Enter.
-func (phone *phoneBrowser) pressElement(selector string) {
-	phone.t.Helper()
-	phone.run(chromedp.WaitVisible(chromedp.CSS(selector)))
-	phone.focusElement(selector)
-	phone.pressKeys(kb.Enter)
+func (chrome *testBrowser) pressElement(selector string) {
+	chrome.t.Helper()
+	chrome.run(chromedp.WaitVisible(chromedp.CSS(selector)))
+	chrome.focusElement(selector)
+	chrome.pressKeys(kb.Enter)
 }
 
 // downloadFile presses a button that downloads a file, waits for the file, and returns its path.
-func (phone *phoneBrowser) downloadFile(selector string) string {
-	phone.t.Helper()
-	dir := phone.t.TempDir()
-	if _, err := chromedp.Call(phone.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: browser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir}); err != nil {
-		phone.t.Fatal(err)
+func (chrome *testBrowser) downloadFile(selector string) string {
+	chrome.t.Helper()
+	dir := chrome.t.TempDir()
+	if _, err := chromedp.Call(chrome.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: browser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir}); err != nil {
+		chrome.t.Fatal(err)
 	}
-	phone.pressElement(selector)
+	chrome.pressElement(selector)
 	for range 2400 {
 		files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 		if err != nil {
-			phone.t.Fatal(err)
+			chrome.t.Fatal(err)
 		}
 		if len(files) == 1 {
 			return files[0]
 		}
 		time.Sleep(50 * time.Millisecond) // poll until the download has finished
 	}
-	phone.t.Fatalf("%s saved no file", selector)
+	chrome.t.Fatalf("%s saved no file", selector)
 	return ""
 }
 
@@ -82,7 +82,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 			file := ann.downloadFile("#write")
 			reporter := office.signAsApplicant(file, key, "member-1")
 			ann.run(chromedp.SetUploadFiles(chromedp.CSS("#application"), []string{file}))
-			ann.focusElement("#same")
+			ann.focusElement("#same") // the institution's name, entered again
 			ann.pressKeys(kb.End, strings.Repeat(kb.Backspace, 20), "member-1")
 			ann.pressElement("#send")
 			ann.checkPage("applied", "#next", "member-1", tc.applied)
@@ -90,7 +90,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 
 			for _, stage := range []string{tc.approved, tc.conformance} {
 				ann.pressElement("#next")
-				ann.checkPage("order", "#go", "member-1")
+				ann.checkPage("confirm", "#go", "member-1")
 				ann.pressElement("#go")
 				ann.checkPage("moved", "#next", stage)
 			}
@@ -98,19 +98,19 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 			ann.checkPage("passed", "#back", tc.passed)
 			ann.pressElement("#back")
 			ann.pressElement("#next")
-			ann.checkPage("order-trial", "#go", "member-1")
+			ann.checkPage("confirm-trial", "#go", "member-1")
 			ann.pressElement("#go")
 			ann.checkPage("trial", "dl", tc.trial)
 
 			for i, stage := range []string{tc.moveToSigned, tc.live} {
 				ann.pressElement("#next")
-				ann.checkPage(fmt.Sprint("order-two-", i), "#go", tc.needsSecondSigner, stage)
+				ann.checkPage(fmt.Sprint("confirm-two-signers-", i), "#go", tc.needsSecondSigner, stage)
 				ann.pressElement("#go")
 				ann.checkPage(fmt.Sprint("drafted-", i), "dl", stage)
 				bea.pressElement("nav a[href$='/drafts']")
 				bea.checkPage(fmt.Sprint("to-sign-", i), "main table", tc.ownKeyLabel, "member-1")
 				bea.pressElement("main td a")
-				bea.checkPage(fmt.Sprint("draft-", i), "#both", stage, "member-1")
+				bea.checkPage(fmt.Sprint("draft-", i), "#both", stage, "member-1") // #both is the "sign and send" button
 				bea.pressElement("#both")
 				bea.checkPage(fmt.Sprint("sent-", i), "main [role=status]", tc.sent)
 				ann.pressElement("nav a[href$='/institutions']")
@@ -147,7 +147,7 @@ func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
 			ann.pressElement("#back")
 			ann.checkPage("checked-again", "main [role=status]", tc.newRule)
 			ann.pressElement("#publish")
-			ann.checkPage("order-rules", "#go", tc.needsSecondSigner, tc.newRule)
+			ann.checkPage("confirm-rules", "#go", tc.needsSecondSigner, tc.newRule)
 			ann.focusElement("#why")
 			ann.pressKeys("case 2026-17")
 			ann.pressElement("#go")

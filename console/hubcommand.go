@@ -38,7 +38,7 @@ func (pc *pageContext) author() (*client.Author, error) {
 type hubCommand struct {
 	params         risk.Params
 	needsQuorum    bool               // several keys of the hub must sign
-	trial          *client.DraftTrial // this console's trial of the rule set, or nil
+	trial          *client.DraftTrial // for new rules: their result on past payments, or nil
 	Title          string
 	formURL        string  // URL of the page that shows and signs the command
 	resultURL      string  // URL of the page that shows the result
@@ -114,6 +114,8 @@ func (l locale) formatAll(texts []explain.Text) (out []string) {
 	return out
 }
 
+// newExplainer returns an explainer that knows the institutions' names. It reads them from the
+// openings. An opening is a line of openings.txt that links a pseudonymous reporter id to a name.
 func (c *Console) newExplainer(pc *pageContext, subjects ...*explain.Subject) (*explain.Explainer, error) {
 	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
@@ -338,9 +340,9 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 	return comment
 }
 
-// saveOpenings takes the lines that draftComment appended to a draft's comment and adds them to the
+// saveInstitutionNames takes the lines that draftComment appended to a draft's comment and adds them to the
 // local openings.txt. It skips lines that do not match the ledger.
-func (c *Console) saveOpenings(pc *pageContext, draft *client.CommandDraft) error {
+func (c *Console) saveInstitutionNames(pc *pageContext, draft *client.CommandDraft) error {
 	draftOpenings, _ := client.ParseOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || c.openingsPath == "" {
 		return nil

@@ -61,6 +61,8 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		page.isLoading = true
 		return nil
 	}
+	// The page must cover all 24 hours. CountedFromMS and CountedUntilMS are both zero once all
+	// ledger entries are counted.
 	if page.SinceMS > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Error != nil {
 		return nil
 	}

@@ -35,7 +35,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
 	web := openLink(t, c, "today")
-	wantNews := func(page, first string, texts ...string) {
+	waitForTextsInOrder := func(page, first string, texts ...string) {
 		t.Helper()
 		text := ""
 		await.Condition(t, first, func() bool { // the page may show cached data at first
@@ -44,16 +44,16 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
 	}
-	wantNews("today", "The last 24 hours were as usual; ", "all nodes answer now</a>, ", "/rules", "the rules changed 1 time</a>.")
-	wantNews("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
+	waitForTextsInOrder("today", "The last 24 hours were as usual; ", "all nodes answer now</a>, ", "/rules", "the rules changed 1 time</a>.")
+	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")
-	wantNews("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
+	waitForTextsInOrder("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
 
 	setStatus("voter")
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
-	wantNews("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
+	waitForTextsInOrder("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
 		"What has happened", "was taken back")
 }
 

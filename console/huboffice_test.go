@@ -38,7 +38,8 @@ func newHubOffice(t *testing.T) *hubOffice {
 	return office
 }
 
-// startConsole starts an employee's console, with a private copy of the hub's openings.txt.
+// startConsole starts an employee's console, with a private copy of the hub's openings.txt. That
+// file maps reporter ids to institution names.
 func (office *hubOffice) startConsole(employee *client.Client) *console.Console {
 	office.t.Helper()
 	dir := office.t.TempDir()
@@ -65,6 +66,8 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	id := textBetween(t, page, `/drafts/`, `"`)
 	page = bea.get(200, "drafts/"+id)
 	wantTexts(t, page, "in place of 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
+	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
+	// shown.
 	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
 	wantTexts(t, ann.get(200, "rules/compare"), "1 rule is new: large-today")

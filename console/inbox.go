@@ -48,7 +48,7 @@ func (k *knownIdentifiers) add(identifiers client.IdentifiersByToken) {
 
 type inboxView struct {
 	HubTodos        []todo // hub tasks that are not inbox entries
-	otherCount      int    // number of those tasks
+	hubTodoCount    int
 	QuickFilters    []filterLink
 	SelectedKind    string // description of the selected kind, if there is one
 	Entries         []inboxEntry
@@ -118,7 +118,7 @@ func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error 
 	}
 	switch {
 	case c.role == roleHub:
-		page.HubTodos, page.otherCount = c.hubTodosOutsideInbox(pc)
+		page.HubTodos, page.hubTodoCount = c.hubTodosOutsideInbox(pc)
 		if query.Has("what") || cmp.Or(query.Get("page"), "1") != "1" {
 			page.HubTodos = nil
 		}
@@ -284,6 +284,7 @@ func (c *Console) watchCustomers(pc *pageContext) error {
 // chose to skip them, because a silently shortened list would look complete.
 func (c *Console) readCustomers(pc *pageContext, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	var lineErrors []string
+	// NameSubjects parses the identifiers and converts them to keyed hashes, called tokens.
 	identifiers, tokens, err := c.node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")), func(line int, err error) {
 		lineErrors = append(lineErrors, "line "+strconv.Itoa(line)+": "+err.Error())
 	})

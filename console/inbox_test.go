@@ -16,7 +16,7 @@ func TestCloseInboxEntry(t *testing.T) {
 	web := openConsole(t, node, "inbox")
 	page := web.get(200, "inbox?all=no")
 	wantTexts(t, page, "A customer of yours was listed: merchant", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
-	if strings.Index(page, "A complaint about a report waits") > strings.Index(page, "The rules have changed") {
+	if strings.Index(page, "A complaint about a report waits for you") > strings.Index(page, "The rules have changed") {
 		t.Error("the entry with the earliest deadline does not come first")
 	}
 	web.post(200, "inbox/subject-1", "state", "done", "listing", "41.7", "action", "hold_funds", "result", "confirmed")
@@ -24,9 +24,9 @@ func TestCloseInboxEntry(t *testing.T) {
 		t.Errorf("got actions %q and updates %v; want one of each", node.reportedActions, node.handledEntries)
 	}
 	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "watches now: 1")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "watches now: 0")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "watches now: 1", "A customer of yours was listed: 0102/M-7")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "the inbox watches now: 1")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "the inbox watches now: 0")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "A customer of yours was listed: 0102/M-7")
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
 }
 
@@ -60,7 +60,7 @@ func TestHostileTextsAreEscapedInInbox(t *testing.T) {
 	web := openConsole(t, node, "")
 	for _, page := range []string{"inbox", "inbox?all=no", "inbox.csv"} {
 		text := strings.TrimPrefix(web.get(200, page), "\ufeff")
-		wantNoControls(t, text)
+		wantNoControlChars(t, text)
 		if strings.Contains(text, "<b>") && page != "inbox.csv" || strings.Contains(text, ",=cmd()") {
 			t.Errorf("%s has unescaped markup or formulas from the data:\n%s", page, text)
 		}

@@ -40,10 +40,10 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 			selected = append(selected, entry)
 		}
 	}
-	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.otherCount), filter == ""}}
+	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name})
+			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // the badge has no %d, so 0 is not printed
 			delete(counts, k.topic.name)
 		}
 	}
@@ -81,7 +81,7 @@ func (c *Console) hubTodosOutsideInbox(pc *pageContext) ([]todo, int) {
 	waitForStatus := c.startReadingNodes(time.Minute)
 	var todos hubTodos
 	c.addPendingDrafts(pc, &todos)
-	status, _ := waitForStatus(todayWait)
+	status, _ := waitForStatus(startPageTimeout)
 	todos.downNodes = downNodes(newNodeViews(status.GetRows(), pc.now()))
 	c.outages.annotate(todos.downNodes)
 	return mostUrgentRows(pc.hubTodoRows(&todos)), todos.count()

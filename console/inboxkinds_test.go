@@ -51,7 +51,8 @@ func TestMenuCountsTasks(t *testing.T) {
 	wantInOrder(t, openConsole(t, largeNetworkNode(t), "rules").get(200, "ask"), `Today<span class="count">99&#43;<`, `Requests<span class="count">99&#43;<`)
 }
 
-// Drafts and unresponsive nodes count as hub tasks, although they are not inbox entries.
+// The hub operates the network. Its task count includes unresponsive nodes and commands that await
+// a signature, although neither is an inbox entry.
 func TestHubMenuCountsDraftsAndDownNodes(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets, node.source = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}}}, []byte(hostileRules)
@@ -59,7 +60,7 @@ func TestHubMenuCountsDraftsAndDownNodes(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_waits", State: "new", Complaint: "5a", AtMs: time.Now().UnixMilli()}}
 	newDraft(t, node, &risk.SwitchRule{Version: 1, Rule: "large", Millis: 3_600_000}, "")
 	c := startConsole(t, node)
-	c.UseLeaves()
+	c.UseLeaves() // the start page needs a ledger; this one is empty
 	web := openLink(t, c, "today")
 	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All 3, and what was done", "The node of bank does not answer", "It may be restarting", "just now", "Second signature")
 	wantTexts(t, web.get(200, "today"), "A complaint about a report waits for you", ">Decide<")

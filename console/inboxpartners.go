@@ -66,7 +66,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 		if entry.Reason != "" {
 			entry.OutcomeText += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
-		if entry.Longer == partner.Refused || entry.Longer == partner.Granted {
+		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer: the answer to a request for an extension
 			entry.OutcomeText += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":

@@ -14,7 +14,7 @@ func TestInboxShowsEffectsOfMistakenReport(t *testing.T) {
 		{Id: "subject-1", What: "subject_cleared", State: "new", Kind: "merchant", Listing: "41.7", Reason: "undone", UndoneBy: "hub", Action: "hold_funds"},
 		{Id: "payments-41.8", What: "payments_cleared", State: "done", Listing: "41.8", Reason: "undone"},
 		{Id: "reports-2026-12-18", What: "report_suspended", State: "new", Listing: "51.0", Count: 3000, UndoFrom: 51, UndoTo: 57},
-		{Id: "weight", What: "word_lost_weight", State: "new", Reason: "import_undone", Share: 8000, UsualShare: 9900}}
+		{Id: "weight", What: "word_lost_weight", State: "new", Reason: "import_undone", Share: 8000, UsualShare: 9900}} // reports are trusted less
 	web := openConsole(t, node, "inbox")
 	wantTexts(t, web.get(200, "inbox?all=yes"), "the hub has undone this report as a mistake; end your measure: hold funds", "this report was a mistake and was undone", "3,000 listings", "<code>risknet list undo 51-57</code>",
 		"the weight of your reports is now 80% and no longer 99%, because reports of yours were undone")

@@ -95,10 +95,10 @@ func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file [
 	if len(file) == 0 && page.Merchant == "" {
 		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file, or type one merchant")
 	}
-	template := client.NewInspectionReport(wallclock.Now(), page.Note)
+	baseReport := client.NewInspectionReport(wallclock.Now(), page.Note)
 	scanRows, err := pc.inspectionRows(page.Inspection, file)
 	if err == nil {
-		err = template.ScanLatestInspections(scanRows)
+		err = baseReport.ScanLatestInspections(scanRows)
 	}
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file [
 		return err
 	}
 	result := &importResult{}
-	importer := &client.Importer{Template: template, To: author, Reject: func(r client.Reject) error {
+	importer := &client.Importer{Template: baseReport, To: author, Reject: func(r client.Reject) error {
 		result.Rejects = append(result.Rejects, r)
 		return nil
 	}}

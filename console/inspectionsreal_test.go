@@ -15,12 +15,12 @@ func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	next := dateInAMonth()
 	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", next), "On the watch list now: 1.")
 	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("merchant,when\n0102/4711,today\n")), "columns merchant, result, next and note")
-	file := func(passed, failed string) []byte {
-		return []byte("商户号,巡检结果,下次巡检日期,巡检日期\n0102/4712,合格,," + passed + "\n0102/4711,合格,," + passed + "\n0102/4712,不合格," + next + "," + failed + "\n")
+	inspectionsCSV := func(passedDate, failedDate string) []byte {
+		return []byte("商户号,巡检结果,下次巡检日期,巡检日期\n0102/4712,合格,," + passedDate + "\n0102/4711,合格,," + passedDate + "\n0102/4712,不合格," + next + "," + failedDate + "\n")
 	}
-	wantTexts(t, web.postFile(200, "inspections", "r.csv", file("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
 	today := time.Now().Format(time.DateOnly)
-	wantTexts(t, web.postFile(200, "inspections", "r.csv", file(today, "2025-10-14")), "On the watch list now: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV(today, "2025-10-14")), "On the watch list now: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
 	wantTexts(t, web.postFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date: 1.")
 }
 

@@ -24,11 +24,13 @@ import (
 // the stages it can move to.
 type institutionView struct {
 	institutionRow
-	Title             string // name of the current stage
-	Steps             []stageStep
-	StageChanges      []stageChangeView
-	NeedsTest         bool   // the node must pass the conformance test next
-	PrecisionText     string // explains the accuracy; empty without false reports
+	Title        string // name of the current stage
+	Steps        []stageStep
+	StageChanges []stageChangeView
+	NeedsTest    bool // the node must pass the conformance test next
+	// PrecisionText explains how the share of correct reports was computed. It is empty if the
+	// institution has made no false reports.
+	PrecisionText     string
 	ReportPath        string // path of the saved conformance report, if any
 	ReportProblem     string // why the conformance report is not sufficient
 	AllowedPurposes   string // permitted uses of the network's data
@@ -147,7 +149,7 @@ func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.
 	if index < 0 {
 		return nil, errors.New(pc.translate("node: %s has no node in the network yet; have one invited (risknet node invite)", opening.Name))
 	}
-	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name)
+	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name) // verifies that the node belongs to the institution
 }
 
 // conformanceProof returns the hash of the institution's conformance report, which must show a
@@ -155,7 +157,7 @@ func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.
 func (c *Console) conformanceProof(pc *pageContext, reporter string) (proof risk.Hash, err error) {
 	node, err := c.findInstitutionNode(pc, reporter)
 	if err == nil {
-		err = c.node.KnowsItsReporter(pc.Context(), node.Name)
+		err = c.node.KnowsItsReporter(pc.Context(), node.Name) // fails if the node lacks the reporter id
 	}
 	if err != nil {
 		return proof, err

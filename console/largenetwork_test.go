@@ -67,7 +67,7 @@ func largeNetworkNode(t *testing.T) *fakeNode {
 }
 
 // startLargeNetworkConsole returns a console for the role in a large network. The hub and the
-// auditor know all institutions' names.
+// auditor know all institutions' names, which they read from openings.txt.
 func startLargeNetworkConsole(t *testing.T, role string, modifiers ...func(*fakeNode)) *console.Console {
 	t.Helper()
 	node, dir := withRole(t, largeNetworkNode(t), role), t.TempDir()
@@ -75,11 +75,11 @@ func startLargeNetworkConsole(t *testing.T, role string, modifiers ...func(*fake
 		modify(node)
 	}
 	if role != "member" {
-		var openings strings.Builder
+		var namesFile strings.Builder
 		for i := range institutionCount {
-			fmt.Fprintln(&openings, &client.NamedOpening{Opening: client.Opening{Reporter: bankReporterID(i)}, Name: bankName(i)})
+			fmt.Fprintln(&namesFile, &client.NamedOpening{Opening: client.Opening{Reporter: bankReporterID(i)}, Name: bankName(i)})
 		}
-		if err := os.WriteFile(filepath.Join(dir, "openings.txt"), []byte(openings.String()), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "openings.txt"), []byte(namesFile.String()), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -28,14 +28,15 @@ func createdListings(line *audit.Line) int {
 
 func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReportSize }
 
-// readBaseline loads the older reports that describeLargeReports compares against. It does nothing
-// unless a recent report is large.
-func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, unreadSpan audit.Span) {
-	if !slices.ContainsFunc(n.lines, isLargeReport) || unreadSpan.Until == 0 {
+// readBaseline loads the older reports that describeLargeReports compares against. remainingSpan is
+// the part of the ledger that has not been fetched yet. readBaseline does nothing unless a recent
+// report is large.
+func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, remainingSpan audit.Span) {
+	if !slices.ContainsFunc(n.lines, isLargeReport) || remainingSpan.Until == 0 {
 		return
 	}
 	// An error is harmless: there are then fewer reports to compare against.
-	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
+	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.baseline = append(n.baseline, lines...)
 	}
 }

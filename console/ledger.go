@@ -18,7 +18,7 @@ import (
 )
 
 // maxScannedPerPage and maxScannedPerCSV limit how many ledger entries are scanned for one page and
-// for one CSV file.
+// for one CSV file. Package audit calls a stored entry a leaf, and a decoded entry a line.
 const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
@@ -143,7 +143,7 @@ func normalizeQuery(query url.Values) url.Values {
 }
 
 // read returns the matching entries and the span of older entries that it did not scan.
-func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.Signed, maxLines, maxLeaves int) (lines []*audit.Line, unreadSpan audit.Span, err error) {
+func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.Signed, maxMatches, maxScanned int) (lines []*audit.Line, remainingSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
 		if span.Until, err = ledger.SizeAt(pc.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {
@@ -162,9 +162,9 @@ func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *aud
 		span.Until = min(span.Until, s.before)
 	}
 	if s.group != nil {
-		return s.readGroup(pc.Context(), ledger, checkpoint, span, maxLines, maxLeaves)
+		return s.readGroup(pc.Context(), ledger, checkpoint, span, maxMatches, maxScanned)
 	}
-	return ledger.ReadBackwards(pc.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
+	return ledger.ReadBackwards(pc.Context(), checkpoint, span, s.filter, maxMatches, maxScanned)
 }
 
 func (h *auditHandlers) ledgerPage(pc *pageContext) error {
@@ -203,7 +203,7 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	lines, unreadSpan, err := search.read(pc, ledger, checkpoint, rowsPerPage, maxScannedPerPage)
+	lines, remainingSpan, err := search.read(pc, ledger, checkpoint, rowsPerPage, maxScannedPerPage)
 	if err != nil {
 		return err
 	}
@@ -215,9 +215,9 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 	sharedURL := pageURL("ledger", query)
 	query.Del("before")
 	page.Size, page.ExportURL = checkpoint.Size, pageURL("ledger.csv", query)
-	if unreadSpan.From < unreadSpan.Until {
-		page.OldestSearched = unreadSpan.Until
-		query.Set("before", strconv.FormatUint(unreadSpan.Until, 10))
+	if remainingSpan.From < remainingSpan.Until {
+		page.OldestSearched = remainingSpan.Until
+		query.Set("before", strconv.FormatUint(remainingSpan.Until, 10))
 		page.NextPageURL = pageURL("ledger", query)
 	}
 	return pc.render(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
@@ -283,7 +283,7 @@ func (n nameMap) replaceIDs(text string) string {
 // newEntryRow describes a ledger entry in the page's language.
 func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 	description := l.commandText(line.Kind)
-	if details := l.formatPhrase(line.Said, reporterNames); details != "" {
+	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said: the command's details
 		description = l.translate("%s: %s", description, details)
 	}
 	reason := line.Why
@@ -350,7 +350,7 @@ func (h *auditHandlers) ledgerCSV(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	lines, unreadSpan, err := search.read(pc, ledger, checkpoint, maxCSVRows, maxScannedPerCSV)
+	lines, remainingSpan, err := search.read(pc, ledger, checkpoint, maxCSVRows, maxScannedPerCSV)
 	if err != nil {
 		return err // a partial file would look complete
 	}
@@ -360,8 +360,8 @@ func (h *auditHandlers) ledgerCSV(pc *pageContext) error {
 		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.Description, r.Result, r.Reason, line.Command.String()})
 	}
 	name := "ledger"
-	if unreadSpan.From < unreadSpan.Until { // flag the truncation in the file name
-		name = fmt.Sprintf("ledger-from-entry-%d", unreadSpan.Until)
+	if remainingSpan.From < remainingSpan.Until { // flag the truncation in the file name
+		name = fmt.Sprintf("ledger-from-entry-%d", remainingSpan.Until)
 	}
 	return pc.sendCSV(name, table)
 }

@@ -25,8 +25,8 @@ const (
 	leavesPerBundle = 256
 	// maxBundles limits the bundles read in one step. New counts become visible after each step.
 	maxBundles = 8
-	// targetStepDuration is the target duration of one step. A single bundle can take longer,
-	// because the leaves of a large import can hold the outcomes of a hundred thousand listings.
+	// targetStepDuration is the target duration of one step. A bundle of very large leaves can take
+	// longer.
 	targetStepDuration = 100 * time.Millisecond
 	// maxListedEvents limits each event list in [ledgerCounts]. Further events are only counted.
 	maxListedEvents = 1000
@@ -139,7 +139,7 @@ func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 			reports.Reported++
 		case risk.Lifted, risk.Erased, risk.StatusUndone:
 			count.Lifted++
-			if i < len(command.Items) && command.Items[i].Reason == risk.LiftError {
+			if i < len(command.Items) && command.Items[i].Reason == risk.LiftError { // withdrawn as a false report
 				reports.Errors++
 			}
 		case risk.Refused:

@@ -47,9 +47,10 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 
 // getNewestEntries returns the newest entries of a ledger of the given size. Entries with many
 // listings are slow to read, so getNewestEntries waits at most briefWait. It then returns the
-// cached entries instead, or nil if the cache is too old.
+// cached entries instead, or nil if the cache is too old. Verifications of the last hour count as
+// the auditor's current session, and are ignored here.
 func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
-	verifiedCount, _ := lastReport.previousSession(wallclock.Now())
+	verifiedCount, _ := lastReport.lastVerifiedBeforeSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
 		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestMaxAge
@@ -82,12 +83,12 @@ func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uin
 		return newest
 	}
 	newest.size, newest.readFailed = checkpoint.Size, false
-	since, unreadSpan := newest.readAt.Add(-24*time.Hour), audit.Span{Until: checkpoint.Size}
-	for unreadSpan.Until > 0 {
+	since, remainingSpan := newest.readAt.Add(-24*time.Hour), audit.Span{Until: checkpoint.Size}
+	for remainingSpan.Until > 0 {
 		if newest.isTruncated = len(newest.lines) >= maxNewestEntries; newest.isTruncated {
 			break
 		}
-		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerRead, entriesPerRead)
+		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{}, entriesPerRead, entriesPerRead)
 		if err != nil { // the rest of the page still works
 			newest.readFailed = true
 			break
@@ -97,21 +98,21 @@ func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uin
 		end := slices.IndexFunc(lines, func(line *audit.Line) bool {
 			return (line.Leaf < verifiedCount || verifiedCount == 0) && line.At.Before(since)
 		})
-		unreadSpan = older
+		remainingSpan = older
 		if end >= 0 {
 			newest.lines, newest.baseline = append(newest.lines, lines[:end]...), lines[end:]
 			break
 		}
 		newest.lines = append(newest.lines, lines...)
 	}
-	newest.readBaseline(ctx, ledger, checkpoint, unreadSpan)
+	newest.readBaseline(ctx, ledger, checkpoint, remainingSpan)
 	return newest
 }
 
-// verificationTask returns the auditor's next task, or nil if the ledger and all nodes are
+// verificationTodo returns the auditor's next task, or nil if the ledger and all nodes are
 // verified. It also returns nil if the last verification found problems, because the page already
 // shows those at the top.
-func (pc *pageContext) verificationTask(lastReport *verificationReport, size uint64) *todo {
+func (pc *pageContext) verificationTodo(lastReport *verificationReport, size uint64) *todo {
 	task := &todo{Kind: pc.localize("Ledger", "账本"), DueText: pc.localize("no deadline", "无期限"), ButtonText: pc.localize("Verify", "核验")}
 	if lastReport == nil {
 		task.Text = pc.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
@@ -146,7 +147,7 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 	if newest.isTruncated {
 		from := newest.lines[len(newest.lines)-1].At
 		period = fmt.Sprintf(pc.localize("since %s", "%s 以来"), pc.formatDay(from, now)+" "+from.Format("15:04"))
-	} else if _, endedMS := lastReport.previousSession(now); endedMS != 0 {
+	} else if _, endedMS := lastReport.lastVerifiedBeforeSession(now); endedMS != 0 {
 		endedAt := time.UnixMilli(endedMS)
 		switch age := now.Sub(endedAt); {
 		case age > 24*time.Hour:

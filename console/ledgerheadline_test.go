@@ -21,6 +21,7 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 		line.At = time.Now().Add(-age)
 		return line
 	}
+	// A ledger starts with an entry of kind "found", which founds the network.
 	ledger := &fakeLedger{lines: []*audit.Line{newEntryAt(1, "activate_rules", time.Hour), newEntryAt(0, "found", 25*time.Hour)}, result: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")

@@ -58,10 +58,10 @@ func (g *commandGroup) contains(kind string) bool {
 }
 
 // readGroup returns the entries that belong to s.group, newest first, and the span that it did not
-// scan.
-func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxLines, maxLeaves int) (matches []*audit.Line, _ audit.Span, err error) {
-	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxLeaves); {
-		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead, maxLeaves-int(start-span.Until))
+// scan. An audit.Line is one ledger entry, and its Leaf is the entry's number.
+func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxMatches, maxScanned int) (matches []*audit.Line, _ audit.Span, err error) {
+	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxScanned); {
+		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead, maxScanned-int(start-span.Until))
 		if err != nil {
 			return nil, span, err
 		}
@@ -69,7 +69,7 @@ func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkp
 			if !s.group.contains(line.Kind) {
 				continue
 			}
-			if matches = append(matches, line); len(matches) == maxLines {
+			if matches = append(matches, line); len(matches) == maxMatches {
 				return matches, audit.Span{From: span.From, Until: line.Leaf}, nil
 			}
 		}
@@ -109,7 +109,7 @@ func (l locale) commandChoices(chosen string) []commandGroup {
 	groups := slices.Clone(commandGroups)
 	for i := range groups {
 		g := &groups[i]
-		g.Title = l.withCount(g.title, 0)
+		g.Title = l.withCount(g.title, 0) // only translates, because the title has no %d
 		g.Choices = []selectChoice{{g.name, l.localize("All: ", "全部") + g.Title, g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {

@@ -14,7 +14,7 @@ import (
 
 // linkNode is the part of the node API for links. When a merchant that was reported in a fraud case
 // moves to another acquirer, it gets a new merchant number. A link ties that number to the case.
-// The new acquirer confirms that the merchant is the same, and the hub then enters the link.
+// The new acquirer confirms that the merchant is the same, and the hub then records the link.
 //
 // linkNode is not part of [Node], so that implementations of Node from earlier releases stay valid.
 type linkNode interface {
@@ -47,8 +47,8 @@ func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 	return choices
 }
 
-// decideLink handles a click on one of the buttons from [locale.linkChoices].
-func (c *Console) decideLink(pc *pageContext) error {
+// decideMerchantLink handles a click on one of the buttons from [locale.linkChoices].
+func (c *Console) decideMerchantLink(pc *pageContext) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {
 		return errPageNotFound
@@ -91,6 +91,7 @@ func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	if err == nil {
 		_, _, err = node.WatchCreditCodes(pc.Context(), list)
 	}
+	// list.Unread is the number of credit codes that could not be parsed.
 	if page.Error = pc.explainError(err); err == nil && list.Unread > 0 {
 		page.Confirmation += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
 	}

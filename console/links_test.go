@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeLinkNode records decisions about links.
+// fakeLinkNode records decisions about merchant links. A link ties a merchant's new number to an
+// existing fraud case.
 type fakeLinkNode struct {
 	*fakeNode
 	entry     *apiv1.InboxEntry
@@ -49,6 +50,7 @@ func TestLinksAreDecidedInTheInbox(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?what=links"), "Does the number belong to this case?", "Yes, it belongs to the case", "No, it does not")
 	web.post(200, "inbox-link/ab12", "choice", "yes")
 
+	// IsOwnCode means that the acquirer code 0203 belongs to member-2.
 	link.State, link.Institution, link.IsOwnCode, node.entry.What = "yes", "member-2", true, "link_requested"
 	node.fakeNode = withRole(t, &fakeNode{}, "hub")
 	web = openConsole(t, node, "")

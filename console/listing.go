@@ -85,8 +85,8 @@ func (c *Console) listingPage(pc *pageContext) error {
 	for _, t := range listing.Taken {
 		page.ActionsTaken = append(page.ActionsTaken, pc.translate("%s: %d institutions", pc.termLabel(t.Action), t.Institutions))
 	}
-	if exit := apiv1.ExitOf(listing.Exit); exit != nil {
-		page.Appeals = []appealView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
+	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit: instructions for an appeal
+		page.Appeals = []appealView{{Listings: []string{listing.Id}, EN: *appeal, ZH: client.ExitInChinese(*appeal)}}
 	}
 	return pc.render(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
 }
@@ -228,9 +228,11 @@ func endOfDay(text string) (time.Time, error) {
 	return day.AddDate(0, 0, 1).Add(-time.Millisecond), nil
 }
 
-func (c *Console) liftPage(pc *pageContext) error { return c.showLift(pc, nil) }
+// withdrawPage asks the user to confirm the withdrawal of a listing. The API calls this "lifting"
+// the listing, and the page calls it "taking it back".
+func (c *Console) withdrawPage(pc *pageContext) error { return c.showWithdraw(pc, nil) }
 
-func (c *Console) showLift(pc *pageContext, formErr error) error {
+func (c *Console) showWithdraw(pc *pageContext, formErr error) error {
 	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err
@@ -263,7 +265,7 @@ func (c *Console) canUndo(pc *pageContext) bool {
 	return err == nil && network.Protocol >= client.UndoProtocol
 }
 
-func (c *Console) liftListing(pc *pageContext) error {
+func (c *Console) withdrawListing(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
 	}
@@ -278,7 +280,7 @@ func (c *Console) liftListing(pc *pageContext) error {
 		return err
 	})
 	if err != nil {
-		return c.showLift(pc, err)
+		return c.showWithdraw(pc, err)
 	}
 	return pc.redirect(pageURL("listings/"+pc.PathValue("id"), pageQuery))
 }

@@ -39,7 +39,7 @@ type listingsView struct {
 	Rows           []listingRow
 	ScannedCount   int // records scanned so far, if the scan is incomplete
 	NextPageURL    string
-	CurrentCount   string // number of current listings, if none ends soon
+	CurrentCount   string // label with the total; set only if no listing ends soon
 	AllURL         string // URL of the view of all current listings
 	FullSearchURL  string // URL of the full background search
 	ExportURL      string
@@ -161,7 +161,8 @@ func (c *Console) findListings(pc *pageContext, request *apiv1.FindListingsReque
 		if next != "" && timeLeft <= 0 {
 			return errTimeBudgetExceeded
 		}
-		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // next still points at the cancelled page
+		// If the timer cancels a later request, the search can resume from the cursor in next.
+		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) })
 		return nil
 	})
 	if errors.Is(err, errTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), errTimeBudgetExceeded) {

@@ -68,6 +68,7 @@ func (c *Console) searchResult(pc *pageContext) (*listingSearch, *task, error) {
 	return result, t, t.err
 }
 
+// Errors start with the name of the faulty input. "path" means the path of the URL.
 var errListingSearchExpired = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: this console no longer has this search; start it again under Our listings")
 
 func (c *Console) searchResultPage(pc *pageContext) error {

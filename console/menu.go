@@ -36,7 +36,7 @@ var sections = []section{
 	{"network", "Network"},
 	{"verify", "Verify"},
 	{"ledger", "Ledger"},
-	{"then", "Past answers"},
+	{"then", "Past answers"}, // checks against a past state of the network
 }
 
 // sectionByFirstSegment assigns a section to pages outside that section's path. For example, the

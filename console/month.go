@@ -19,7 +19,8 @@ import (
 )
 
 // maxSelectableMonths is how many months the user can choose from. Institutions cannot submit
-// figures for much older days.
+// figures for much older days. A day is "closed" once an institution has submitted its figures for
+// that day. The figures are encrypted, which the pages call "sealed".
 const maxSelectableMonths = 24
 
 var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
@@ -47,7 +48,7 @@ func (c *Console) readSelectedMonth(pc *pageContext) (*figures.Month, error) {
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
 		m, err := c.readMonth(pc, month)
-		if err != nil || m.Closed > 0 || m.IsUnreadable() {
+		if err != nil || m.Closed > 0 || m.IsUnreadable() { // Closed: the number of closed days
 			return m, err
 		}
 		emptyMonth = m
@@ -120,7 +121,7 @@ func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figure
 func (c *Console) readMonthWithCounts(pc *pageContext) (*figures.Month, error) {
 	m, err := c.readSelectedMonth(pc)
 	if node, ok := c.node.(client.RiskNode); ok && err == nil {
-		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name)
+		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name) // Known: the network's own counts
 	}
 	return m, err
 }

@@ -22,7 +22,7 @@ func endOfLastMonth() time.Time { return time.Now().AddDate(0, 0, -time.Now().Da
 func dayFiguresJSON(t *testing.T, date string) []byte {
 	t.Helper()
 	text, err := json.Marshal(figures.Day{Date: date, Version: 2, Institution: hostileText, Figures: []figures.Figure{
-		{Words: figures.Dimensions{Rail: hostileText, Channel: hostileText, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}})
+		{Words: figures.Dimensions{Rail: hostileText, Channel: hostileText, Scene: "inbound", Country: "TH", Currency: "CNY"}, Count: 12, Amount: 123_456_789_012}}}) // Words: the dimensions of the figure
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,13 +67,13 @@ func TestMonthPageShowsDailyFigures(t *testing.T) {
 	page := web.get(200, "month")
 	wantTexts(t, page, "2,469,135,780.24", "Thailand", "Cannot be read", "Closed late", name)
 	for _, page := range []string{page, web.get(200, "month/print"), web.get(200, "month?lang=zh-CN"), web.get(200, "month/print")} {
-		wantNoControls(t, page)
+		wantNoControlChars(t, page)
 		if strings.Contains(page, "<script>") || strings.Contains(page, "<b>\\") {
 			t.Errorf("the page has unescaped markup from the data: %s", page)
 		}
 	}
 	table := web.get(200, "month.csv")
-	wantNoControls(t, table)
+	wantNoControlChars(t, table)
 	if wantTexts(t, table, "'=cmd()|"); strings.Contains(table, "\n=cmd") || strings.Contains(table, ",=cmd") || strings.Contains(table, ",\"=cmd") {
 		t.Errorf("unescaped formula in CSV: %s", table)
 	}

@@ -35,7 +35,7 @@ type nodeView struct {
 	*apiv1.StatusRow
 	IsDown, IsStale bool
 	CertExpiresSoon bool
-	Root, Age       string
+	Root, Age       string // the ledger's root hash in hex; the age of the data
 	ListingsInForce string // a number, or an upper bound such as "≤ 41"
 	DownSinceMS     int64  // 0 if unknown
 	MayBeDownLonger bool   // the outage may have begun before DownSinceMS

@@ -49,7 +49,7 @@ func TestDownNodeShowsItsLastStatus(t *testing.T) {
 	row := &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Size: 41, Root: []byte{0xab, 0xcd}, CertificateExpiresAtMs: time.Now().AddDate(1, 0, 0).UnixMilli()}
 	node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}}}
 	web := openConsole(t, node, "network")
-	wantInOrder(t, web.get(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)")
+	wantInOrder(t, web.get(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)") // the heading of the upcoming expiries
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
 	wantInOrder(t, web.get(200, "network"), "n2 (acme) does not answer, since ", "values of its last answer", "abcd", "Certificate of n2 (acme)")
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}

@@ -20,7 +20,7 @@ func (c *Console) hasFewListings(pc *pageContext, reporter string) bool {
 // of them. If that takes longer than pageWait, the page falls back to storage order and says so.
 func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListingsRequest, page *listingsView) error {
 	query := pc.URL.Query()
-	page.OtherID = request.Reporter
+	page.OtherID = request.Reporter // the institution whose listings are shown
 	var listings []*apiv1.Listing
 	var err error
 	next := query.Get("after")

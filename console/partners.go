@@ -67,7 +67,7 @@ func (c *Console) canWrite() bool { return c.node.Profile().Role() != roleOperat
 // requests approved automatically.
 type partnersView struct {
 	Tables        []partnerTable
-	AutoApprovals []acceptanceRow
+	AutoApprovals []autoApprovalRow
 	Form          []field // empty for read-only users
 	Error         *errorView
 }
@@ -83,7 +83,9 @@ type partnerRow struct {
 	*apiv1.PartnerRecord
 }
 
-type acceptanceRow struct {
+// autoApprovalRow is the limit up to which a partner's hold requests are approved automatically.
+// The API calls this limit an acceptance.
+type autoApprovalRow struct {
 	Partner, Amount string
 	*apiv1.Acceptance
 }
@@ -102,7 +104,7 @@ func (c *Console) showPartners(pc *pageContext, values url.Values, formErr error
 	page := &partnersView{Tables: pc.partnerTables(list), Error: pc.explainError(formErr)}
 	for _, p := range list {
 		for _, a := range p.Acceptances {
-			page.AutoApprovals = append(page.AutoApprovals, acceptanceRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
+			page.AutoApprovals = append(page.AutoApprovals, autoApprovalRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
 		}
 	}
 	if c.canWrite() {

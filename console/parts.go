@@ -36,7 +36,7 @@ type bar struct {
 
 // verdict is a page's one-sentence conclusion.
 type verdict struct {
-	Advice      string // name of the advice; empty if there is a Badge instead
+	Advice      string // recommended action, such as "deny"; empty if Badge is set
 	Badge       string
 	Tone        string // colour of the badge: good, info, warn or bad
 	Text        string

@@ -210,6 +210,7 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 		if err != nil {
 			return nil, 0, err
 		}
+		// Then rebuilds the state that the network had at that moment.
 		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
 			if state.restored = nil; strings.HasPrefix(err.Error(), tokenKeyErrorPrefix) && h.resultsDir != "" {
 				err = fmt.Errorf("%w, and save it as %s", err, h.retiredKeysPath())

@@ -38,7 +38,7 @@ type paymentView struct {
 	Note             string
 	Error            *errorView
 	IdentityRecorded bool   // an identity check was just recorded
-	SimilarRefusals  string // how they turned out, if known
+	SimilarRefusals  string // outcomes of other payments refused for this reason
 }
 
 // paymentParty is a subject of the payment, such as the payer's phone.
@@ -52,8 +52,8 @@ type paymentParty struct {
 type callerInfo struct {
 	IsForbidden bool // the law forbids any explanation
 	Text        string
-	Appeal      *apiv1.AnswerExit
-	CanObject   bool // the customer can object to a listing
+	Appeal      *apiv1.AnswerExit // instructions for an appeal
+	CanObject   bool              // the customer can object to a listing
 }
 
 // reasonRow is one reason for the answer: a listing or a rule. Rules whose advice is no stricter
@@ -229,8 +229,8 @@ func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict
 }
 
 // mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
-// a rule. If the overall advice is step_up or limit, reasons with exactly that advice are
-// preferred, because stricter reasons then only affect settlement with the payee.
+// a rule. A reason about settlement with the payee can be stricter than the advice for the payment
+// itself. So if that advice is step_up or limit, reasons with the same advice are preferred.
 func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
 	result := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
@@ -324,10 +324,10 @@ func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *an
 	if !info.CanObject {
 		return info
 	}
-	exit := a.Appeals[0]
-	info.Appeal = &exit.EN
+	appeal := a.Appeals[0]
+	info.Appeal = &appeal.EN
 	if pc.chinese {
-		info.Appeal = &exit.ZH
+		info.Appeal = &appeal.ZH
 	}
 	info.Text = fmt.Sprintf(pc.localize("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
 		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Appeal.Days)

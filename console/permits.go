@@ -18,7 +18,9 @@ import (
 type permitNode interface {
 	Permits(ctx context.Context, product, acquirer string) (*apiv1.ListPermitsResponse, error)
 	AskPermit(ctx context.Context, product, acquirer string) (node string, err error)
+	// AskedPermits returns this institution's pending requests.
 	AskedPermits(ctx context.Context) ([]client.WaitingPermit, error)
+	// WaitingPermits returns the pending requests of all institutions. Only the hub may call it.
 	WaitingPermits(ctx context.Context, drop ...string) ([]client.WaitingPermit, error)
 	DropAnswered(ctx context.Context, changes []risk.PermitChange) error
 }
@@ -183,8 +185,8 @@ func (c *Console) requestPermit(pc *pageContext) error {
 // grantedProductWarnings warns about products that an institution could still use after being
 // suspended.
 func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]string, error) {
-	opening, _ := c.findOpening(pc, reporter) // on error, the code is treated as unknown
-	code, products, err := client.PermittedProducts(pc.Context(), c.node, opening.Name)
+	institution, _ := c.findOpening(pc, reporter) // looks up the name; on error, the code counts as unknown
+	code, products, err := client.PermittedProducts(pc.Context(), c.node, institution.Name)
 	switch {
 	case err != nil || len(products) == 0:
 		return nil, err

@@ -20,7 +20,7 @@ func nodeWithProducts(t *testing.T, role string) *fakeNode {
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0103"}}}}
 	node.permits = &apiv1.ListPermitsResponse{Products: []*apiv1.Product{{Id: "app", Name: "App payment", NameZh: "App 支付"}, {Id: "palm", Name: "Palm payment", NameZh: "刷掌支付"}},
 		Permits: []*apiv1.Permit{{Product: "app", Acquirer: "0102", Names: []string{"MEMBER-1"}, State: "granted", UntilMs: 4_102_444_800_000},
-			{Product: "palm", Acquirer: "0102", State: "refused", WayOut: "pass the tests", WayOutZh: "请先完成联调测试"}}}
+			{Product: "palm", Acquirer: "0102", State: "refused", WayOut: "pass the tests", WayOutZh: "请先完成联调测试"}}} // WayOut: how to fix the refusal
 	return node
 }
 
@@ -48,14 +48,15 @@ func TestHubGrantsRequestedProduct(t *testing.T) {
 
 func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
-	opening := client.NamedOpening{Name: "member-1"}
-	opening.Reporter = risk.ID{7}
-	node.network, node.institution = &apiv1.NetworkResponse{Protocol: client.PermitsProtocol}, &apiv1.Institution{Reporter: opening.Reporter.String(), Role: "member", Stage: "live"}
+	member := client.NamedOpening{Name: "member-1"} // links the name to a reporter id
+	member.Reporter = risk.ID{7}
+	node.network, node.institution = &apiv1.NetworkResponse{Protocol: client.PermitsProtocol}, &apiv1.Institution{Reporter: member.Reporter.String(), Role: "member", Stage: "live"}
 	node.institutions = []*apiv1.Institution{node.institution}
-	dir, page := t.TempDir(), "institutions/"+opening.Reporter.String()+"/move?to=suspended"
+	dir, page := t.TempDir(), "institutions/"+member.Reporter.String()+"/move?to=suspended"
 	web := openLink(t, startConsoleInDirectory(t, node, dir), "")
 	wantTexts(t, web.get(200, page), "The directory of institution codes has no code for it")
-	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), opening); err != nil {
+	// The console reads the institutions' names from openings.txt.
+	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), member); err != nil {
 		t.Fatal(err)
 	}
 	wantTexts(t, web.get(200, page), "These products stay open to its code 0102", ": app")
@@ -116,7 +117,7 @@ func TestChangedHubCommandIsNotSigned(t *testing.T) {
 	}
 	shownHash := shownValuesHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
 	page := web.post(400, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownHash)...)
-	wantTexts(t, page, "nothing is signed yet", "hand the papers that are missing")
+	wantTexts(t, page, "nothing is signed yet", "hand the papers that are missing to the hub")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was signed although a value had changed")
 	}

@@ -16,7 +16,7 @@ func TestPreviewsMaskPersonalNumbers(t *testing.T) {
 	if texts := (locale{}).requestSummary(request); !slices.Contains(texts, "Words for the partner: "+masked) {
 		t.Errorf("hold preview = %q, want the masked note", texts)
 	}
-	if message, err := readNoteAndPapers(url.Values{"note": {entered}}); err != nil || message.Text != masked {
+	if message, err := readNoteAndAttachments(url.Values{"note": {entered}}); err != nil || message.Text != masked {
 		t.Errorf("complaint note = %q, %v; want it masked", message.Text, err)
 	}
 }

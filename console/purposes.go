@@ -16,7 +16,7 @@ func (cmd *hubCommand) addPurposeFields(chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
 		f := field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
 		if slices.Contains(chosen, name) {
-			cmd.hiddenFields, f.Example = append(cmd.hiddenFields, field{Name: "purposes", Value: name}), "checked"
+			cmd.hiddenFields, f.Example = append(cmd.hiddenFields, field{Name: "purposes", Value: name}), "checked" // on a checkbox, Example ticks the box
 		}
 		cmd.editableFields = append(cmd.editableFields, f)
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub revokes one of a member's permitted uses of the data while the member's client has an
-// open stream. The client must get an error. It must neither fail over to the hub's node nor fall
-// back to its default advice.
+// The hub is the network's operator. It revokes one of a member's permitted uses of the data while
+// the member's client has an open stream. The client must return an error. It must not retry at the
+// hub's node, and it must not return a default answer.
 func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	office := newHubOffice(t)
 	member, err := office.network.Client("member-1", "")
@@ -55,6 +55,8 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	draft := "drafts/" + textBetween(t, bea.get(200, "drafts"), `/drafts/`, `"`)
 	page := bea.get(200, draft)
 	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")
+	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
+	// shown.
 	wantTexts(t, bea.post(200, draft, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 
 	await.Condition(t, "the refusal of the purpose", func() bool { return status.Code(check("aml")) == codes.PermissionDenied })

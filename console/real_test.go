@@ -74,6 +74,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	member, auditor := startRealNodes(t)
 	web := openConsole(t, member, "")
 	page := web.post(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
+	// payee-black-grave is the id of the rule for payees with a severe blacklist entry.
 	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent origins: 1")
 
 	page = web.post(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")

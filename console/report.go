@@ -156,16 +156,17 @@ func (c *Console) sendReport(pc *pageContext) error {
 	if r == nil {
 		return errReportExpired
 	}
-	trial := c.tasks.get(r.dryRunTaskID)
+	dryRun := c.tasks.get(r.dryRunTaskID)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.importTaskID == nil && trial.hasEnded() && trial.err == nil {
+	if r.importTaskID == nil && dryRun.hasEnded() && dryRun.err == nil {
 		r.importTaskID = new(c.tasks.start(c.importTask(r, pc.locale, false)))
 		c.tasks.get(*r.importTaskID).wait(pageWait)
 	}
 	return pc.redirect("report/" + pc.PathValue("number"))
 }
 
+// Errors start with the name of the faulty input. "path" means the path of the URL.
 var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
 
 // newestTask returns the import's task or, if the import has not started, the dry run's task.

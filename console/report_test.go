@@ -36,19 +36,19 @@ func (web *webClient) postReport(wantStatus int, name, text string, fields ...st
 	return page
 }
 
-// acceptingNode is a fakeNode that accepts every report and returns an outcome for each listing.
-type acceptingNode struct {
+// reportAcceptingNode is a fakeNode that accepts every report and returns an outcome for each listing.
+type reportAcceptingNode struct {
 	*fakeNode
 	mu sync.Mutex
 }
 
-func (node *acceptingNode) Author(ctx context.Context) (*client.Author, error) {
+func (node *reportAcceptingNode) Author(ctx context.Context) (*client.Author, error) {
 	author, err := node.fakeNode.Author(ctx)
 	author.To = node
 	return author, err
 }
 
-func (node *acceptingNode) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+func (node *reportAcceptingNode) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	node.mu.Lock()
 	defer node.mu.Unlock()
 	signed, err := risk.DecodeSigned(in.Signed)
@@ -71,7 +71,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 	page := web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
 	wantTexts(t, page, "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
 	if len(node.sentCommands) != 0 {
-		t.Fatal("the trial sent a command")
+		t.Fatal("the dry run sent a command")
 	}
 	wantTexts(t, web.get(200, "report/0?lang=zh-CN"), "手机号：缺少国家代码", "确认报送 2 条")
 	web.get(200, "report/0?lang=en")
@@ -79,7 +79,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 }
 
 func TestReportIsSentOnce(t *testing.T) {
-	node := &acceptingNode{fakeNode: &fakeNode{}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")
 	web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
 	wantTexts(t, web.post(200, "report/0"), "The report is done", "Newly listed</dt><dd>2", "<code>risknet list undo ")
@@ -115,7 +115,8 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 	}
 }
 
-// The user can correct the form without selecting the file again.
+// The user can correct the form without selecting the file again. The field "again" holds the
+// number of the earlier upload.
 func TestUploadedFileIsReused(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.postReport(400, "list.txt", "13800138000", "kind", ""), "If you choose no other file, list.txt is used", `name="again" value="0"`)

@@ -111,7 +111,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 	if template.Kind == 0 && (rows.Format() == client.FormatValues || rows.Format() == client.FormatIPsum) {
 		return nil, nil, newPageError("文件每行为一个标识，请选择其主体类型", "kind: is missing; each line is an identifier, so choose their kind")
 	}
-	if err := client.AreInspections(rows.Unused); err != nil {
+	if err := client.AreInspections(rows.Unused); err != nil { // rejects files of inspection results
 		return nil, nil, err
 	}
 	hasColumn := func(field string) bool {
@@ -119,7 +119,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 	}
 	if !hasColumn("code") && !hasColumn("expires") { // all records share the form's risk type and expiry
 		isCustomExpiry := r.values.Get("expires") != wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)
-		if err := c.node.FitLife(ctx, &template, isCustomExpiry); err != nil {
+		if err := c.node.FitLife(ctx, &template, isCustomExpiry); err != nil { // enforces the maximum lifetime
 			return nil, nil, err
 		}
 	}
@@ -132,7 +132,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 	// form.
 	importer := &client.Importer{Template: template, Source: source, Exact: r.values.Get("exact") != "",
 		AskCodeTable: func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }}
-	if name := r.values.Get("here"); name != "" {
+	if name := r.values.Get("here"); name != "" { // advice for the institution's own nodes only
 		advice, err := risk.ParseAdvice(name)
 		if err != nil {
 			return nil, nil, fmt.Errorf("here: %w", err)
@@ -146,7 +146,9 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if rows.HasDelistingDates() {
-		importer.Standing = importer.Past // lets the importer lift listings that the file marks as ended
+		// Both fields are functions that export existing listings. Setting Standing lets the
+		// importer lift the listings that the file marks as ended.
+		importer.Standing = importer.Past
 	}
 	return importer, rows, nil
 }

@@ -19,7 +19,7 @@ type reporterWeek struct {
 
 // weekCounts counts the listings that an institution reported, and those that it withdrew as false
 // reports.
-type weekCounts struct{ Reported, Errors uint64 }
+type weekCounts struct{ Reported, Errors uint64 } // Errors: false reports
 
 func startOfWeek(t time.Time) time.Time {
 	day := startOfDay(t)
@@ -52,7 +52,7 @@ func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *char
 		weekStart := thisWeek.AddDate(0, 0, 7*(i-displayedWeeks+1))
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
 		reported, falseReports = reported+week.Reported, falseReports+week.Errors
-		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}},
+		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}}, // "stop" and "all" are CSS classes
 			Tooltip: fmt.Sprintf(pc.localize("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
 			weekColumn.AxisLabel = weekStart.Format(pc.localize("2 Jan", "1/2"))

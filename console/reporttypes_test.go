@@ -11,7 +11,7 @@ import (
 // numbers in a file are ambiguous, the form asks which table applies.
 func TestAmbiguousRiskCodesNeedCodeTable(t *testing.T) {
 	const cards = "card,code\n6222021234567890128,04\n"
-	node := &acceptingNode{fakeNode: &fakeNode{}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")
 	page := web.postReport(400, "cards.csv", cards, "kind", "")
 	wantTexts(t, page, "04 is Selling stolen goods", "Lost or stolen card (victim)", "say which types are meant")
@@ -28,7 +28,7 @@ func TestAmbiguousRiskCodesNeedCodeTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if command.Items[0].Code != 1004 || body.Part != risk.PartVictim || body.Action != risk.StepUp {
+	if command.Items[0].Code != 1004 || body.Part != risk.PartVictim || body.Action != risk.StepUp { // Part: the subject's role in the fraud
 		t.Errorf("got code %d, role %s, advice %s; want 1004, victim, step_up", command.Items[0].Code, body.Part, body.Action)
 	}
 }

@@ -21,20 +21,26 @@ type riskNode interface {
 	ListedSubject(ctx context.Context, kind risk.Kind, value string) (*apiv1.Subject, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 
+	// KeptDays returns the daily payment totals that institutions have submitted.
 	KeptDays(ctx context.Context, from, to string, own bool) ([]*apiv1.ClosedDay, error)
 	Inbox(ctx context.Context, after uint64, states []string, fn func(*apiv1.InboxEntry) error) error
+	// TellOfEntry tells the network how the institution acted on an inbox entry.
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
 	HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
 	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error)
 	WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error)
 	WatchAlerts(ctx context.Context, after uint64, follow bool, fn func(*apiv1.Alert) error) error
 
+	// The next four methods manage exceptions, which the API also calls overrides. An exception is
+	// an institution's own advice about one identifier.
 	OverridesWithoutListing(ctx context.Context, limit int) (list []*apiv1.Override, hasMore bool, err error)
 	PutOverride(ctx context.Context, e client.Exception) ([]*apiv1.Override, error)
 	PutOverrides(ctx context.Context, list []*apiv1.Override) (changed int, err error)
 	EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error)
 
-	FitLife(ctx context.Context, r *client.Report, asked bool) error
+	// FitLife caps a report's expiry at the network's maximum lifetime. If the user chose the
+	// expiry, FitLife returns an error instead of changing it.
+	FitLife(ctx context.Context, r *client.Report, isUserChosen bool) error
 	PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error
 	PrepareInspections(ctx context.Context, im *client.Importer, reporter risk.ID) error
 	AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, check client.IdentityCheck) (*apiv1.IdentityCheckResponse, error)
@@ -74,8 +80,8 @@ func (c *Console) riskPages() routeTable {
 		"GET /listings/{id}":         c.listingPage,
 		"GET /listings/{id}/extend":  c.extendPage,
 		"POST /listings/{id}/extend": c.extendListing,
-		"GET /listings/{id}/lift":    c.liftPage,
-		"POST /listings/{id}/lift":   c.liftListing,
+		"GET /listings/{id}/lift":    c.withdrawPage,
+		"POST /listings/{id}/lift":   c.withdrawListing,
 
 		"GET /alerts":            c.alertsPage,
 		"GET /alerts.csv":        c.alertsCSV,
@@ -88,7 +94,7 @@ func (c *Console) riskPages() routeTable {
 		"POST /inbox-watch": c.watchCustomers,
 		"POST /inbox-name":  c.changeUserName,
 
-		"POST /inbox-link/{id}": c.decideLink,
+		"POST /inbox-link/{id}": c.decideMerchantLink,
 
 		"GET /month":       c.monthPage,
 		"GET /month.csv":   c.monthCSV,

@@ -57,7 +57,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 		return &apiv1.Alert{Cursor: cursor, AtMs: 1_790_000_000_000, What: "can_go_on", Cause: "rule_off", TransactionId: transaction, CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY",
 			AdviceThen: "deny", AdviceNow: adviceNow, DecisionId: decisionID, Rules: []string{"refuse-all"}, RulesVersion: 7, RulesChange: "rules-7-ab"}
 	}
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{releasedAlert(1, "T-1", "allow"), releasedAlert(2, "T-2", "observe"), releasedAlert(3, "T-3", "allow"), newAlert(4, "T-3", "listed", "")}}}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{releasedAlert(1, "T-1", "allow"), releasedAlert(2, "T-2", "observe"), releasedAlert(3, "T-3", "allow"), newAlert(4, "T-3", "listed", "")}}}}
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox"), "3 payments that rules had stopped can go on", "alerts/rules-7-ab")
@@ -74,7 +74,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 }
 
 func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", "")}}}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", "")}}}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "transaction", "T-99", "result", "confirmed_fraud"), "Noted. Payments: 1.")
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].TransactionId != "T-2" || node.reportedOutcomes[0].Result != "confirmed_fraud" {
@@ -96,7 +96,7 @@ func TestAlertResolvesSharedTransactionID(t *testing.T) {
 			Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: []byte{payee}}}}}}
 	}
 	decisions := []*apiv1.Decision{newDecision("01", a.CheckedAtMs, 1), newDecision("02", a.CheckedAtMs+60_000, 2)}
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{a}, pastDecisions: &apiv1.ListDecisionsResponse{Decisions: decisions}}}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{a}, pastDecisions: &apiv1.ListDecisionsResponse{Decisions: decisions}}}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Noted. Payments: 1.")
 	if len(node.reportedOutcomes) != 2 || node.reportedOutcomes[1].DecisionId != "01" {
@@ -181,7 +181,7 @@ func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 }
 
 func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{currentListing()}}}}
+	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{currentListing()}}}}
 	node.profile.Reporter = "0b"
 	web := openConsole(t, node, "")
 	subjectQuery := "?subject=" + testSubject
@@ -220,6 +220,8 @@ func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	}
 }
 
+// Identifiers are hashed with a token key, and keys are numbered by epoch. Key 2 is closed, so the
+// one exception that uses it no longer matches anything.
 func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{network: &apiv1.NetworkResponse{Epochs: []uint32{3}}}, fakeRiskData: fakeRiskData{overrides: []*apiv1.Override{
 		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},

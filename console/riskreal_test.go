@@ -22,7 +22,7 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 	wantTexts(t, page, "The report is done", "Newly listed</dt><dd>2", "Lines with errors")
 
 	wantTexts(t, web.get(200, "listings?view=ending"), "There are none", "All current listings: ", "listings?view=all")
-	wantTexts(t, web.get(200, "listings"), "case 17, ring", "/lift?subject=")
+	wantTexts(t, web.get(200, "listings"), "case 17, ring", "/lift?subject=") // "ring" is the note in the CSV file
 	for page := web.post(200, "search", "q", "13800138001"); strings.Contains(page, `id="live"`); {
 		page = web.get(200, "search/0")
 	}
@@ -34,7 +34,7 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 		}
 	}
 	link := listingLink.FindString(web.post(200, "listings", "kind", "phone", "value", "13800138001"))
-	wantTexts(t, web.get(200, link), "ring", "pending second")
+	wantTexts(t, web.get(200, link), "ring", "pending second") // the state: waiting for a second report
 	id, subject, _ := strings.Cut(link, "?")
 	until := time.Now().AddDate(0, 0, 90).Format(time.DateOnly)
 	wantTexts(t, web.post(200, id+"/extend?"+subject, "until", until), `title="`+until+" 23:59:59", "ring")

@@ -54,6 +54,8 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
 		return nil, errors.New(pc.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
 	}
+	// signHubCommand adds the field "quorate" to the form if the network has refused the command
+	// for lack of a second signature.
 	cmd := &hubCommand{Title: "Change the rules in force", formURL: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")
 	cmd.hiddenFields = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
@@ -91,6 +93,7 @@ func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url
 		}
 		return nil
 	}
+	// A trial replays past payments against the rule set. The second signer sees its result.
 	cmd.params, cmd.needsQuorum, cmd.trial = &risk.ActivateRules{Version: version}, true, c.lastTrial(source)
 	return nil
 }

@@ -159,6 +159,7 @@ func (c *Console) countHits(pc *pageContext, page *rulesView) error {
 		page.Rules[i].Hits = hits[page.Rules[i].ID]
 	}
 	page.HasHitCounts = true
+	// Reach describes which payments the count covered.
 	page.Notices = append(page.Notices, pc.translate("Hits are of your institution's payments since %s: %d were looked at.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
 		page.Notices = append(page.Notices, pc.translate("%s cannot be reached, so its answers are missing here.", m.Name))

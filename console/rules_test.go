@@ -20,6 +20,8 @@ func TestRulesPageShowsHitsAndRulesThatAreOff(t *testing.T) {
 	wantTexts(t, web.get(200, "rules"), "No rule set is in force.")
 }
 
+// Rule set 2 is being rolled out. Two institutions already use it, and the other institutions still
+// use rule set 1.
 func TestRulesPageShowsStageOfRuleSet(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1, Running: 2, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}},
 		Staged: &apiv1.StagedRules{Version: 2, Stage: "some", Institutions: []string{"bank", "wallet"}}}}}

@@ -27,10 +27,11 @@ type searchSource struct {
 	find func(pc *pageContext, s *client.SearchText) ([]searchHit, error)
 }
 
-// searchLine searches for one line of input as a whole. If that finds nothing, it searches
-// for each number in the line separately.
-func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isOrder bool) []resultGroup {
-	lineResults := h.searchText(pc, s, isOrder)
+// searchLine searches for one line of input as a whole. If that finds nothing, it searches for each
+// number in the line separately. A text that could be a personal identifier has NeedsConfirmation
+// set. Orders are searched for such a text only if the user confirms that it is an order number.
+func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) []resultGroup {
+	lineResults := h.searchText(pc, s, isConfirmedOrderNumber)
 	if len(lineResults.Hits) > 0 {
 		return []resultGroup{lineResults}
 	}
@@ -43,21 +44,21 @@ func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isOrd
 	}
 	var parts []resultGroup
 	for i := range numbers {
-		parts = append(parts, h.searchText(pc, &numbers[i], isOrder))
+		parts = append(parts, h.searchText(pc, &numbers[i], isConfirmedOrderNumber))
 	}
 	return parts
 }
 
 // searchText searches all applicable kinds of records concurrently.
-func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isOrder bool) resultGroup {
-	sources := h.searchSources(pc, s, isOrder)
+func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) resultGroup {
+	sources := h.searchSources(pc, s, isConfirmedOrderNumber)
 	results, errs := make([][]searchHit, len(sources)), make([]error, len(sources))
 	var wg sync.WaitGroup
 	for i, source := range sources {
 		wg.Go(func() { results[i], errs[i] = source.find(pc, s) })
 	}
 	wg.Wait()
-	part := resultGroup{Text: s.Text, AsksIfOrder: h.canSeePayments() && s.NeedsConfirmation && !isOrder}
+	part := resultGroup{Text: s.Text, AsksIfOrder: h.canSeePayments() && s.NeedsConfirmation && !isConfirmedOrderNumber}
 	var names []string
 	for i, source := range sources {
 		if !slices.Contains(names, source.name) {
@@ -136,17 +137,17 @@ func (c *Console) missingListingReason(pc *pageContext, text string) string {
 
 // searchSources returns the kinds of records to search for s. It skips kinds that s cannot match
 // and kinds that the user's role may not see.
-func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, isOrder bool) (sources []searchSource) {
+func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) (sources []searchSource) {
 	addSource := func(english, chinese string, find func(*pageContext, *client.SearchText) ([]searchHit, error)) {
 		sources = append(sources, searchSource{pc.localize(english, chinese), find})
 	}
 	hasPayments := h.canSeePayments()
-	if hasPayments && s.Order != "" && (isOrder || !s.NeedsConfirmation) {
+	if hasPayments && s.Order != "" && (isConfirmedOrderNumber || !s.NeedsConfirmation) {
 		addSource("payments", "交易", h.findPayments)
 		addSource("hold requests", "止付请求", h.findHolds)
 		addSource("warnings", "风险提醒", h.findWarnings)
 	}
-	if isOrder {
+	if isConfirmedOrderNumber {
 		return sources
 	}
 	if s.Listing != "" {
@@ -250,7 +251,7 @@ func (h *searchHandlers) holdHits(pc *pageContext, request *apiv1.ListHoldsReque
 func (h *searchHandlers) findWarnings(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	readCount := 0
 	err = h.node.Warnings(pc.Context(), &apiv1.ListWarningsRequest{NewestFirst: true}, func(warning *apiv1.OrderWarning) error {
-		if readCount++; readCount > maxHoldsToRead || len(hits) == maxHits {
+		if readCount++; readCount > maxPartnerRecords || len(hits) == maxHits {
 			return errLimitReached
 		}
 		if slices.Contains(warning.Orders, s.Order) {
@@ -415,7 +416,7 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 	query := strings.ToLower(s.Text)
 	badge := pc.localize("institution", "机构")
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), query) }
-	if h.openingsPath == "" {
+	if h.openingsPath == "" { // members have no file of institution names
 		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
@@ -434,6 +435,6 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 			hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: name, URL: page})
 		}
 	}
-	slices.SortFunc(hits, func(decision, b searchHit) int { return strings.Compare(decision.Text, b.Text) })
+	slices.SortFunc(hits, func(a, b searchHit) int { return strings.Compare(a.Text, b.Text) })
 	return hits[:min(len(hits), maxHits)], err
 }

@@ -56,7 +56,7 @@ type resultGroup struct {
 	AsksIfOrder   bool
 	SearchedKinds string
 	Failures      []string // one for each kind that could not be searched
-	MissingReason string   // why no entry or listing has this number, if known
+	MissingReason string   // why a ledger entry or listing was not found, if known
 }
 
 // searchHit is one search result.
@@ -101,8 +101,8 @@ func (h *searchHandlers) resultsPage(pc *pageContext) error {
 		page.Error = pc.explainError(err)
 		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
 	}
-	parts, foundMS := h.startSearch(pc, query, lines)(pageWait)
-	page.Groups, page.IsLoading = parts, foundMS == 0
+	parts, finishedAtMS := h.startSearch(pc, query, lines)(pageWait)
+	page.Groups, page.IsLoading = parts, finishedAtMS == 0
 	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Failures) == 0 {
 		return pc.redirect(parts[0].Hits[0].URL)
 	}

@@ -22,7 +22,7 @@ func nodeWithPayment(t *testing.T) (*fakeNode, *webClient) {
 }
 
 // searchFor submits a search. It returns the result page and its URL relative to the console's
-// root. An optional second argument sets the "as" field.
+// root. The optional second argument "order" confirms that the text is an order number.
 func (web *webClient) searchFor(text ...string) (page, location string) {
 	web.t.Helper()
 	form := map[string][]string{"q": {text[0]}}
@@ -79,6 +79,7 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 	for _, form := range []string{"report", "exceptions"} {
 		wantTexts(t, web.get(200, strings.Replace(location, "about", form, 1)), `value="0102/4711"`)
 	}
+	// Another console knows only the identifier's hash, called a token, and the page says so.
 	if otherPage := openLink(t, startConsole(t, node), "").waitForPage(location); strings.Contains(otherPage, "4711") || !strings.Contains(otherPage, "leave a token here") {
 		t.Error("want a colleague's console to hide the identifier and explain why")
 	}
@@ -139,7 +140,7 @@ func TestSearchResultsAreEscaped(t *testing.T) {
 	node.holds, node.warnings = []*apiv1.Hold{fillHostile(&apiv1.Hold{})}, []*apiv1.OrderWarning{fillHostile(&apiv1.OrderWarning{})}
 	resultsPage, _ := web.searchFor("=cmd()1" + hostileText[7:])
 	for _, page := range []string{resultsPage, web.waitForPage("about?subject=merchant~3." + strings.Repeat("ab", 16))} {
-		wantNoControls(t, page)
+		wantNoControlChars(t, page)
 		wantTexts(t, page, "&lt;script&gt;")
 		if strings.Contains(page, "<script>") || strings.Contains(page, "<b>") {
 			t.Error("the page has unescaped markup from the data")

@@ -25,7 +25,9 @@ const briefWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
-	TitleBadge    string // number of hold requests about to lapse
+	// TitleBadge is a prefix for the page title, such as "(3) ". It counts the requests to withhold
+	// money that will expire soon.
+	TitleBadge    string
 	Day           string
 	Tasks         []todo // items that need action
 	Notices       []todo // items that need no action
@@ -97,7 +99,7 @@ func (c *Console) startPage(pc *pageContext) error {
 	if len(unusualHours) > 0 && !unusualHours[0].isLowTraffic {
 		worstHour = unusualHours[0]
 	}
-	summary, readAtMs := c.startReadingStopped(now, worstHour)(briefWait)
+	summary, readAtMs := c.startLoadingStoppedPayments(now, worstHour)(briefWait) // waits up to briefWait
 	if readAtMs == 0 {
 		summary, page.IsLoading = &stoppedSummary{isComplete: true}, true
 	}
@@ -126,19 +128,19 @@ func (c *Console) startPage(pc *pageContext) error {
 
 // newDaySummary describes the unusual hours of the last 24, each with its likely cause.
 func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
-	news := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
+	result := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
 	case hours.oldestMs == 0:
-		news.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
+		result.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		news.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
+		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)
-		news.UnusualHours = append(news.UnusualHours, unusualHourRow{text, summary.describeDominantCause(pc.locale, hour.startMs), usual, pc.absoluteURL(hour.link())})
+		result.UnusualHours = append(result.UnusualHours, unusualHourRow{text, summary.describeDominantCause(pc.locale, hour.startMs), usual, pc.absoluteURL(hour.link())})
 	}
-	return news
+	return result
 }
 
 // countPayees counts the distinct payees in the given inbox entries. There is one entry per

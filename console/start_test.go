@@ -127,6 +127,6 @@ func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
 	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "of 10 of the 74 refused payments, because the answers of the others are not kept", "Counted from the answers of 10 of", "because the answers")
 	demo := startConsole(t, node)
-	demo.MarkPractice()
+	demo.MarkPractice() // marks the console as a demo with sample data
 	wantTexts(t, openLink(t, demo, "inbox").getWhenLoaded("inbox"), "because the demo has made up only the number")
 }

@@ -62,13 +62,13 @@ func strictestReason(d *apiv1.Decision) *apiv1.Reason {
 // reasonKey identifies a reason by its rule or, for a listing, by its risk type.
 func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sprint(r.Code)) }
 
-// startReadingStopped starts reading the stopped payments in the background. Errors are cached like
+// startLoadingStoppedPayments starts reading the stopped payments in the background. Errors are cached like
 // results, so that the next page load does not retry immediately.
-func (c *Console) startReadingStopped(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
-	return c.stoppedCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
+func (c *Console) startLoadingStoppedPayments(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
+	return c.stoppedPaymentsCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		s, err := c.readStopped(ctx, now, worstHour)
+		s, err := c.readStoppedPayments(ctx, now, worstHour)
 		if err != nil {
 			s = &stoppedSummary{err: err}
 		}
@@ -76,9 +76,9 @@ func (c *Console) startReadingStopped(now time.Time, worstHour unusualHour) func
 	})
 }
 
-// readStopped reads the payments stopped in the last 24 hours. If worstHour is set, it also looks
+// readStoppedPayments reads the payments stopped in the last 24 hours. If worstHour is set, it also looks
 // for a payee or reason that dominates that hour.
-func (c *Console) readStopped(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
+func (c *Console) readStoppedPayments(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
 	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: worstHour.startMs}
 	reasons := map[string]*stopReason{}
 	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxPaymentsToRead}, func(page *apiv1.ListDecisionsResponse) error {
@@ -226,12 +226,11 @@ func placeholderTotal(payments int) string {
 	return "0"
 }
 
-// hasMissingAnswers reports whether fewer stored answers were read than the node has counted
-// payments. A gap of up to 10% is ignored, because the count is slightly more recent.
+// hasMissingAnswers reports whether some of the counted payments have no stored answer. A gap of up
+// to 10% is ignored, because the count is slightly more recent.
 func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
-// missingAnswersReason explains why the page found fewer stored answers than the node counted
-// payments.
+// missingAnswersReason explains why the page lacks the answers for some payments.
 func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:

@@ -26,9 +26,9 @@ type subjectPageView struct {
 	Identifier string // the raw identifier, if still in memory
 	Verdict    verdict
 	Rows       []subjectListing
-	// ShowsLetters is set if reporters appear under anonymous letters instead of their names.
+	// ShowsLetters is set if reporters appear under aliases, such as "institution B".
 	ShowsLetters   bool
-	CanQueryPast   bool // true for auditors
+	CanQueryPast   bool // auditors can run checks against a past state
 	CanSeePayments bool // false for auditors
 	// IsLoading makes the page reload while the stopped payments are being read.
 	IsLoading      bool
@@ -95,7 +95,7 @@ func (h *searchHandlers) subjectPage(pc *pageContext) error {
 	}
 	for _, listing := range listings {
 		row := subjectListing{h.newListingRow(pc, listing, reporterNames), pc.tierText(listing.Tier), listingHasEnded(listing)}
-		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.IsOwn
+		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.IsOwn // members have no file of institution names
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.objectionLink(listings)
@@ -144,12 +144,12 @@ func (l locale) tierText(tier uint32) string {
 }
 
 // findSecondReporterListing returns the oldest listing whose reporter is not the first reporter, or
-// nil. It considers only listings for which isSuspectInForce is true. The listings must be sorted
-// newest first.
+// nil. It skips listings that are not in force, and listings of victims. The listings must be
+// sorted newest first.
 func findSecondReporterListing(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
 	for _, listing := range slices.Backward(listings) { // oldest first
-		if !isSuspectInForce(listing) {
+		if !isActiveAccusation(listing) {
 			continue
 		}
 		if firstReporter != "" && listing.Reporter != firstReporter {
@@ -161,7 +161,7 @@ func findSecondReporterListing(listings []*apiv1.Listing) *apiv1.Listing {
 }
 
 func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) verdict {
-	suspectListings := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isSuspectInForce(listing) })
+	suspectListings := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isActiveAccusation(listing) })
 	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):

@@ -19,11 +19,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// todayTableRows limits each table on the page. todayWait is how long the page waits for the ledger
+// todayTableRows limits each table on the page. startPageTimeout is how long the page waits for the ledger
 // and the nodes. If they take longer, the page shows partial data and reloads.
 const (
-	todayTableRows = 20
-	todayWait      = 150 * time.Millisecond
+	todayTableRows   = 20
+	startPageTimeout = 150 * time.Millisecond
 	// csvWait is how long the CSV export waits for the ledger. It is generous because the file
 	// must be complete.
 	csvWait = 20 * time.Second
@@ -149,7 +149,7 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 	for _, list := range []*[]eventRow{&page.StageChanges, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.ComplaintDecisions} {
 		*list = (*list)[:min(maxRows, len(*list))]
 	}
-	status, statusAtMs := waitForStatus(todayWait - time.Since(start))
+	status, statusAtMs := waitForStatus(startPageTimeout - time.Since(start))
 	page.StatusAtMS = statusAtMs
 	page.nodes = newNodeViews(status.GetRows(), pc.now())
 	c.outages.annotate(page.nodes)
@@ -256,7 +256,7 @@ func (c *Console) todayPage(pc *pageContext) error {
 	now := pc.now()
 	var entries []*apiv1.InboxEntry
 	var todos hubTodos
-	waitForYesterday, waitForLastDay := c.startReadingYesterday(now), c.startReadingLastDay() // these run in parallel with reading the ledger
+	waitForPaymentTotals, waitForRecentEntries := c.startReadingYesterday(now), c.startReadingLastDay() // these run in parallel with reading the ledger
 	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
 		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // only the hub's inbox matters here
@@ -269,7 +269,7 @@ func (c *Console) todayPage(pc *pageContext) error {
 		c.addPendingDrafts(pc, &todos)
 		return nil
 	})
-	page, err := c.readToday(pc, todayTableRows, todayWait)
+	page, err := c.readToday(pc, todayTableRows, startPageTimeout)
 	if groupErr := group.Wait(); err == nil {
 		err = groupErr
 	}
@@ -285,9 +285,9 @@ func (c *Console) todayPage(pc *pageContext) error {
 		c.countTasks(entries, todos.count())
 	}
 	page.Subtitle = pc.formatDayAndTime(now) + " · " + fmt.Sprintf(pc.localize("Since %s", "自 %s起"), pc.formatDay(time.UnixMilli(page.SinceMS), now))
-	yesterday, _ := waitForYesterday(0)
+	yesterday, _ := waitForPaymentTotals(0)
 	page.Figures = pc.hubFigures(page, yesterday)
-	lastDay, _ := waitForLastDay(0)
+	lastDay, _ := waitForRecentEntries(0)
 	pc.headline = pc.hubHeadline(page, yesterday, lastDay)
 	return pc.render(http.StatusOK, "today.html", "Today", pageURL("today", pc.URL.Query()), page)
 }

@@ -114,11 +114,11 @@ func TestCountsAreShownWhileLedgerIsRead(t *testing.T) {
 		state = counter.waitForCounts(startMs, 50*time.Millisecond)
 	}
 	if state.err != nil || state.reachedOldest || state.leafCount == 0 || state.leafCount == 5000 || state.newestMs != startMs+4999*1000 {
-		t.Errorf("got %d leaves, newest %d, hasOldest %v, err %v; want a partial count", state.leafCount, state.newestMs, state.reachedOldest, state.err)
+		t.Errorf("got %d leaves, newest %d, reachedOldest %v, err %v; want a partial count", state.leafCount, state.newestMs, state.reachedOldest, state.err)
 	}
 	close(l.release)
 	if state = counter.waitForCounts(startMs, time.Minute); state.err != nil || !state.reachedOldest || !state.reachedNewest || state.leafCount != 5000 {
-		t.Errorf("got %d leaves, hasOldest %v, hasNewest %v, err %v; want all 5000", state.leafCount, state.reachedOldest, state.reachedNewest, state.err)
+		t.Errorf("got %d leaves, reachedOldest %v, reachedNewest %v, err %v; want all 5000", state.leafCount, state.reachedOldest, state.reachedNewest, state.err)
 	}
 }
 

@@ -32,7 +32,8 @@ type todoRow struct {
 }
 
 // entryDeadline returns an inbox entry's deadline, or zero if it has none. For a hold that needs no
-// action, DueMs is only the end of the hold and does not count as a deadline.
+// action, DueMs is only the end of the hold and does not count as a deadline. A "hold_longer" entry
+// asks for an extension, so it does need action.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
@@ -85,7 +86,8 @@ func mostUrgentRows(rows []todoRow) (todos []todo) {
 	return todos
 }
 
-// newTodoRow returns a row with the badge, deadline, age and link of e.
+// newTodoRow returns a row with the badge, deadline, age and link of e. Badges, buttons and notes
+// contain no %d, so withCount only translates them.
 func (pc *pageContext) newTodoRow(e *apiv1.InboxEntry, now time.Time) todoRow {
 	kind := lookupEntryKind(e.What)
 	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), DueText: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}

@@ -9,8 +9,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The task list is sorted by deadline. An approved hold still has a deadline if its money has not
-// been withheld yet.
+// The task list is sorted by deadline. A hold is a request to withhold the money of an order.
+// Allowing the request is only the first step. The deadline applies until the money is actually
+// withheld.
 func TestStartPageTaskOrderAndPayeeCount(t *testing.T) {
 	now := time.Now()
 	node := busyNode(now)
@@ -35,7 +36,7 @@ func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {
 	for i := range uint64(11) {
 		node.alerts = append(node.alerts, newAlert(i+1, fmt.Sprint("T-", i), "listed", ""))
 	}
-	node.alerts[10].TransactionId, node.alerts[10].AdviceThen = "", "step_up"
+	node.alerts[10].TransactionId, node.alerts[10].AdviceThen = "", "step_up" // AdviceThen: the original advice
 	web := openConsole(t, node, "")
 	wantInOrder(t, web.get(200, "alerts"), "even if its payer had to be verified", "without an order number", ">T-9<", ">T-1<", "All of its payments", "about?subject="+testSubject)
 	for _, address := range []string{"alerts?lang=zh-CN", "alerts/41.7"} {

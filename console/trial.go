@@ -121,7 +121,7 @@ func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	}
 	view.HasNoise = pc.console.node.Profile().Role() == roleHub
 	view.Summary = append(view.Summary, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
-	for _, b := range r.Blind {
+	for _, b := range r.Blind { // rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
 			view.Caveats = append(view.Caveats, pc.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
 		}
@@ -129,7 +129,7 @@ func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view.Charts = pc.newTrialCharts(r.Stopped)
 	view.Tallies = append(pc.changeRows(pc.translate("would stop"), r.Stopped), pc.changeRows(pc.translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.SuppressionNote = pc.format(explain.FewMeans)
+		view.SuppressionNote = pc.format(explain.FewMeans) // the text that defines "few"
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})

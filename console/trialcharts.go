@@ -28,13 +28,15 @@ var amountBands = []string{"none", "below 100", "100 to 999", "1,000 to 9,999", 
 // newTrialCharts returns the charts for the stopped payments, or nil if their number is zero or
 // unknown.
 func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
-	all := stopped.GetAll()
-	if all.GetAll().GetPayments() == 0 {
+	tally := stopped.GetAll()
+	if tally.GetAll().GetPayments() == 0 {
 		return nil
 	}
-	fraud := &apiv1.Count{Payments: all.GetConfirmedFraud().GetPayments() + all.GetChargedBack().GetPayments(), Few: all.GetConfirmedFraud().GetFew() + all.GetChargedBack().GetFew()}
-	good, total := all.GetConfirmedGood(), all.All.Payments
+	// Institutions withhold small counts for privacy. Few is the number of withheld counts.
+	fraud := &apiv1.Count{Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(), Few: tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew()}
+	good, total := tally.GetConfirmedGood(), tally.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
+	// "stop", "all" and "main" are the CSS classes of the colours.
 	charts := &trialCharts{Legend: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
 		{"all", l.localize("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
 	charts.OutcomeBar = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Legend)

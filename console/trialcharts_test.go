@@ -7,6 +7,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
+// Institutions withhold small counts for privacy. Few is the number of withheld counts, which the
+// page shows as "few".
 func TestTrialChartsShowOutcomes(t *testing.T) {
 	count := func(n uint64) *apiv1.Count { return &apiv1.Count{Payments: n} }
 	stopped := &apiv1.Change{All: &apiv1.Tally{All: count(100), ConfirmedFraud: count(20), ChargedBack: count(5), ConfirmedGood: &apiv1.Count{Few: 1}},

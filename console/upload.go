@@ -106,7 +106,7 @@ func newUpload(name string, content io.Reader) (*upload, error) {
 		return nil, fmt.Errorf("file: cannot be stored temporarily: %w", err)
 	}
 	u := &upload{Name: name, file: file}
-	_ = os.Remove(file.Name()) // fails on Windows, where close removes the file
+	_ = os.Remove(file.Name()) // fails on Windows; u.close tries again
 	if u.size, err = io.Copy(file, content); err != nil {
 		u.close()
 		return nil, err

@@ -13,6 +13,7 @@ func TestClaimingEntryNeedsUserName(t *testing.T) {
 	node := &fakeNode{}
 	node.inbox = []*apiv1.InboxEntry{{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7"}}
 	web := openConsole(t, node, "inbox")
+	// The prompt must preserve all form fields. "stay" asks to return to the entry's own page.
 	prompt := web.post(200, "inbox/subject-1", "state", "taken", "from", "Li Wei", "stay", "yes")
 	wantInOrder(t, prompt, "/inbox/subject-1", `name="from" value="Li Wei"`, `name="stay" value="yes"`, "What is your name?", `name="by"`)
 	if strings.Contains(prompt, `role="alert"`) {
@@ -38,6 +39,7 @@ func TestStartPageShowsWhoClaimedEntries(t *testing.T) {
 	}
 	node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: "rules", What: "rules_changed", State: "taken", RulesVersion: 14})
 	web := openConsole(t, node, "inbox")
+	// The count includes the third entry, which was claimed without a name.
 	wantTexts(t, web.getWhenLoaded("inbox"), "Li Wei has taken 3 of them", "A colleague has it")
 	node.inbox[1].By = "Chen Jie"
 	wantTexts(t, web.getWhenLoaded("inbox"), "Chen Jie and Li Wei have taken 3 of them")

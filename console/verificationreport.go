@@ -30,6 +30,7 @@ type verificationReport struct {
 	Earlier          []earlierReport // newest first
 }
 
+// hasNoProblems differs from Passed: a ledger can pass while a node's records are wrong.
 func (r *verificationReport) hasNoProblems() bool { return len(r.Problems) == 0 }
 
 // countUnverified returns how many entries are unverified in a ledger of the given size. If r does
@@ -44,13 +45,13 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 // auditSessionPeriod is how long a verification counts as part of the auditor's current session.
 const auditSessionPeriod = time.Hour
 
-// previousSession returns the ledger size and end time of the last successful verification before
+// lastVerifiedBeforeSession returns the ledger size and end time of the last successful verification before
 // the auditor's current session. The page summarizes the entries added since then. Verifications in
 // the current session are skipped, so that verifying again does not empty that summary.
 //
-// If all verifications belong to this session, previousSession uses the oldest. It returns zeros if
+// If all verifications belong to this session, lastVerifiedBeforeSession uses the oldest. It returns zeros if
 // r does not report a successful verification.
-func (r *verificationReport) previousSession(now time.Time) (size uint64, endedMs int64) {
+func (r *verificationReport) lastVerifiedBeforeSession(now time.Time) (size uint64, endedMs int64) {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return 0, 0
 	}
@@ -71,7 +72,7 @@ type earlierReport struct {
 	EndedMS int64
 	Size    uint64
 	Anew    bool // the run verified the whole ledger from scratch
-	Good    bool
+	Good    bool // the run found no problems
 }
 
 // namedNode is a node and its institution. AtMS is the time of its signature, if any.

@@ -32,7 +32,7 @@ type verifyView struct {
 	Problems        []problemView
 	Nodes           []nodeResult
 	ResultsDir      string
-	Task            *todo     // what the auditor should do next, or nil
+	Task            *todo     // the auditor's next to-do item, or nil
 	IsComplete      bool      // the whole ledger is verified
 	Headline        *headline // nil if the ledger cannot be read
 	IsLoading       bool      // the newest entries are still loading
@@ -82,7 +82,7 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	page := &verifyView{Report: lastReport, Error: pc.explainAuditError(cmp.Or(taskErr, err)), ResultsDir: h.resultsDir}
 	size, sizeErr := h.ledgerSize(pc.Context())
 	if sizeErr == nil {
-		page.Task, page.IsComplete = pc.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
+		page.Task, page.IsComplete = pc.verificationTodo(lastReport, size), lastReport.countUnverified(size) == 0
 		if newest := h.getNewestEntries(lastReport, size); newest == nil {
 			page.IsLoading = true
 		} else if reporterNames, err := h.loadNames(pc); err == nil {
@@ -144,7 +144,7 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 		return nil
 	}
 	historyText := fmt.Sprintf(l.localize("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
-	if r.Before > 0 {
+	if r.Before > 0 { // Before: the number of entries verified earlier
 		historyText += fmt.Sprintf(l.localize(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
 	}
 	matchingCopies, tone := 0, "good"
@@ -201,7 +201,7 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 	}
 	showEntryProgress(0, 0)
 	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
-		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
+		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}}) // Keep: the directory for the results
 	if err != nil {
 		if _, isFinding := problemFromError(err); !isFinding || outcome == nil || ctx.Err() != nil {
 			return err

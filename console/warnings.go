@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// newWarningRow is a warning with its display texts. A warning notifies another institution of
-// orders that look fraudulent.
+// warningRow is a warning with its display texts. A warning notifies another institution of orders
+// that look fraudulent.
 type warningRow struct {
 	*apiv1.OrderWarning
 	StateText, RiskType, DirectionText, Result string
@@ -55,10 +55,10 @@ func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning,
 		switch {
 		case order != "" && !slices.Contains(warning.Orders, order), openOnly && warning.EndedAtMs != 0:
 			return nil
-		case len(warnings) == maxHoldsToRead:
+		case len(warnings) == maxPartnerRecords:
 			return errLimitReached
 		}
-		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits))
+		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits)) // Waits: why delivery has failed so far
 		warnings = append(warnings, warning)
 		return nil
 	})

@@ -81,9 +81,11 @@ type Explainer struct {
 	node         Node
 	network      *apiv1.NetworkResponse
 	institutions []*apiv1.Institution
-	openings     []client.NamedOpening // institution names with their salts; see New
-	subjects     []*Subject
-	trial        *client.DraftTrial // trial result attached to the draft
+	// openings reveal the institutions' names. The network stores only a salted hash of each name,
+	// and an opening holds the name and the salt.
+	openings []client.NamedOpening
+	subjects []*Subject
+	trial    *client.DraftTrial // trial result attached to the draft
 }
 
 // Subject is an identifier that the signer expects to find in a draft.

@@ -65,7 +65,7 @@ func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer ri
 			return err
 		}
 		complaint = Textf("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Word(c.Ground))
-		if err := e.markExpectedSubjects(ctx, node, c.Listing); err != nil {
+		if err := e.markSubjectsFound(ctx, node, c.Listing); err != nil {
 			return err
 		}
 	}
@@ -99,8 +99,9 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 	}
 }
 
-// markExpectedSubjects sets isFound on each of e.subjects that the listing refers to.
-func (e *Explainer) markExpectedSubjects(ctx context.Context, node complaintNode, listingID string) error {
+// markSubjectsFound sets isFound on each of e.subjects that the listing refers to. e.subjects are
+// the identifiers that the signer expects in the command.
+func (e *Explainer) markSubjectsFound(ctx context.Context, node complaintNode, listingID string) error {
 	for _, s := range e.subjects {
 		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
 		if err != nil {

@@ -95,7 +95,7 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 }
 
 // lostListings counts the listings (blacklist entries) that would be lost if their epoch were
-// closed. There is one per reporter, and one for the test data of the conformance test.
+// closed. Each reporter gets its own counter, and so does the conformance test.
 type lostListings struct {
 	count      int
 	examples   []string // the first maxExampleListings listings
@@ -126,7 +126,7 @@ func (l *lostListings) String() string {
 // It does not matter whether the same identifier is also listed in the newer epoch, because only
 // the reporter can match the two tokens. Importing a list again removes its listings from the older
 // epoch.
-func VerifyNoListingInEpoch(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
+func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []client.NamedOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
 		switch {
@@ -153,17 +153,18 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, openings []client.Na
 		parts = append(parts, fmt.Sprintf("%s of the conformance test: run risknet institution conformance --publish again, which moves them", &testListings))
 	}
 	for _, reporter := range slices.Sorted(maps.Keys(byReporter)) {
-		parts = append(parts, byReporter[reporter].describe(reporter, institutions, openings))
+		parts = append(parts, byReporter[reporter].describe(reporter, institutions, institutionNames))
 	}
+	// The prefix is the name of the command-line flag --number.
 	return fmt.Errorf("number: checks would no longer find the listings of epoch %d: %s; or say --anyway",
 		epoch, strings.Join(parts, "; "))
 }
 
 // describe summarizes the listings of one reporter and explains how to keep them in force.
-func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, openings []client.NamedOpening) string {
+func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedOpening) string {
 	institution, stage := InstitutionText("", reporter), ""
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
-		institution, stage = InstitutionText(client.InstitutionName(openings, institutions[index]), reporter), institutions[index].Stage
+		institution, stage = InstitutionText(client.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage
 	}
 	if stageText := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; stageText != "" {
 		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, stageText, formatUTC(l.lastExpiry))

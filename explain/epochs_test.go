@@ -17,7 +17,7 @@ type statusNetwork struct {
 
 func (n *statusNetwork) Status(context.Context) ([]*apiv1.StatusRow, error) { return n.rows, nil }
 
-func TestProtocolRaiseIsRefusedIfNodesWouldStop(t *testing.T) {
+func TestProtocolUpgradeIsRefusedIfNodesWouldStop(t *testing.T) {
 	newStatus := func(role string, protocol uint32) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: role, Role: role, AppliesProtocol: protocol}
 	}

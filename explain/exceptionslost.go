@@ -21,7 +21,8 @@ const NodeDownWarningSuffix = " is down and could not be asked; exceptions that 
 // use.
 //
 // VerifyExceptionsSurvive also returns the names of the nodes that are down. Unlike
-// [VerifyNoExceptionIsLost], it does not treat them as an error.
+// [VerifyNoExceptionIsLost], it does not treat them as an error. Errors of both functions start
+// with the name of a command-line flag, such as "number" or "without".
 func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string, err error) {
 	nodes, err := node.Status(ctx)
 	if err != nil {

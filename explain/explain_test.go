@@ -37,6 +37,7 @@ func (*testNetwork) Policy(context.Context) (*risk.Policy, error) {
 	return risk.DefaultPolicy(), nil
 }
 
+// Lives returns the maximum lifetimes of listings.
 func (*testNetwork) Lives(context.Context) ([]risk.MaxLifetime, uint32, error) {
 	return []risk.MaxLifetime{{Code: 12, Days: 90}}, 30, nil
 }
@@ -63,6 +64,7 @@ func (*testNetwork) Export(context.Context, bool, func(*apiv1.Listing) error) er
 func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 	n := &testNetwork{sets: &apiv1.RuleSetsResponse{Active: 1, Off: []*apiv1.RuleOff{{Rule: "payee-black-grave", UntilMs: 1}},
 		RuleSets: []*apiv1.RuleSet{{Version: 1, Hash: []byte("1")}, {Version: 2, Hash: []byte("2")}}}}
+	// A NamedOpening links an institution's name to its pseudonymous id.
 	explainer, err := explain.New(t.Context(), n, []client.NamedOpening{{Opening: client.Opening{Reporter: acme, Salt: [16]byte{7}}, Name: "acme"}})
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +133,7 @@ func requireChinese(t *testing.T, texts ...explain.Text) {
 }
 
 func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
-	// Few marks counts that are too small to disclose.
+	// The field Few is the number of counts that were too small to disclose.
 	smallCount, largeCount := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
 		Passing: largeCount, Stopped: &apiv1.Change{All: &apiv1.Tally{All: largeCount, ConfirmedFraud: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}}
@@ -154,7 +156,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	if summary := explain.Strings(explain.Summary(before, after)); summary[0] != "1 rule ends: payee-corroborated" || summary[1] != "1 rule is new: payee-two-origins" {
 		t.Errorf("got summary %q", summary)
 	}
-	for _, row := range risk.Authors() {
+	for _, row := range risk.Authors() { // one row per kind of command
 		requireChinese(t, explain.Kind(row.Kind))
 	}
 }

@@ -15,6 +15,7 @@ func IsAboutComplaintHolds(e *apiv1.InboxEntry) bool {
 // affected by a complaint. It returns nil for other entries.
 func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 	if IsAboutComplaintHolds(e) {
+		// "holds_doubted" means that the complaint ended another institution's listing.
 		return []Text{explainComplaintOutcome(e.Outcome, e.What == "holds_doubted"), ComplaintHolds(e.What, int(e.Count))}
 	}
 	switch {

@@ -12,7 +12,7 @@ import (
 )
 
 // weightLossReasons explains why an institution's reports now carry less weight. It is keyed by the
-// Reason of a "word_lost_weight" entry.
+// Reason of a "word_lost_weight" entry. In that name, "word" means the institution's credibility.
 var weightLossReasons = map[string]Text{
 	risk.LostByComplaint.String():  Textf("a complaint was decided against you", "有申诉裁定贵机构报送有误"),
 	risk.LostByError.String():      Textf("one or more listings of yours were lifted as errors", "贵机构报送的记录因误报被解除"),

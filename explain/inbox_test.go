@@ -34,6 +34,7 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 		"the hub has suspended listings of the institution": {&apiv1.InboxEntry{What: "report_suspended", Count: 30}, "30 listings", "30 条名单记录", ""},
 		"an import has blacklisted many merchants": {&apiv1.InboxEntry{What: "subject_listed", Kind: "merchant", Count: 800, Reporter: "0a", UndoFrom: 51, UndoTo: 57},
 			"800 merchants of yours, all listed by one import of 0a, which may be a mistake", "涉及本机构 800 个商户，均来自 0a 的同一次批量导入", ""},
+		// "word_lost_weight" means that the institution's reports are trusted less.
 		"reports weigh less after an undone import": {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "import_undone", Share: 6250, UsualShare: 10000},
 			"the weight of your reports is now 62.5% and no longer 100%, because reports of yours were undone", "由 100% 降至 62.5%", ""},
 		"reports weigh less after withdrawals": {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "withdrawn_soon", Share: 8330, UsualShare: 10000},

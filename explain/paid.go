@@ -7,8 +7,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// englishPlurals maps each kind of identifier to its plural. The first four kinds are always
-// payees; the rest can also be payers.
+// englishPlurals maps each kind of identifier to its plural.
 var englishPlurals = map[risk.Kind]string{
 	risk.KindMerchant: "merchants", risk.KindStore: "stores", risk.KindTerminal: "terminals", risk.KindMiniProgram: "mini programs",
 	risk.KindPerson: "persons", risk.KindCompany: "companies", risk.KindAccount: "accounts", risk.KindCard: "cards",
@@ -29,7 +28,7 @@ func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) T
 		auxiliary = "was"
 	}
 	switch kind {
-	case risk.KindMerchant, risk.KindStore, risk.KindTerminal, risk.KindMiniProgram:
+	case risk.KindMerchant, risk.KindStore, risk.KindTerminal, risk.KindMiniProgram: // these kinds are always payees
 		predicate = "paid"
 	}
 	return Textf("%[1]s of these %[2]s %[3]s "+auxiliary+" "+predicate+" since %[5]s", "自%[5]s起，这 %[2]s 个%[4]s中有 %[1]s 个发生过交易",

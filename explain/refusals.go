@@ -3,7 +3,9 @@ package explain
 import apiv1 "github.com/risknet/risknet/api/v1"
 
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
-// refused by the same rule, or by listings (blacklist entries) with the same risk code.
+// refused by the same rule, or by listings (blacklist entries) with the same risk code. For
+// privacy, an institution reports a small count only as "few". GetFew returns the number of such
+// reports. Their payments are not included in GetPayments.
 func Refusals(r *apiv1.Refusals) Text {
 	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
@@ -50,6 +52,7 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 	if r == nil {
 		return nil
 	}
+	// Reach describes which payments were counted. TrialCoverage formats it for any kind of count.
 	lines := append([]Text{Textf("refused at the members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
+// Institutions withhold small counts for privacy. Few is the number of withheld counts. The text
+// "400+few" means 400 payments plus such a count.
 func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	for want, r := range map[string]*apiv1.Refusals{
@@ -38,6 +40,7 @@ func TestNetworkRefusalsGroupRarelyHitRules(t *testing.T) {
 		text = append(text, line.String())
 	}
 	want := []string{
+		// "1 more" is a third institution, which had too few payments to disclose.
 		"refused at the members: 170 payments at 2 institutions (few or none at 1 more), 2027-01-15 08:00:00 +00:00 to 2027-01-15 09:00:00 +00:00",
 		"missing: acme (cannot be reached)",
 		"rule large: of 170 refusals like this the end of 120 is known; 0 to 4% of them were fraud",

@@ -28,14 +28,14 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 		effect.addEffect("ends the use of token key %d: listings that were made only with it are no longer found", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addWarning("部分机构的自定义例外会失效", err)
-		effect.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch)))
+		effect.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // openings: the institutions' names
 	case *risk.RaiseProtocol:
 		effect.addEffect("raises the network from protocol %d to %d: nodes with an older program stop, and there is no way back", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
 		effect.addWarning("部分节点会停止运行", VerifyNodesSupportProtocol(ctx, e.node, p.Version))
 	case *risk.SetPolicy:
 		return e.explainPolicy(ctx, effect, &p.Policy)
 	case *risk.SetMaxLifetimes:
-		return e.explainLifetimes(ctx, effect, p.Lives)
+		return e.explainLifetimes(ctx, effect, p.Lives) // Lives: the maximum lifetimes
 	case *risk.SetInstitutionCodes:
 		return e.explainCodes(ctx, effect, p)
 	}
@@ -49,7 +49,7 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	}
 	effect.addEffect("puts policy %d in force in place of %d: every answer in the network follows it", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
-	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
+	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() { // Set: the hash of the tested policy
 		effect.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {

@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Settlement explains the advice of a payment check about paying out the payee's money. until is
-// the end time, formatted for display, or empty if there is no fixed end.
+// Settlement explains when the payee's money may be paid out. until is the end time, formatted for
+// display, or empty if there is no fixed end.
 func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():

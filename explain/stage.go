@@ -21,7 +21,7 @@ func FormatMillionths(millionths uint32) string {
 // It returns false if the trial covered no payments, or if the number of stopped payments was too
 // small to be disclosed.
 func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
-	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll()
+	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll() // Reach: all payments in the trial
 	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
 		return 0, false
 	}

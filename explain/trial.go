@@ -20,9 +20,9 @@ func Payments(c *apiv1.Count) Text {
 	return Textf("%s+few", "%s+少量", total)
 }
 
-// TrialCoverage describes the scope of a trial: the number of payments, the institutions and the
-// period. A trial replays past payments against a rule set or policy. Institutions with few or no
-// payments ("quiet" ones) are counted separately.
+// TrialCoverage describes the reach of a trial, which is the data that it covered: the number of
+// payments, the institutions and the period. A trial replays past payments against a rule set or
+// policy. Institutions with few or no payments ("quiet" ones) are counted separately.
 func TrialCoverage(reach *apiv1.Reach) Text {
 	institutionsText := Textf("", "")
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
@@ -77,8 +77,9 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 	return Textf("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
-// FewMeans explains the word "few". Even a large count is reported as "few" if it would expose a
-// single merchant.
+// FewMeans explains the word "few". A member says "few" for fewer than 20 payments, including none,
+// or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
+// merchant.
 var FewMeans = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
 
@@ -136,6 +137,7 @@ func Trial(result *apiv1.TrialResult) Text {
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}
+	// The sentence that starts with "Of" states which payments the trial covered.
 	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), missingText(result.GetReach()), remarks)
 }
 
