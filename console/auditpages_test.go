@@ -264,7 +264,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 		web.readBody(200, response, err)
 		time.Sleep(10 * time.Millisecond)
 	}
-	wantTexts(t, web.readBody(400, response, err), "the ledger has 41 entries, and not 42 yet", `name="size" value="42"`, `value="203.0.113.9"`)
+	wantTexts(t, web.readBody(400, response, err), "the ledger has 41 entries, which is fewer than 42", `name="size" value="42"`, `value="203.0.113.9"`)
 }
 
 func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {

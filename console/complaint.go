@@ -161,7 +161,7 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 
 // accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
 func (l locale) accessRequestText(complaint *apiv1.Complaint) string {
-	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Call it, and name complaint %s. It opens the complaint in its console, chooses your institution under “Let another institution read this”, and presses “Let them read it”. The texts then stand here.",
+	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Call the hub and quote complaint %s. Its staff open the complaint in their console, choose your institution under “Let another institution read this”, and press “Let them read it”. The texts then appear on this page.",
 		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
 }
 

@@ -39,7 +39,7 @@ func TestDecisionSearchIncludesLastDay(t *testing.T) {
 	if got := time.Duration(node.decisionFilter.ToMs-node.decisionFilter.FromMs) * time.Millisecond; got != 48*time.Hour {
 		t.Errorf("got a period of %s, want two days", got)
 	}
-	wantTexts(t, web.get(400, "decisions?from=2026-12-31&to=2026-12-01"), "“Until” is not after the beginning")
+	wantTexts(t, web.get(400, "decisions?from=2026-12-31&to=2026-12-01"), "“Until” must be later than the start time")
 	wantTexts(t, web.get(400, "decisions?subject=phone"), "subject: is damaged")
 	wantTexts(t, web.get(400, "decisions?from=soon"), "“From”: ")
 }

@@ -91,9 +91,9 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		pc.countPart(suspectImportCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), pc.unusualEntryParts(entryKindCounts))
 	if yesterday != nil && len(yesterday.institutions) > 0 {
 		if missing := pc.institutionsWithoutFigures(yesterday.institutions, page.nodes); len(missing) == 1 {
-			usualParts = append(usualParts, headlinePart{Text: fmt.Sprintf(pc.localize("%s has not closed yesterday yet", "%s尚未报送昨日交易"), pc.padForChinese(missing[0])), Link: pc.absoluteURL(yesterdaysMonthURL(now))})
+			usualParts = append(usualParts, headlinePart{Text: fmt.Sprintf(pc.localize("%s has not yet submitted the previous day's figures", "%s尚未报送昨日交易"), pc.padForChinese(missing[0])), Link: pc.absoluteURL(yesterdaysMonthURL(now))})
 		} else {
-			usualParts = append(usualParts, pc.countPart(len(missing), phrase{"%d institutions have not closed yesterday yet", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
+			usualParts = append(usualParts, pc.countPart(len(missing), phrase{"%d institutions have not yet submitted the previous day's figures", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
 		}
 	}
 	return pc.newHeadline(pc.localize("The last 24 hours were as usual", "最近 24 小时运行正常"), pc.localize("Not as usual in the last 24 hours", "最近 24 小时有异常"), unusualParts, usualParts)

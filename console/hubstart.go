@@ -114,7 +114,7 @@ func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
 		if row.Text = fmt.Sprintf(pc.localize("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
-			row.Text = fmt.Sprintf(pc.localize("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
+			row.Text = fmt.Sprintf(pc.localize("%s nodes do not answer; the first belongs to %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
 		}
 		rows = append(rows, todoRow{todo: row})
 	}

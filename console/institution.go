@@ -110,7 +110,7 @@ func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(pc.localize("Confirmed reports: %s, and %d that every institution begins with. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
+	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution also gets a starting credit of %d. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 

@@ -105,7 +105,7 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []field, err
 		f.Value = t.Format(inputTimeLayout)
 	}
 	if search.from != 0 && search.to != 0 && search.to <= search.from {
-		addError("to", errors.New("is not after the beginning; exchange them"))
+		addError("to", errors.New("must be later than the start time; swap the two times"))
 	}
 	search.filter = audit.Filter{Kind: query.Get("kind"), Refused: query.Get("result") == "refused", Accepted: query.Get("result") == "accepted"}
 	if search.group = findCommandGroup(search.filter.Kind); search.group != nil {

@@ -153,7 +153,7 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		case age > 24*time.Hour:
 			period = fmt.Sprintf(pc.localize("since the last verification (%s)", "上次核验（%s）以来"), pc.formatRelativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(pc.localize(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
+			period += fmt.Sprintf(pc.localize(", which include the time since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
 		}
 	}
 	categories := &entryCounts{}

@@ -117,7 +117,7 @@ func (c *Console) withdrawalMessage(pc *pageContext, listing *apiv1.Listing) str
 	case risk.LiftedError.String():
 		text := pc.localize("Taken back as an error: the listing is not in force any more at any institution.", "已作误报撤销：各机构不再据此处理交易。")
 		if weight, _ := c.ownReportWeight(pc); weight != "" {
-			text += pc.localize(" Your reports count "+weight+" now.", "本机构报送的权重现为 "+weight+"。")
+			text += pc.localize(" The weight of your reports is now "+weight+".", "本机构报送的权重现为 "+weight+"。")
 		}
 		return text
 	}

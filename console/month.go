@@ -23,7 +23,7 @@ import (
 // that day. The figures are encrypted, which the pages call "sealed".
 const maxSelectableMonths = 24
 
-var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
+var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: has no sealing key to decrypt the daily figures; make one on the page Complaints, or with the command `risknet key seal`")
 
 var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: its days are sealed, and your keys open none of them; name older keys in the profile, or ask the institutions to seal the days again with the command `risknet report close --correct`")
 

@@ -109,7 +109,7 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 		}
 		format := l.localize("%s (%s) did not answer from %s to %s: %s.", "%s（%s）自 %s 至 %s 无应答，持续%s。")
 		if latest.beganEarlier {
-			format = l.localize("%s (%s) did not answer from %s or earlier to %s: %s since the start of this console.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
+			format = l.localize("%s (%s) was already down at %s and came back at %s. This console saw it down for %s.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
 		}
 		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
 		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatShortTime(latest.firstFailureMs), l.formatShortTime(latest.recoveredMs), l.formatRoughDuration(duration)))

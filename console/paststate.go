@@ -205,7 +205,7 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 			}
 		}
 		if err == nil && state.size > checkpoint.Size {
-			err = fmt.Errorf("size: the ledger has %d entries, and not %d yet", checkpoint.Size, state.size)
+			err = fmt.Errorf("size: the ledger has %d entries, which is fewer than %d", checkpoint.Size, state.size)
 		}
 		if err != nil {
 			return nil, 0, err

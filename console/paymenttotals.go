@@ -30,13 +30,13 @@ func (c *Console) stoppedTotals(pc *pageContext) (totals []stat) {
 		label    string
 		from, to time.Time
 	}{
-		{pc.localize("Stopped or verified yesterday", "昨日拦截或核身"), today.AddDate(0, 0, -1), today},
+		{pc.localize("Stopped or sent for verification yesterday", "昨日拦截或核身"), today.AddDate(0, 0, -1), today},
 		{fmt.Sprintf(pc.localize("In %s so far", "%s截至目前"), monthName(month)), month, now},
 		{fmt.Sprintf(pc.localize("In %s", "%s"), monthName(lastMonth)), lastMonth, month},
 	} {
 		since := time.UnixMilli(counts.SinceMs)
 		if !since.Before(period.to) {
-			totals = append(totals, stat{Label: period.label, Number: "–", Note: fmt.Sprintf(pc.localize("not counted; the first count is of %s", "未统计，自 %s起才有统计"), pc.formatDay(since, now))})
+			totals = append(totals, stat{Label: period.label, Number: "–", Note: fmt.Sprintf(pc.localize("not counted; counting began %s", "未统计，自 %s起才有统计"), pc.formatDay(since, now))})
 			continue
 		}
 		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)

@@ -18,7 +18,7 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	web := openConsole(t, node, "inbox")
 	wantTexts(t, web.getWhenLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
 	page := web.get(200, "decisions")
-	wantInOrder(t, page, "Stopped or verified yesterday</dt><dd>7</dd>", "of 57 checked payments", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
+	wantInOrder(t, page, "Stopped or sent for verification yesterday</dt><dd>7</dd>", "of 57 checked payments", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
 	if midnight.Day() > 1 {
 		wantInOrder(t, page, " so far</dt><dd>10</dd>", "<dd>1,234</dd>", "of 8,234 checked payments")
 	}
@@ -34,5 +34,5 @@ func TestUncountedMonthHasNoTotal(t *testing.T) {
 	node := busyNode(now)
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: now.Add(-time.Minute).UnixMilli(), Hours: []*apiv1.PaymentHour{{AtMs: now.Truncate(time.Hour).UnixMilli(), Deny: 3}}}
 	page := openConsole(t, node, "").get(200, "decisions")
-	wantInOrder(t, page, "Stopped or verified yesterday</dt><dd>–</dd>", "not counted; the first count is of", " so far</dt><dd>3</dd>", "<dd>–</dd>", "not counted")
+	wantInOrder(t, page, "Stopped or sent for verification yesterday</dt><dd>–</dd>", "not counted; counting began", " so far</dt><dd>3</dd>", "<dd>–</dd>", "not counted")
 }

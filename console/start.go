@@ -119,7 +119,7 @@ func (c *Console) startPage(pc *pageContext) error {
 		total := hours.sum(displayedHours, 0)
 		missingReason := pc.missingAnswersReason(summary)
 		if page.Figures = append(page.Figures, summary.figures(pc.locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
-			page.SampleCaveat = fmt.Sprintf(pc.localize("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+			page.SampleCaveat = fmt.Sprintf(pc.localize("Based on only %s out of %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	pc.addStoppedPayments(page, summary, now)
@@ -134,7 +134,7 @@ func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHou
 		result.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
+		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether the last 24 hours were as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)

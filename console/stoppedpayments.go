@@ -200,7 +200,7 @@ func (s *stoppedSummary) describeDominantCause(l locale, hour int64) string {
 	}
 	switch {
 	case s.dominantPayeeKind != "":
-		return fmt.Sprintf(l.localize("%s of one %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.dominantPayeeKind))
+		return fmt.Sprintf(l.localize("%s to the same %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.dominantPayeeKind))
 	case s.dominantReason != nil:
 		return fmt.Sprintf(l.localize("%s for one reason: %s", "%s出于同一原因：%s"), quantifier, l.reasonText(s.dominantReason))
 	}
@@ -236,7 +236,7 @@ func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	case !s.isComplete:
 		return pc.localize("this page reads only the newest answers", "本页仅读取最近的应答")
 	case pc.console.isPractice:
-		return pc.localize("the demo has made up only the number of the others", "其余交易在演示中仅虚构了笔数")
+		return pc.localize("the demo stores no details for the other payments", "其余交易在演示中仅虚构了笔数")
 	}
 	return pc.localize("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
 }
@@ -246,7 +246,7 @@ func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason string) []stat {
 	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refusedCount)}
 	if hasMissingAnswers(s.refusedCount, countedRefusals) {
-		notes[0] = fmt.Sprintf(l.localize("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
+		notes[0] = fmt.Sprintf(l.localize("covers only %s out of %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
 	}
 	refused := stat{Label: l.localize("Amount refused", "拒绝金额"), Number: placeholderTotal(s.refusedCount)}
 	if sums := l.formatTotals(s.amounts); len(sums) > 0 {

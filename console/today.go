@@ -228,7 +228,7 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		}
 		return l.translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
-		return fmt.Sprintf(l.localize("An import of %s was taken back.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
+		return fmt.Sprintf(l.localize("An import by %s was taken back.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
 	case *risk.Permits:
 		var texts []string
 		for i := range p.Changes {

@@ -115,7 +115,7 @@ func (l locale) allEntriesText(openCount int) string {
 	if openCount == 0 {
 		return l.localize("What was done", "已处理事项")
 	}
-	return l.withCount(phrase{"All %d, and what was done", "全部 %d 项及已处理"}, openCount)
+	return l.withCount(phrase{"All tasks: %d open, plus finished ones", "全部 %d 项及已处理"}, openCount)
 }
 
 func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now time.Time) todoRow {

@@ -205,7 +205,7 @@ func (p *pastHours) figures(l locale) []stat {
 		}
 		notes = append(notes, l.localize("usual: ", "平时 ")+to+"%")
 	}
-	stopped := stat{Label: l.localize("Stopped or verified", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.localize(" · ", "，"))}
+	stopped := stat{Label: l.localize("Stopped or sent for verification", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.localize(" · ", "，"))}
 	return []stat{checked, stopped}
 }
 

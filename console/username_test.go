@@ -51,7 +51,7 @@ func TestErrorsUseFieldLabels(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "ask")
 	web.get(200, "today?since="+time.Now().Format(time.DateOnly))
 	wantTexts(t, web.get(400, "today?since=soon"), "“Since another day” must be today or an earlier day")
-	wantTexts(t, web.get(400, "decisions?from=2026-02-01T00:00&to=2026-01-01T00:00"), "“Until” is not after the beginning")
+	wantTexts(t, web.get(400, "decisions?from=2026-02-01T00:00&to=2026-01-01T00:00"), "“Until” must be later than the start time")
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), "“Merchant category code”: ")
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"), "“Currency” is missing")
 	web.get(200, "ask?lang=zh-CN")

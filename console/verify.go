@@ -62,7 +62,7 @@ func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 
 type problemView struct{ Text, Detail, Evidence string }
 
-var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: is a member's, and nodes show their records only to the auditor and the hub; open the console with the profile of one of these")
+var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: is a member profile, but nodes show their records only to the auditor and the hub; open the console with the profile of one of these")
 
 func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	if h.resultsDir == "" {

@@ -13,7 +13,7 @@ func BrakedRules(rules []string) Text {
 // own nodes ("rules_braked") or at other institutions ("members_braked").
 func explainBraked(e *apiv1.InboxEntry) []Text {
 	if e.What == "members_braked" {
-		return []Text{Textf("these rules run as in the previous rule set at %[1]s: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),
+		return []Text{Textf("%[1]s reverted these rules to the previous rule set: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),
 			Textf("roll the set back with risknet rules rollback, or allow it to stop more with risknet rules activate --may-stop",
 				"如规则有误，请用 risknet rules rollback 撤回；如确需拦截如此多的交易，请用 risknet rules activate --may-stop 提高上限")}
 	}

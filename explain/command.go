@@ -224,7 +224,7 @@ func InstitutionText(name, reporter string) Text {
 func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		effect.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
+		effect.addEffect("adds key %s to %s: its holder can sign for that institution", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
 	case *risk.RetireKey:
 		end := Textf("at once", "立即")
 		if p.At != 0 {
@@ -232,7 +232,7 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 		}
 		effect.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
-		effect.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
+		effect.addEffect("gives the hub %d new keys and retires its %d current keys, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
 			effect.addEffect("new key %s", "新密钥 %s", key.ID())
 		}

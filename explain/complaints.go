@@ -26,7 +26,7 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 			effect.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
 		}
 	case *risk.Erase:
-		effect.addEffect("destroys texts on every node, and they cannot be restored: of listings %d, of complaints %d", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
+		effect.addEffect("destroys the texts of %d listings and %d complaints on every node; they cannot be restored", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
 		for _, id := range p.Listings {
 			effect.addEffect("listing %s", "名单记录 %s", id)
 		}

@@ -156,7 +156,7 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 		parts = append(parts, byReporter[reporter].describe(reporter, institutions, institutionNames))
 	}
 	// The prefix is the name of the command-line flag --number.
-	return fmt.Errorf("number: checks would no longer find the listings of epoch %d: %s; or say --anyway",
+	return fmt.Errorf("number: payment checks would no longer find the listings of epoch %d: %s; or say --anyway",
 		epoch, strings.Join(parts, "; "))
 }
 

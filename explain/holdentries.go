@@ -25,7 +25,7 @@ func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, Textf("%[1]s of one merchant", "同一商户的 %[1]s", countText(int(e.Count), "order", "笔订单")))
 	}
 	if e.What == "hold_ending" && e.State != "done" {
-		texts = append(texts, Textf("the merchant gets the money when the hold ends, unless it is returned to the payer or police or a court want it held for longer",
+		texts = append(texts, Textf("the merchant gets the money when the hold ends, unless it is returned to the payer first; police or a court can also have it held for longer",
 			"止付到期后资金将结算给商户，除非此前退回付款人，或公安机关、法院要求延长止付"))
 	}
 	return texts
@@ -49,11 +49,11 @@ func ComplaintHolds(kind string, count int) Text {
 	holds := countText(count, "hold", "笔止付请求")
 	switch kind {
 	case "holds_conceded":
-		return Textf("your node has withdrawn %[1]s on its orders", "节点已撤回针对其订单的 %[1]s", holds)
+		return Textf("your node has withdrawn %[1]s on the merchant's orders", "节点已撤回针对其订单的 %[1]s", holds)
 	case "holds_kept":
 		return Textf("your node has kept %[1]s with a reference of police or a court; tell that authority", "有 %[1]s附有公安机关或法院文书，未予撤回；请告知相应机关", holds)
 	case "holds_unmatched":
 		return Textf("your node has kept %[1]s with the same risk type and an unknown merchant; withdraw any that are about this merchant", "有 %[1]s风险类型相同但商户不明，未予撤回；如涉及该商户，请手动撤回", holds)
 	}
-	return Textf("you have asked for %[1]s on its orders, and nothing was withdrawn; withdraw any that you no longer need", "贵机构对其订单有 %[1]s，均未撤回；如不再需要，请手动撤回", holds)
+	return Textf("you have asked for %[1]s on the merchant's orders, and nothing was withdrawn; withdraw any that you no longer need", "贵机构对其订单有 %[1]s，均未撤回；如不再需要，请手动撤回", holds)
 }

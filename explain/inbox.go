@@ -18,7 +18,7 @@ var weightLossReasons = map[string]Text{
 	risk.LostByError.String():      Textf("one or more listings of yours were lifted as errors", "贵机构报送的记录因误报被解除"),
 	risk.LostByUndo.String():       Textf("reports of yours were undone", "贵机构报送的记录被撤回"),
 	risk.LostBySecondUndo.String(): Textf("reports of yours were undone again within %[1]d days, so each of them counts as an error", "贵机构报送的记录在 %[1]d 天内再次被撤回，因此逐条计为误报", risk.SecondUndoDays),
-	risk.LostByWithdrawal.String(): Textf("you have withdrawn reports within %[1]d days, many at once or some again within %[2]d days", "贵机构在报送后 %[1]d 天内撤销了记录，且数量较多或在 %[2]d 天内再次撤销", risk.EarlyLiftDays, risk.SecondUndoDays),
+	risk.LostByWithdrawal.String(): Textf("you withdrew reports less than %[1]d days after making them; either there were many, or it happened twice in %[2]d days", "贵机构在报送后 %[1]d 天内撤销了记录，且数量较多或在 %[2]d 天内再次撤销", risk.EarlyLiftDays, risk.SecondUndoDays),
 	risk.LostByAbuse.String():      Textf("the hub has marked an import of yours as abuse, so each of its reports counts as an error", "清算机构认定贵机构的一次导入属于滥用，因此逐条计为误报"),
 }
 
@@ -43,11 +43,11 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "reports_undone":
 		texts = append(texts, Textf("the hub has undone %[1]s of yours; resubmit only the correct ones", "清算机构已撤回贵机构报送的 %[1]s；请仅重新报送正确的记录", countText(int(e.Count), "listing", "条名单记录")))
 	case e.What == "exceptions_unneeded" && e.Count > 0:
-		texts = append(texts, Textf("%[1]s of yours let somebody pass whose listing was undone; see them with risknet override list, and end them with risknet override remove", "贵机构有 %[1]s放行的主体，其名单记录已被撤回；请用 risknet override list 查看，并用 risknet override remove 取消", countText(int(e.Count), "exception", "条例外")))
+		texts = append(texts, Textf("you no longer need %[1]s, because the overridden listings were undone; see them with risknet override list, and end them with risknet override remove", "贵机构有 %[1]s放行的主体，其名单记录已被撤回；请用 risknet override list 查看，并用 risknet override remove 取消", countText(int(e.Count), "exception", "条例外")))
 	case e.Reason == "undone":
 		texts = append(texts, explainUndone(e))
 	case e.What == "subject_suspended" && e.Action != "":
-		texts = append(texts, Textf("the hub has suspended this; review your measure: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Word(e.Action)))
+		texts = append(texts, Textf("the hub has suspended this; review the restriction that you applied: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Word(e.Action)))
 	case (e.What == "subject_listed" || e.What == "subject_suspended") && e.UndoTo > 0:
 		texts = append(texts, explainImport(e))
 	case e.What == "payments_passed" && e.UndoFrom < e.UndoTo:
@@ -57,7 +57,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "purposes_changed":
 		texts = append(texts, explainPurposesEntry(e))
 	case e.What == "auditor_key_new":
-		texts = append(texts, Textf("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and closed days with it; if you did not expect that, ask the auditor",
+		texts = append(texts, Textf("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and daily figures with it; if you did not expect that, ask the auditor",
 			"审计机构 %[1]s 自 %[2]s 起启用新的加密密钥，可据此查看贵机构此后的申诉、答复和日结数据；如有疑问，请向审计机构核实", e.Reporter, formatUTC(e.SinceMs)))
 	case e.What == "partner_suspended" || e.What == "partner_exited":
 		texts = append(texts, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))

@@ -30,7 +30,7 @@ func Link(link *apiv1.MerchantLink) Text {
 	isHubView := link.Institution != "" // Institution is the acquirer that requests the link
 	switch state := link.State; {
 	case state == "asked":
-		return Textf("its credit code is in the case of listing %[1]s (code %02[2]d), but its number is not. Does the number belong to this case?",
+		return Textf("the fraud case behind listing %[1]s (risk code %02[2]d) names this company, but not this merchant number. Does the number belong to this case?",
 			"该商户的统一社会信用代码属于名单记录 %[1]s 的案件（风险类型 %02[2]d），但其商户编号不在该案件中。该商户编号是否属于该案件？", link.CaseListing, link.Code)
 	case state == "no" && isHubView:
 		return Textf("%[1]s has withdrawn its request", "%[1]s 已撤回申请", link.Institution)
@@ -45,7 +45,7 @@ func Link(link *apiv1.MerchantLink) Text {
 	case state == "yes" && link.IsDelivered:
 		return Textf("the hub has received your answer and will decide; the number is not listed until then", "清算机构已收到答复，待其处理；此前该商户编号不列入名单")
 	case state == "yes":
-		return Textf("your node passes the answer to the hub as soon as it reaches the hub; the number is not listed until the hub has entered it",
+		return Textf("your node will send the answer as soon as the hub is reachable; the number is not listed until the hub has entered it",
 			"本机构节点连通清算机构后即提交答复；清算机构登记前该商户编号不列入名单")
 	case state == "entered":
 		return Textf("the hub has linked the number to the case of listing %[1]s, as listing %[2]s", "清算机构已将该商户编号关联至名单记录 %[1]s 的案件，名单记录为 %[2]s", link.CaseListing, link.Listing)
@@ -60,7 +60,7 @@ func explainAcquirerCode(request *apiv1.MerchantLink) Text {
 	case request.IsOwnCode:
 		return Textf("it gives the acquirer code %[1]s, which is its own", "所填收单机构代码 %[1]s 属于该机构", request.Acquirer)
 	case request.Acquirer == "":
-		return Textf("it gives no acquirer code, so ask it for the number", "未填写收单机构代码，请向其核实商户编号")
+		return Textf("the request has no acquirer code, so ask the institution to confirm the merchant number", "未填写收单机构代码，请向其核实商户编号")
 	}
 	return Textf("the directory of institution codes does not say whether the code %[1]s is its own", "机构代码表未载明代码 %[1]s 是否属于该机构", request.Acquirer)
 }

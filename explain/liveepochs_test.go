@@ -19,8 +19,8 @@ func TestOnlyNextEpochOpensAndOnlyOldestCloses(t *testing.T) {
 		{[]uint32{1}, 2, "", "epoch 2 is not open"},
 		{[]uint32{1}, 3, "the next epoch is 2", "epoch 3 is not open"},
 		{[]uint32{1, 2}, 1, "epoch 1 is open already", ""},
-		{[]uint32{1, 2}, 2, "epoch 2 is open already", "the older of two live epochs can be closed, which is 1"},
-		{[]uint32{1, 2}, 3, "epochs 1 and 2 are open, and a third cannot be; when all lists are imported again, run risknet epoch close --number 1", "epoch 3 is not open"},
+		{[]uint32{1, 2}, 2, "epoch 2 is open already", "the older of the two open epochs can be closed; that is epoch 1"},
+		{[]uint32{1, 2}, 3, "epochs 1 and 2 are open, and a third cannot be; once every institution has reimported its lists with the newer key, run risknet epoch close --number 1", "epoch 3 is not open"},
 		{[]uint32{2}, 1, "the next epoch is 3, and not 1", "epoch 1 is not open"},
 	} {
 		network := &apiv1.NetworkResponse{Epochs: c.openEpochs}

@@ -14,11 +14,11 @@ func Refusals(r *apiv1.Refusals) Text {
 	minPercent, maxPercent, ok := r.FraudPercent()
 	switch knownOutcomes := r.WithKnownOutcome(); {
 	case ok:
-		return Textf("of %[1]s the end of %[2]s is known; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
+		return Textf("%[1]s; the outcome is known for %[2]s; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
 	case knownOutcomes > 0:
-		return Textf("of %[1]s the end of %[2]s is known, which is too few for a share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
+		return Textf("%[1]s; the outcome is known for %[2]s, which is too few for a share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
 	}
-	return Textf("of %[1]s no end is known", "%[1]s，结果均未知", total)
+	return Textf("%[1]s; no outcome is known", "%[1]s，结果均未知", total)
 }
 
 // RefusalGroup returns the rule or listing code that a group of refusals shares.

@@ -10,7 +10,7 @@ import (
 // alert that reports this.
 var causeTexts = map[string]Text{
 	"rule_off":       Textf("the hub has turned a rule off", "清算机构已停用规则"),
-	"rule_braked":    Textf("the brake has restored the previous version of a rule", "规则已自动恢复到上一版本"),
+	"rule_braked":    Textf("a rule was automatically reverted to its previous version", "规则已自动恢复到上一版本"),
 	"rules_replaced": Textf("another rule set is active now", "现已启用另一规则集"),
 }
 

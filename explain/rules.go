@@ -124,8 +124,8 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 		}
 	}
 	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Word(after.Advice.String()), Word(before.Advice.String()))
-	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "is only on trial now (shadow)", "改为影子模式，不再影响结果")
-	add(before.Mode != after.Mode && after.Mode == rules.On, "counts now, and was on trial (shadow)", "由影子模式转为正式生效")
+	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect", "改为影子模式，不再影响结果")
+	add(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode", "由影子模式转为正式生效")
 	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", wordList(after.PhaseNames()), wordList(before.PhaseNames()))
 	add(before.When != after.When, "has a different condition", "触发条件已修改")
 	add(before.Code != after.Code, "has risk code %d instead of %d", "风险类型代码改为 %d，原为 %d", after.Code, before.Code)
@@ -225,7 +225,7 @@ func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after [
 	}
 	for _, disabled := range sets.Off {
 		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == disabled.Rule }) {
-			texts = append(texts, Textf("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", disabled.Rule, formatUTC(disabled.UntilMs)))
+			texts = append(texts, Textf("rule %s is off until %s, but activating this set would turn it on again immediately", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", disabled.Rule, formatUTC(disabled.UntilMs)))
 		}
 	}
 	return texts
@@ -248,7 +248,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, fmt.Errorf("rules: rule set %d is written for a newer program; use one", version)
+		return nil, fmt.Errorf("rules: rule set %d is written for a newer program; update risknet", version)
 	}
 	var ids []string
 	for _, rule := range set.Rules {

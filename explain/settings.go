@@ -124,7 +124,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after 
 
 func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.SetInstitutionCodes) error {
 	if p.StopsOlderPrograms() {
-		effect.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: the directory of institution codes gets an empty record, and no code",
+		effect.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: it stores an empty directory of institution codes, which those programs cannot read",
 			"使只支持协议 1 和 2 的旧程序拒绝读取本网络的数据：仅在机构代码目录中写入一条空记录，不增加任何代码")
 		return nil
 	}

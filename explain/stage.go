@@ -48,7 +48,7 @@ func institutionList(names []string) (list commaList) {
 func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.StageRules) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
-		effect.addEffect("ends the trial of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
+		effect.addEffect("ends the rollout of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
 		return nil
 	case risk.RulesInShadow:
 		effect.addEffect("runs rule set %d in shadow on every node: answers list its matching rules, but their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
@@ -59,7 +59,7 @@ func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.St
 		return err
 	}
 	if p.Stage == risk.RulesEverywhere && p.Version == sets.Active {
-		effect.addEffect("rule set %d, which is in force, is allowed to stop %s more of all payments than the set before it", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimit))
+		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimit))
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
@@ -88,7 +88,7 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
 func (effect *Effect) addStopLimit(p *risk.StageRules, previousVersion uint32) {
-	effect.addEffect("it is allowed to stop %s more of all payments than rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
+	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimit), previousVersion)
 }
 

@@ -8,8 +8,8 @@ import (
 
 // fractionTexts describes a fraction, indexed by tenths.
 var fractionTexts = [...]Text{
-	1: Textf("one of ten", "约一成"), 2: Textf("two of ten", "约两成"), 3: Textf("three of ten", "约三成"), 4: Textf("four of ten", "约四成"), 5: Textf("half", "约一半"),
-	6: Textf("six of ten", "约六成"), 7: Textf("seven of ten", "约七成"), 8: Textf("eight of ten", "约八成"), 9: Textf("nine of ten", "约九成"), 10: Textf("nearly all", "几乎全部"),
+	1: Textf("one tenth", "约一成"), 2: Textf("two tenths", "约两成"), 3: Textf("three tenths", "约三成"), 4: Textf("four tenths", "约四成"), 5: Textf("half", "约一半"),
+	6: Textf("six tenths", "约六成"), 7: Textf("seven tenths", "约七成"), 8: Textf("eight tenths", "约八成"), 9: Textf("nine tenths", "约九成"), 10: Textf("nearly all", "几乎全部"),
 }
 
 // explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
@@ -25,13 +25,13 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	switch entry.Reason {
 	case "listings":
 		if entry.Reporter == "" {
-			return append(texts, Textf("%[1]s by %[2]s of your own", "其中%[1]s源于本机构的 %[2]s", fraction, listings))
+			return append(texts, Textf("%[1]s of these payments were stopped by %[2]s from your institution", "其中%[1]s源于本机构的 %[2]s", fraction, listings))
 		}
-		return append(texts, Textf("%[1]s by %[2]s of one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", fraction, listings))
+		return append(texts, Textf("%[1]s of these payments were stopped by %[2]s from one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", fraction, listings))
 	case "rules":
-		return append(texts, Textf("%[1]s since rules have changed", "其中%[1]s发生在规则变更之后", fraction))
+		return append(texts, Textf("%[1]s of these payments were stopped after a rule change", "其中%[1]s发生在规则变更之后", fraction))
 	case "exceptions":
-		return append(texts, Textf("%[1]s by exceptions of your own", "其中%[1]s源于本机构的例外设置", fraction))
+		return append(texts, Textf("%[1]s of these payments were stopped by your own exceptions", "其中%[1]s源于本机构的例外设置", fraction))
 	}
 	return append(texts, Textf("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
@@ -41,7 +41,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 func explainDoubtedListings(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {
-		return Textf("%[1]s of yours stop unusually many payments of others; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
+		return Textf("your %[1]s may be stopping unusually many payments at other institutions; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
 	}
 	return Textf("%[1]s of this reporter stop unusually many payments; members have reported this, and it is not verified", "成员机构反映，该报送机构的 %[1]s 拦截了异常多的交易；该情况尚未核实", listings)
 }

@@ -28,13 +28,13 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	case entry.State == "done":
 		return text
 	case isStillListed && measure != "":
-		return Textf("%[1]s, but other reports are still in force; review your measure: %[2]s", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施：%[2]s", text, measure)
+		return Textf("%[1]s, but other reports are still in force; review the restriction that you applied: %[2]s", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施：%[2]s", text, measure)
 	case isStillListed:
-		return Textf("%[1]s, but other reports are still in force; review your measure", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施", text)
+		return Textf("%[1]s, but other reports are still in force; review any restriction that you applied", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施", text)
 	case measure != "":
-		return Textf("%[1]s; end your measure: %[2]s", "%[1]s；请解除贵机构采取的措施：%[2]s", text, measure)
+		return Textf("%[1]s; lift the restriction that you applied: %[2]s", "%[1]s；请解除贵机构采取的措施：%[2]s", text, measure)
 	}
-	return Textf("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
+	return Textf("%[1]s; if you applied a restriction, lift it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
 // explainImport describes how many of the institution's customers were blacklisted by a single
