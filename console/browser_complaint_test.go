@@ -9,14 +9,14 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
+// The test stops both payments first. Overturning a listing lowers trust in its reporter, so the
+// second listing might no longer stop a payment.
 func TestComplaintWorkflowByKeyboard(t *testing.T) {
 	network := newComplaintNetwork(t)
 	network.reportMerchant("member-1", "0102/M-en\n0102/M-zh-CN\n")
 	hub, reporter, acquirer := network.startConsole("hub"), network.startConsole("member-1"), network.startConsole("member-2")
 	openLink(t, hub, "").post(200, "complaints/key")
 	openLink(t, acquirer, "").post(200, "complaints/key")
-	// Stop both payments first. Overturning a listing lowers trust in its reporter, so the second
-	// listing might no longer stop a payment.
 	decisions := map[string]string{}
 	for _, language := range []string{"en", "zh-CN"} {
 		decisions[language] = network.stopPayment("0102/M-"+language, "T-"+language)

@@ -31,7 +31,7 @@ type escrowView struct {
 	pager
 	Facts              []option   // label and value pairs
 	SumRows, OrderRows [][]string // the first row holds the column titles
-	HasExcess          bool       // an order's payments add up to more than its amount
+	HasExcess          bool       // money of an order may have been moved twice
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
 	Notice             string
