@@ -58,7 +58,7 @@ type Reason struct {
 	Rule    string `json:"rule"`
 	Listing string `json:"listing"`
 	Code    int    `json:"code"`
-	Level   int    `json:"level"`
+	Level   int    `json:"level"` // severity, from 1 (highest) to 3
 	Advice  Advice `json:"advice"`
 	Text    string `json:"text"`
 	TextZH  string `json:"textZh"`

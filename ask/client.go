@@ -26,8 +26,8 @@ type Config struct {
 	// CA, Certificate and Key are paths of PEM files: the network's CA, and this program's
 	// certificate and key. If the files change, new connections use the new contents.
 	CA, Certificate, Key string
-	// Institution is your institution's name. It is needed only if the certificate lacks the name,
-	// as certificates from your own CA do.
+	// Institution is your institution's name. Set it if the certificate lacks the name.
+	// Certificates from your own CA lack it.
 	Institution string
 
 	// nodesFile caches discovered addresses across restarts. Empty disables the cache.

@@ -36,8 +36,8 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 	})
 }
 
-// Exit explains how to appeal a listing, so it is nil for rules. Older nodes omit the Chinese
-// fields.
+// The field Exit holds the instructions for appealing a blacklist entry. A reason that comes from a
+// rule has none. Older nodes omit the Chinese fields.
 func TestCheckDecodesExit(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
@@ -60,7 +60,7 @@ func TestCallFailsOver(t *testing.T) {
 		c := network.newClient(network.newConfig())
 		network.net.Refuse(hostName(0))
 		network.net.Reset(hostName(0))
-		network.nodes[1].otherAnswer = `{"results":[{"decisions":1}]}`
+		network.nodes[1].nonCheckResponse = `{"results":[{"decisions":1}]}`
 		var response struct{ Results []struct{ Decisions int } }
 		request := map[string]any{"outcomes": []map[string]string{{"transactionId": "T-1", "result": "charged_back"}}}
 		if err := c.Call(t.Context(), "Decisions/ReportOutcomes", request, &response); err != nil || len(response.Results) != 1 || response.Results[0].Decisions != 1 {
@@ -145,7 +145,7 @@ func TestCheckFailsOverFromUnresponsiveNode(t *testing.T) {
 
 func TestNodeDiscovery(t *testing.T) {
 	runWithNodes(t, 3, func(t *testing.T, network *testNetwork) {
-		network.nodes[0].otherAnswer = `{"nodes":[{"institution":"acme","http":"127.0.0.1:1"},{"institution":"hub","http":"127.0.0.1:2"},{"institution":"acme","http":"127.0.0.1:3"},{"institution":"acme"}]}`
+		network.nodes[0].nonCheckResponse = `{"nodes":[{"institution":"acme","http":"127.0.0.1:1"},{"institution":"hub","http":"127.0.0.1:2"},{"institution":"acme","http":"127.0.0.1:3"},{"institution":"acme"}]}`
 		config := network.newConfig()
 		config.Nodes = config.Nodes[:1]
 		c := network.newClient(config)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// People copy the example in the package comment. It must test Unenforced first, or their programs
-// would enforce answers before going live.
+// People copy the example in the package comment. Unenforced means that the institution is still in
+// its trial period, and must only log the advice. So the example must test Unenforced first.
 func TestPackageExampleReadsUnenforcedFirst(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(packageDir, "doc.go"))
 	if err != nil {

@@ -122,7 +122,7 @@ func (n *node) tlsConfig() *tls.Config {
 // send sends one request and passes the response to handle. It leaves part of ctx's time for the
 // remainingNodes nodes that may be tried next. Time spent waiting for a free connection does not
 // count against the node's timeout.
-func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (fresh bool, err error) {
+func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (isAnswerFresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err
 	}
@@ -138,11 +138,11 @@ func (n *node) send(ctx context.Context, remainingNodes int, method string, requ
 	if err != nil {
 		return false, err
 	}
-	if fresh, err = handle(data); err != nil {
+	if isAnswerFresh, err = handle(data); err != nil {
 		return false, &nodeError{error: bilingual.Errorf("%s 的应答无法读取（%v）：请核对 listen.http 地址",
 			"the answer of %s cannot be read (%w); check that the address is the listen.http of a node", n.address, err), state: unready, retryAfter: noRetry}
 	}
-	return fresh, nil
+	return isAnswerFresh, nil
 }
 
 // waitForSlot waits until the node has fewer than [maxConnections] open requests.

@@ -32,21 +32,21 @@ type testNetwork struct {
 type testNode struct {
 	address string
 
-	mu          sync.Mutex
-	status      int // HTTP status of answers; zero means 200
-	answer      string
-	ready       bool
-	otherAnswer string // response to all other methods
-	requests    []string
-	callerCerts map[string]bool // serial numbers of the callers' certificates
-	delay       time.Duration   // per check; checks are served one at a time
-	busy        chan struct{}   // semaphore that serialises checks
+	mu               sync.Mutex
+	status           int // HTTP status of answers; zero means 200
+	answer           string
+	ready            bool
+	nonCheckResponse string // response to all other methods
+	requests         []string
+	callerCerts      map[string]bool // serial numbers of the callers' certificates
+	delay            time.Duration   // per check; checks are served one at a time
+	busy             chan struct{}   // semaphore that serialises checks
 }
 
 const allowAnswer = `{"advice":"allow","decisionId":"d1","responseCode":"00"}`
 
 func newTestNode(address string) *testNode {
-	return &testNode{address: address, answer: allowAnswer, ready: true, otherAnswer: `{}`, callerCerts: map[string]bool{}, busy: make(chan struct{}, 1)}
+	return &testNode{address: address, answer: allowAnswer, ready: true, nonCheckResponse: `{}`, callerCerts: map[string]bool{}, busy: make(chan struct{}, 1)}
 }
 
 func runWithNodes(t *testing.T, nodes int, test func(*testing.T, *testNetwork)) {
@@ -115,7 +115,7 @@ func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		_, _ = io.WriteString(w, n.answer)
 	case "/risknet.v1.Registry/Network", "/risknet.v1.Decisions/ReportOutcomes":
-		_, _ = io.WriteString(w, n.otherAnswer)
+		_, _ = io.WriteString(w, n.nonCheckResponse)
 	default:
 		http.NotFound(w, r)
 	}
@@ -151,7 +151,7 @@ func (network *testNetwork) newConfig() Config {
 	return c
 }
 
-// issueCertificate replaces the program's certificate.
+// issueCertificate writes a new certificate for the client under test.
 func (network *testNetwork) issueCertificate(c Config, now time.Time) {
 	network.t.Helper()
 	cert, key, err := network.ca.Issue(identity.Identity{Network: "net", Institution: "acme", Role: identity.RoleMember, Name: "till"}, nil, now)

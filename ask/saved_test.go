@@ -33,7 +33,7 @@ func (network *testNetwork) writeProfile() (path string) {
 
 func TestFailoverToSavedNodes(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
-		network.nodes[0].otherAnswer, network.nodes[1].otherAnswer = threeNodeRecords, threeNodeRecords
+		network.nodes[0].nonCheckResponse, network.nodes[1].nonCheckResponse = threeNodeRecords, threeNodeRecords
 		path := network.writeProfile()
 		network.openProfile(path).Close()
 		network.net.Refuse(hostName(0))
@@ -53,7 +53,7 @@ func TestDiscoveryReplacesSavedNodes(t *testing.T) {
 	for name, text := range map[string]string{"a node that has left": "127.0.0.1:9\n", "no addresses": "\x00 http://x {", "empty": ""} {
 		t.Run(name, func(t *testing.T) {
 			runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
-				network.nodes[0].otherAnswer = threeNodeRecords
+				network.nodes[0].nonCheckResponse = threeNodeRecords
 				path := network.writeProfile()
 				if err := os.WriteFile(path+".nodes", []byte(text), 0o600); err != nil {
 					t.Fatal(err)
@@ -73,7 +73,7 @@ func TestDiscoveryReplacesSavedNodes(t *testing.T) {
 
 func TestUnwritableNodesFileIsIgnored(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
-		network.nodes[0].otherAnswer = threeNodeRecords
+		network.nodes[0].nonCheckResponse = threeNodeRecords
 		path := network.writeProfile()
 		if err := os.Mkdir(path+".nodes", 0o700); err != nil { // a directory here stops even root from writing the file
 			t.Fatal(err)

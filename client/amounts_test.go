@@ -79,7 +79,7 @@ func TestAmountsYuanRequiresTwoDecimalCurrency(t *testing.T) {
 
 // Spreadsheets drop a trailing .00. So if one amount has decimals, the integer amounts may be in
 // yuan too.
-func TestAmountWithoutUnitStopsRun(t *testing.T) {
+func TestDecimalAmountWithoutUnitStopsRun(t *testing.T) {
 	p := newPKI(t)
 	c := dialNode(t, p, p.startNode(t, nil).address, "")
 	keys, err := client.NewKeyring(keyringResponse(1))

@@ -26,9 +26,9 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, addedCount int) error {
 	return setMeasures(answer, measures)
 }
 
-// setMeasures recomputes the answer's advice and settlement from its Reasons and Weights, as a node
-// does. measures is the initial state. The warning for the payer is cleared if it no longer
-// applies.
+// setMeasures recomputes the answer's advice and settlement, as a node does. It collects the
+// recommended actions in measures, which may already hold some. The warning for the payer is
+// cleared if it no longer applies.
 func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)
@@ -37,6 +37,7 @@ func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 		}
 		measures.AddReason(advice, r.OfPayer)
 	}
+	// A Weight sums up the reports about a subject. It may call for a warning or a delay.
 	for _, w := range answer.Weights {
 		measures.AddPrepayments(risk.Prepayments{WarnsPayer: w.WarnsPayer, Delays: w.DelaysSettlement, Until: w.SettlementUntilMs})
 	}

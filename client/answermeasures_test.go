@@ -17,7 +17,8 @@ func TestExceptionCancelsSettlementDelay(t *testing.T) {
 	if err := addReasonsToAdvice(answer, 1); err != nil || answer.Settlement != "delay_settlement" || answer.SettlementUntilMs != 5 || answer.PayerWarning == "" {
 		t.Fatalf("after an exception about another subject: %v, %v", answer, err)
 	}
-	if err := replaceListings(answer, []int32{0}); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
+	// Subject 0 is the merchant.
+	if err := cancelListingsOfSubjects(answer, []int32{0}); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
 		t.Errorf("after an exception about the merchant: %v, %v", answer, err)
 	}
 }

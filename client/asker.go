@@ -271,7 +271,7 @@ func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, e
 	asking := pendingCheck{asker: a, question: &question, began: a.sinceBegun()}
 	answer, err := asking.run(ctx)
 	if err == nil {
-		q.reportPlaceholders(answer)
+		q.addReasonsForDummyValues(answer)
 		q.reportUnknownCodes(a.keys.Load(), answer)
 	}
 	if err == nil || a.cfg.NoAnswer == 0 || !unanswered(err) {

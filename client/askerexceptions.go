@@ -24,8 +24,9 @@ const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 
 // applyOwnExceptions applies our exceptions if the answer came from another institution, according
 // to the node's certificate or answer.OtherInstitution.
-func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, stream *lane) error {
-	institution := stream.foreign.Load()
+// A lane is a gRPC stream to one node.
+func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, connection *lane) error {
+	institution := connection.foreign.Load()
 	name := ""
 	switch {
 	case institution != nil:
@@ -50,7 +51,7 @@ type exceptionApplier struct {
 
 // apply adjusts another institution's answer to match what our own node would have returned.
 func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
-	defer foldCases(answer)
+	defer mergeReasonsByCase(answer)
 	if answer.OtherInstitution == nil {
 		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // first-release nodes leave it unset
 	}
@@ -71,7 +72,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	var replacedSubjects []int32 // subjects whose listings are overridden
 	for i := range a.question.subjects {
 		subject := &a.question.subjects[i]
-		if subject.unread != "" {
+		if subject.invalidReason != "" {
 			continue
 		}
 		a.buffer = a.keys.checkTokens(subject.subject, a.buffer)
@@ -91,7 +92,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	}
 	answer.Reasons = append(answer.Reasons, newReasons...)
 	if len(replacedSubjects) > 0 && answer.Listed {
-		return replaceListings(answer, replacedSubjects)
+		return cancelListingsOfSubjects(answer, replacedSubjects)
 	}
 	return addReasonsToAdvice(answer, len(newReasons))
 }
@@ -106,6 +107,8 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 			return err
 		}
 	}
+	// OfPayer marks a reason that is not about the payee or its money. It is set for the stricter
+	// advices, so that an error does not delay the payee's settlement.
 	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
 		Text:   fmt.Sprintf("a node of %s has answered, but %s", answer.OtherInstitution.Name, cause),
 		TextZh: "由其他机构的节点作出应答，" + causeZH})
@@ -155,12 +158,12 @@ func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 	})
 }
 
-// replaceListings removes the effect of the given subjects' listings from an answer.
+// cancelListingsOfSubjects removes the effect of the given subjects' listings from an answer.
 //
 // Listings also affect the results of rules. OtherInstitution.Unlisted holds the results without
 // any listing, so it can be used only if no other subject is listed. Otherwise the results are
 // kept, and the advice may be stricter than our own node's.
-func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
+func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) error {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {
 		if r.Listing == "" {

@@ -20,7 +20,7 @@ func (a *Asker) start(ctx context.Context) error {
 	}
 	a.startError.Store(&err)
 	a.starting.Go(func() {
-		for wait := firstWait; pause(a.ctx, jitter(wait)); wait = nextWait(wait) {
+		for wait := minRetryPause; pause(a.ctx, jitter(wait)); wait = nextWait(wait) {
 			err := a.connect(a.ctx)
 			if err == nil {
 				return
@@ -37,7 +37,7 @@ func (a *Asker) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	addresses, allowedInstitutions, exceptions := a.client.nodesToAsk(network, a.cfg)
+	addresses, allowedInstitutions, ownNodeClients := a.client.nodesToAsk(network, a.cfg)
 	nodes, err := a.dial(addresses, allowedInstitutions)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (a *Asker) connect(ctx context.Context) error {
 	if network != nil {
 		a.ownAddresses = recordedAddresses(network, []string{a.client.institution()}, false)
 	}
-	a.copyOwnExceptions(exceptions)
+	a.copyOwnExceptions(ownNodeClients)
 	a.keys.Store(keys) // from here on, checks can be sent
 	a.notifyChange()
 	for _, node := range a.nodes {
@@ -74,7 +74,7 @@ func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *
 // returns the first node's error.
 func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
 	for _, node := range a.client.trustedNodes(a.ownAddresses) {
-		attemptCtx, cancel := context.WithTimeout(ctx, patience)
+		attemptCtx, cancel := context.WithTimeout(ctx, retryTimeout)
 		address, err := node.attempt(attemptCtx, false, call)
 		cancel()
 		node.Close()
@@ -82,7 +82,7 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 			return nil
 		}
 		if firstErr == nil {
-			firstErr = explainOnlyOwnNodes(explain(address, err))
+			firstErr = addWhyNoFailover(explain(address, err))
 		}
 		if !unanswered(err) {
 			break
@@ -91,11 +91,11 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 	return firstErr
 }
 
-// trustedNodes returns clients for the nodes that we accept keys and node lists from: the profile's
-// node, followed by otherAddresses. If the client is pinned to one endpoint, that endpoint is used
-// instead of otherAddresses.
+// trustedNodes returns clients for the nodes that we accept keys and node lists from: the node
+// named in the client's configuration file, followed by otherAddresses. If the client is pinned to
+// one endpoint, that endpoint is used instead of otherAddresses.
 func (c *Client) trustedNodes(otherAddresses []string) []*Client {
-	nodes := []*Client{c.homeClient()}
+	nodes := []*Client{c.configuredNodeClient()}
 	if c.pinned {
 		otherAddresses = []string{c.Endpoint()}
 	}
@@ -109,13 +109,13 @@ func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 
 // ownNodeClient returns a client for address that requires a certificate of our institution.
 func (c *Client) ownNodeClient(address string) *Client {
-	ownNode := c.homeClient()
+	ownNode := c.configuredNodeClient()
 	ownNode.useOnlyNode(address)
 	ownNode.tls = acceptInstitutions(ownNode.tls, []string{c.institution()})
 	return ownNode
 }
 
-// dial creates the lanes (gRPC streams) to each node. The first address is the profile's node.
+// dial creates the lanes (gRPC streams) to each node. The first address is the configured node.
 func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNode, err error) {
 	for i, address := range addresses {
 		node := &askedNode{address: address, index: i}
@@ -123,7 +123,7 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNod
 		for range a.cfg.Streams {
 			l, config := newLane(a, node), a.client.tls
 			switch {
-			case i == 0: // the profile's node is trusted
+			case i == 0: // the configured node is trusted
 			case a.cfg.OtherInstitutions:
 				config = acceptAndRecordOthers(config, allowedInstitutions, &l.foreign)
 			default:

@@ -15,7 +15,7 @@ import (
 func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 	t.Run("waits for the node", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, fake *fakeNodes) {
-			fake.net.Dark(host(0), true)
+			fake.net.Dark(host(0), true) // the host stops responding
 			a := fake.startAsker(client.AskerConfig{Timeout: 3 * time.Second})
 			got := checkTimed(t.Context(), a, deviceQuestion(t, "good"))
 			got.expect(t, "", codes.DeadlineExceeded, 3*time.Second)

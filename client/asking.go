@@ -189,13 +189,13 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, most ti
 // enqueue puts the check into the queue of the first node that accepts it. Full reports whether a queue was full.
 func (s *pendingCheck) enqueue() (full, ok bool) {
 	one := attempt{call: s.call, request: s.call.request}
-	patience, now := s.asker.hedgeAfter(), s.asker.sinceBegun()
-	for _, avoidLate := range []bool{patience > 0, false} {
+	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.sinceBegun()
+	for _, avoidLate := range []bool{hedgeDelay > 0, false} {
 		for _, node := range s.asker.nodes {
 			if s.tried&(1<<node.index) != 0 {
 				continue
 			}
-			l := node.lane(now, avoidLate, patience)
+			l := node.lane(now, avoidLate, hedgeDelay)
 			switch {
 			case l == nil:
 			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.foreign.Load() != nil:

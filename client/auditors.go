@@ -25,6 +25,7 @@ type institutionsNode interface {
 // auditor by admitting new ones.
 func complaintAuditors(institutions []*apiv1.Institution, keys map[string][]byte) (auditors []string) {
 	for _, institution := range inOrderOfAdmission(institutions) {
+		// Reporter is the ID of an institution, whatever its role.
 		isLiveAuditor := institution.Role == risk.RoleAuditor.String() && institution.Stage == risk.StageLive.String()
 		if isLiveAuditor && keys[institution.Reporter] != nil && len(auditors) < MaxComplaintAuditors {
 			auditors = append(auditors, institution.Reporter)

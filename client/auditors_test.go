@@ -23,9 +23,10 @@ func TestComplaintAuditors(t *testing.T) {
 }
 
 func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
+	// Own is the ID of our institution, which files the complaint.
 	profiles, s := map[string]*Profile{}, &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"first", "second"}, keys: map[string][]byte{}}
 	for _, name := range []string{"hub", "filer", "reporter", "first", "second", "cosigner"} {
-		profiles[name], s.keys[name] = newReader(t)
+		profiles[name], s.keys[name] = newDecryptingProfile(t)
 	}
 	for _, c := range []struct{ readers, excluded []string }{
 		{[]string{"reporter"}, []string{"cosigner"}},
@@ -45,7 +46,7 @@ func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 }
 
 func TestSealFailsIfOnlyAuditorHasKey(t *testing.T) {
-	_, key := newReader(t)
+	_, key := newDecryptingProfile(t)
 	s := &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"auditor"}, keys: map[string][]byte{"auditor": key}}
 	if _, _, err := s.Seal(ComplaintContent{Text: "it is another shop"}, "reporter"); err == nil {
 		t.Error("Seal succeeded, although neither the hub nor the reporter has a key")

@@ -88,7 +88,7 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)
 	if err != nil {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
 	now := wallclock.Now()
 	c := &risk.Command{Network: a.Network, Author: a.Reporter, Time: now.UnixMilli(),
@@ -117,7 +117,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 	if patience == 0 {
 		patience = a.lifetime()
 	}
-	for wait := firstWait; ; wait = nextWait(wait) {
+	for wait := minRetryPause; ; wait = nextWait(wait) {
 		receipt, err := a.once(ctx, in)
 		if noted := a.Outbox.recordAnswer(signed, receipt, err); noted != nil {
 			return receipt, noted

@@ -53,8 +53,8 @@ func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.TokenL
 	data, subject := openField(data, 2)
 	data = appendText(data, 1, s.subject.Kind.String())
 	data = appendText(data, 2, s.role)
-	if s.unread != "" {
-		return closeField(appendText(data, 5, s.unread), subject), room
+	if s.invalidReason != "" {
+		return closeField(appendText(data, 5, s.invalidReason), subject), room
 	}
 	room = k.checkTokens(s.subject, room)
 	for i := range room {
@@ -75,7 +75,7 @@ func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.TokenL
 		data = append(protowire.AppendTag(data, 4, protowire.BytesType), byte(len(a.Token)))
 		data = closeField(append(data, a.Token[:]...), token)
 	}
-	data = appendText(data, 6, k.acquirerOf(s.role, s.subject))
+	data = appendText(data, 6, k.acquirerToSend(s.role, s.subject))
 	return closeField(data, subject), room
 }
 

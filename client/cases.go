@@ -74,7 +74,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		if first, subjectErr := report.subject(); subjectErr == nil { // so that a sync keeps its listing
 			run.recordSubject(report, first, run.tokenOf(first))
 		}
-		run.recordUnread(rows, row)
+		run.recordUnreadableRow(rows, row) // so that a sync ends no listings
 		return run.reject(row, err)
 	}
 	parts := make([]casePart, len(subjects))
@@ -83,7 +83,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		parts[i].key = listingKey{parts[i].token.Kind, parts[i].token.Token, report.Item.List, report.Item.Code, report.Item.Origin}
 	}
 	isRepeated := run.recordCase(report, parts)
-	if report.isTakenBack() {
+	if report.isDelisted() {
 		run.count(&run.result.Ended)
 		return nil
 	}
@@ -92,8 +92,8 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		return run.reject(row, err)
 	}
 	for _, s := range subjects {
-		if err := run.refuseRounded(s); err != nil {
-			run.recordUnread(rows, row)
+		if err := run.refuseSpreadsheetRounding(s); err != nil {
+			run.recordUnreadableRow(rows, row)
 			return run.reject(row, err)
 		}
 		if err := run.countInstitutionCode(s); err != nil {
@@ -257,9 +257,9 @@ func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []r
 	return receipt, nil
 }
 
-// currentCase is an existing case, as compared with an import file. The file may contain all, some
+// existingCase is an existing case, as compared with an import file. The file may contain all, some
 // or none of its identifiers.
-type currentCase struct {
+type existingCase struct {
 	size       int            // number of its identifiers
 	listing    risk.ListingID // any listing of the case; lifting it ends the case
 	keysInFile []listingKey
@@ -268,14 +268,14 @@ type currentCase struct {
 	date       int64
 }
 
-// currentCases is keyed by case ID.
-type currentCases map[string]*currentCase
+// existingCases is keyed by case ID.
+type existingCases map[string]*existingCase
 
 // add adds a listing to its case and reports whether the case is new.
-func (c currentCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded bool) (isFirst bool, err error) {
+func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded bool) (isFirst bool, err error) {
 	entry := c[l.CaseId]
 	if entry == nil {
-		isFirst, entry = true, &currentCase{size: len(l.Identifiers), date: l.SourceDateMs}
+		isFirst, entry = true, &existingCase{size: len(l.Identifiers), date: l.SourceDateMs}
 		if entry.listing, err = risk.ParseItemID(l.Id); err != nil {
 			return true, err
 		}
@@ -301,7 +301,7 @@ func (c currentCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded b
 // ends. For example, a changed phone number creates a new case, which replaces the old one.
 //
 // A case with an identifier kind that the file does not use came from another source, and is kept.
-func (c currentCases) addEnded(run *importRun, result *comparison) {
+func (c existingCases) addEnded(run *importRun, result *comparison) {
 	inFullCase := map[listingKey]bool{} // identifiers of cases that are complete in the file
 	for _, entry := range c {
 		if len(entry.keysInFile) == entry.size {
@@ -320,9 +320,9 @@ func (c currentCases) addEnded(run *importRun, result *comparison) {
 		case !run.Template.coversDate(entry.date):
 			run.result.Kept++
 		case isListedElsewhere:
-			result.dropped = append(result.dropped, entry.listing)
+			result.dropped = append(result.dropped, entry.listing) // end the whole case
 		default:
-			result.parts = append(result.parts, entry.dropped...)
+			result.parts = append(result.parts, entry.dropped...) // remove only these listings from the case
 		}
 	}
 }
@@ -369,8 +369,9 @@ func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListin
 	return endedListings
 }
 
-// foldCases merges the reasons of each case into one, as our own nodes do.
-func foldCases(answer *apiv1.CheckResponse) {
+// mergeReasonsByCase shortens another institution's answer to a payment check. That answer gives
+// one reason for each matching listing. Afterwards it gives one reason for each case.
+func mergeReasonsByCase(answer *apiv1.CheckResponse) {
 	cases := map[string]*apiv1.Reason{}
 	answer.Reasons = slices.DeleteFunc(answer.Reasons, func(r *apiv1.Reason) bool {
 		if r.CaseId == "" {

@@ -107,7 +107,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		home = c.Client.copyExceptionsFor(ctx, network)
+		home = c.Client.startExceptionDownload(ctx, network)
 		defer home.wait()
 		defer cancel()
 	}
@@ -250,14 +250,14 @@ func (run *checkRun) ask(ctx context.Context) error {
 	if limit == 0 {
 		limit = defaultPatience
 	}
-	for wait := firstWait; ; wait = nextWait(wait) {
+	for wait := minRetryPause; ; wait = nextWait(wait) {
 		before := run.moved
 		address, err := run.Client.attempt(ctx, !run.Client.pinned, run.session)
 		if err == nil {
 			return nil
 		}
 		if run.moved != before {
-			wait = firstWait
+			wait = minRetryPause
 		}
 		stale := status.Code(err) == codes.FailedPrecondition
 		tooMany := errors.Is(err, errTooMany)
@@ -373,7 +373,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
 				return err
 			}
-			b.questions[i].reportPlaceholders(response)
+			b.questions[i].addReasonsForDummyValues(response)
 			b.questions[i].reportUnknownCodes(b.keys, response)
 			if b.payeeless[i] && isPaymentAllowed(response) {
 				answer.Response, answer.Error = nil, errNoPayee.Error()

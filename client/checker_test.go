@@ -36,9 +36,9 @@ func checkText(t testing.TB, c *client.Client, text string, o client.RowOptions)
 	return checkPatiently(t, c, text, o, time.Minute)
 }
 
-func checkPatiently(t testing.TB, c *client.Client, text string, o client.RowOptions, patience time.Duration) (answers []string, err error) {
+func checkPatiently(t testing.TB, c *client.Client, text string, o client.RowOptions, retryTimeout time.Duration) (answers []string, err error) {
 	t.Helper()
-	return runChecker(t, &client.Checker{Client: c, Patience: patience}, text, o)
+	return runChecker(t, &client.Checker{Client: c, Patience: retryTimeout}, text, o)
 }
 
 func newLines(text string) (*client.RowReader, error) {

@@ -21,9 +21,9 @@ type checkerExceptions struct {
 	group        sync.WaitGroup
 }
 
-// copyExceptionsFor starts downloading our exceptions in the background, if other institutions'
+// startExceptionDownload starts downloading our exceptions in the background, if other institutions'
 // nodes may answer.
-func (c *Client) copyExceptionsFor(ctx context.Context, network *apiv1.NetworkResponse) *checkerExceptions {
+func (c *Client) startExceptionDownload(ctx context.Context, network *apiv1.NetworkResponse) *checkerExceptions {
 	result := &checkerExceptions{institutions: c.ownInstitutions(network), copied: make(chan struct{})}
 	isForeign := func(n *apiv1.Node) bool { return n.Api != "" && !slices.Contains(result.institutions, n.Institution) }
 	nodes := c.ownNodes(network)

@@ -40,9 +40,9 @@ func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
 			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: []byte(tokenOf(t, risk.KindDevice, "excepted"))}}}}
 	}
 	for name, c := range map[string]struct {
-		hasExceptions bool
-		value         string
-		want, reason  string
+		areExceptionsKnown bool
+		value              string
+		want, reason       string
 	}{
 		"the device has an exception": {true, "excepted", "deny", risk.ReasonOverride},
 		"the device has no exception": {true, "fine", "allow", ""},
@@ -50,7 +50,7 @@ func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
-				if c.hasExceptions {
+				if c.areExceptionsKnown {
 					fake.nodes[0].overrides = makeExceptions(t)
 				}
 				answer := fake.checkDevice(c.value)

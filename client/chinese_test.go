@@ -8,12 +8,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestRefusalsAndDefaultExitAreTranslated(t *testing.T) {
+func TestRefusalsAndAppealInstructionsAreTranslated(t *testing.T) {
 	for kind := risk.Accepted + 1; kind.Valid(); kind++ {
 		if RefusalInChinese(kind.String()) == "" {
 			t.Errorf("%s has no Chinese text", kind)
 		}
 	}
+	// Exit holds the instructions for an appeal.
 	exit := NewReport(risk.KindIP, time.Now()).Body.Exit
 	english := apiv1.AnswerExit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom, Days: 7}
 	zh := ExitInChinese(english)

@@ -30,7 +30,7 @@ const fraudDays = 180
 // institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
 // listing, the listing stops blocking payments until the next fraud.
 func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Time) ([]risk.ListingID, error) {
-	undisputedAfter, err := c.disputeTime(ctx, now)
+	undisputedAfter, err := c.undisputedAge(ctx, now)
 	if err != nil {
 		return nil, err
 	}
@@ -66,9 +66,9 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 	return cleanListings, nil
 }
 
-// disputeTime returns the age at which a payment counts as undisputed, or zero if too few frauds
+// undisputedAge returns the age at which a payment counts as undisputed, or zero if too few frauds
 // are known to tell.
-func (c *Client) disputeTime(ctx context.Context, now time.Time) (time.Duration, error) {
+func (c *Client) undisputedAge(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
 	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
 	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
@@ -98,7 +98,7 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 				places = append(places, placesByKey[key])
 			}
 			p := stoppedPayment(d, now, undisputedAfter)
-			if p.Outcome == blame.OutcomeUnknown && p.Usual {
+			if p.Outcome == blame.OutcomeUnknown && p.Usual { // the amount is usual for the payer
 				if p.Outcome, err = c.outcomeFromIdentityCheck(ctx, d); err != nil {
 					return err
 				}

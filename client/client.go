@@ -111,8 +111,8 @@ func (c *Client) Conn(address string) (*grpc.ClientConn, error) {
 	return conn, err
 }
 
-// patience is how long a query is repeated while no node answers. Tests change it.
-var patience = 5 * time.Second
+// retryTimeout is how long a query is repeated while no node answers. Tests change it.
+var retryTimeout = 5 * time.Second
 
 // askTimeout is the time limit of one attempt, after which another node is asked.
 const askTimeout = 10 * time.Second
@@ -121,10 +121,10 @@ const askTimeout = 10 * time.Second
 // called. Otherwise a second node is tried even if the first one has used up the time. Use Ask only for calls that may
 // be repeated.
 func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(retryTimeout)
 	var before error
 	var refused certFailures
-	for tries, wait := 1, firstWait; ; tries, wait = tries+1, nextWait(wait) {
+	for tries, wait := 1, minRetryPause; ; tries, wait = tries+1, nextWait(wait) {
 		once, cancel := context.WithTimeout(ctx, askTimeout)
 		way, err := c.try(once, !c.pinned, call)
 		inVain := refused.addFailed(way, err)
@@ -176,8 +176,8 @@ func (c *Client) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Re
 }
 
 const (
-	firstWait = 50 * time.Millisecond
-	lastWait  = time.Second
+	minRetryPause = 50 * time.Millisecond
+	lastWait      = time.Second
 )
 
 func nextWait(wait time.Duration) time.Duration { return min(wait*2, lastWait) }

@@ -117,7 +117,7 @@ func normaliseNames(kinds risk.KindSet, texts []string) (names []string, err err
 	for _, text := range texts {
 		name, err := token.NormaliseCode(kinds, text)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %q", withoutKind(err), text)
+			return nil, fmt.Errorf("%w: %q", asFieldError(err), text)
 		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)
@@ -154,7 +154,7 @@ func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 func (c *CodesChange) findExisting(raw string) (int, error) {
 	name, err := token.NormaliseCode(0, raw)
 	if err != nil {
-		return -1, withoutKind(err)
+		return -1, asFieldError(err)
 	}
 	index, err := c.find(0, name)
 	if err == nil && index < 0 {
@@ -187,7 +187,7 @@ func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.R
 		changes = changes[len(batch):]
 		c.After.Version++
 		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: batch}
-		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isDrafted(err) || len(changes) == 0 {
+		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isSavedForCosigning(err) || len(changes) == 0 {
 			return receipt, err
 		}
 	}

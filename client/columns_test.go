@@ -37,6 +37,7 @@ func readTable(t *testing.T, text string, o client.RowOptions) (rows []string, r
 }
 
 func listRowOptions(format client.Format, mappings ...string) client.RowOptions {
+	// Identity is the field that holds the identifiers: a kind, or the generic "value".
 	return client.RowOptions{Format: format, Fields: client.ReportFields(), Identity: "value", Columns: columns(mappings...)}
 }
 

@@ -14,8 +14,8 @@ import (
 // Most records of a nightly import are unchanged, and resending them would cost 96 bytes of ledger
 // each. The import therefore first asks a node which records match an existing listing (blacklist
 // entry). For those records it merely extends the listing's expiry, using compact [risk.Extend]
-// commands. The listing IDs are buffered until the end of the file and sorted, which keeps the
-// commands small.
+// commands. The listing IDs are buffered, mostly until the end of the file, and sorted, which keeps
+// the commands small.
 //
 // Once buffering starts, changed records are buffered too, and are sent after the extensions. This
 // stops a record from overtaking an earlier record about the same listing. It also keeps new
@@ -44,8 +44,8 @@ const (
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// After sampleEvery commands with too few matches, the list is probably new, so only one in
-	// every sampleEvery commands is compared.
+	// sampleEvery saves comparisons for a list that seems to be new. A list seems new after this
+	// many commands with too few matches. The same number is then the interval between comparisons.
 	sampleEvery = 8
 	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
@@ -68,16 +68,16 @@ type comparisons struct {
 	comparing []*comparedCommand // in file order
 	submitted int                // total commands added to comparing
 	misses    int                // commands with too few matches since buffering last began
-	waiting   *waitingImport     // nil unless buffering
+	waiting   *importBuffer      // the buffer; nil unless buffering
 
-	// comparedSize and comparedTime are the size and time of the oldest ledger state that any
-	// comparison has used since the last flush. comparedSize is zero before the first comparison.
-	comparedSize uint64
-	comparedTime int64
+	// comparedLedgerSize and comparedTime are the size and time of the oldest ledger state that any
+	// comparison has used since the last flush. comparedLedgerSize is zero before the first comparison.
+	comparedLedgerSize uint64
+	comparedTime       int64
 }
 
-// waitingImport holds the buffered records and the listings to extend.
-type waitingImport struct {
+// importBuffer holds the buffered records and the listings to extend.
+type importBuffer struct {
 	records *waitingRecords
 	items   int
 	// needsReport[i] is true if record i must be sent as a full report.
@@ -148,20 +148,20 @@ func (run *importRun) finishComparisons(maxPending int) error {
 		if err := run.waiting.addCommand(command.pendingCommand, matches); err != nil {
 			return temporaryFileError(err)
 		}
-		run.sendDenseExtensions(run.waiting)
+		run.sendCompactExtensionsEarly(run.waiting)
 	}
 	return run.ctx.Err()
 }
 
 // usableMatches returns the matches by item index. It drops listings that were created after the
-// ledger had comparedSize entries, because every Extend command refers to that ledger state.
+// ledger had comparedLedgerSize entries, because every Extend command refers to that ledger state.
 func (run *importRun) usableMatches(result *risk.Compared) map[int]risk.Match {
-	if result.Size > 0 && (run.comparedSize == 0 || result.Size < run.comparedSize) {
-		run.comparedSize, run.comparedTime = result.Size, result.Time
+	if result.Size > 0 && (run.comparedLedgerSize == 0 || result.Size < run.comparedLedgerSize) {
+		run.comparedLedgerSize, run.comparedTime = result.Size, result.Time
 	}
 	matches := make(map[int]risk.Match, len(result.Matches))
 	for _, match := range result.Matches {
-		if match.Listing.Leaf < run.comparedSize {
+		if match.Listing.Leaf < run.comparedLedgerSize {
 			matches[match.Index] = match
 		}
 	}
@@ -178,7 +178,7 @@ func (run *importRun) startWaiting() {
 	}
 	run.misses = 0
 	run.waitForCommands() // extensions must not overtake earlier commands
-	run.waiting = &waitingImport{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
+	run.waiting = &importBuffer{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
 }
 
 // stopComparing waits for outstanding comparisons and discards the buffer.
@@ -193,7 +193,7 @@ func (run *importRun) stopComparing() {
 }
 
 // addCommand buffers the records of a command.
-func (w *waitingImport) addCommand(command *pendingCommand, matches map[int]risk.Match) error {
+func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.Match) error {
 	for start, end := 0, 0; start < len(command.items); start = end {
 		end = reportEnd(command.items, start)
 		index := int16(noExtension)
@@ -215,7 +215,7 @@ func (w *waitingImport) addCommand(command *pendingCommand, matches map[int]risk
 
 // findExtension returns the index of the extension for these dates, creating it if needed. It
 // returns noExtension once maxDates is reached.
-func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) int16 {
+func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int16 {
 	key := [2]int64{expiry, sourceDate}
 	index, isKnown := w.indexOf[key]
 	if !isKnown {
@@ -235,10 +235,10 @@ func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) in
 // recordKeys assigns a record's keys to an extension and returns its index. If an earlier record
 // with the same key is sent as a full report or has different dates, the order of the two records
 // matters. recordKeys then returns noExtension.
-func (w *waitingImport) recordKeys(keys []listingKey, index int16) int16 {
+func (w *importBuffer) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {
-		key.origin = risk.Origin{} // a report can replace a listing without a source
+		key.origin = risk.Origin{} // a report may also replace a listing of no named list
 		hashes[i] = maphash.Comparable(w.seed, key)
 		if earlier, isKnown := w.extensionOf[hashes[i]]; isKnown && (earlier == noExtension || earlier/2 != index/2) {
 			index = noExtension

@@ -128,8 +128,8 @@ func FileComplaints(ctx context.Context, hub HubNode, author *Author, list []Obj
 	return node, size, err
 }
 
-// openComplaints writes complaints to the ledger. For each refused complaint, it sets Refusal and
-// clears Receipt.
+// openComplaints writes complaints to the ledger. For each refused complaint, it sets Refusal. It
+// also clears the field Receipt, which holds the complainant's secret for looking up the complaint.
 func openComplaints(ctx context.Context, author Sender, list []Objection) (size uint64, err error) {
 	receipt, err := Complain(ctx, author, AcceptableComplaints(list))
 	if err != nil {

@@ -36,7 +36,9 @@ func (n *refusingNetwork) Submit(_ context.Context, in *apiv1.SubmitRequest) (*a
 	return out, nil
 }
 
-func makeObjections(ids ...byte) (objections []Objection) {
+// makeComplaints returns complaints that are ready to send. Their type is called Objection, and its
+// field Words holds the encrypted text.
+func makeComplaints(ids ...byte) (objections []Objection) {
 	for _, id := range ids {
 		objection := Objection{Receipt: risk.ID{id}.String()}
 		objection.Listing, objection.Complaint, objection.Ground, objection.Words = risk.ListingID{Leaf: uint64(id)}, risk.ID{id}, risk.NotMe, risk.NewBody(nil)
@@ -49,11 +51,11 @@ func TestOpenComplaintsAssignsRefusals(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
-	objections := makeObjections(1, 2, 3, 4)
+	objections := makeComplaints(1, 2, 3, 4)
 	objections[1].Refusal, objections[1].Receipt = risk.Ended.String(), "" // refused before sending
-	size, err := openComplaints(t.Context(), author, objections)
-	if err != nil || size != 42 {
-		t.Fatalf("size %d, %v", size, err)
+	ledgerSize, err := openComplaints(t.Context(), author, objections)
+	if err != nil || ledgerSize != 42 { // the first command gets the ledger index 41
+		t.Fatalf("size %d, %v", ledgerSize, err)
 	}
 	var refusals []string
 	for _, objection := range objections {
@@ -74,7 +76,7 @@ func TestHandleRequest(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
-	request := NewComplaintRequest(author.Network, "2", AcceptableComplaints(makeObjections(1, 2)))
+	request := NewComplaintRequest(author.Network, "2", AcceptableComplaints(makeComplaints(1, 2)))
 	receipt, id := NewReceipt()
 	body := risk.NewBody(nil)
 	request.Answers = []AnswerToSend{{Receipt: receipt, Act: "send_papers", Salt: body.Salt[:]}}
@@ -98,10 +100,10 @@ func TestHandleRequest(t *testing.T) {
 }
 
 func TestPrepareActEncryptsForCosigners(t *testing.T) {
-	hub, hubKey := newReader(t)
-	filer, filerKey := newReader(t)
-	signingAuditor, signingAuditorKey := newReader(t)
-	otherAuditor, otherKey := newReader(t)
+	hub, hubKey := newDecryptingProfile(t)
+	filer, filerKey := newDecryptingProfile(t)
+	signingAuditor, signingAuditorKey := newDecryptingProfile(t)
+	otherAuditor, otherKey := newDecryptingProfile(t)
 	ids := map[string]string{}
 	for i, name := range []string{"hub", "filer", "signing", "other", "keyless"} {
 		ids[name] = risk.ID{byte(i + 1)}.String()
@@ -126,11 +128,11 @@ func TestPrepareActEncryptsForCosigners(t *testing.T) {
 
 func TestMemberPassesComplaintsToHub(t *testing.T) {
 	hub := &fakeHubNode{}
-	objections := makeObjections(1, 2)
+	objections := makeComplaints(1, 2)
 	objections[0].Refusal = risk.Ended.String()
-	node, size, err := FileComplaints(t.Context(), hub, &Author{}, objections, false)
-	if err != nil || node != "n1" || size != 0 || len(hub.passed.Complaints) != 1 {
-		t.Errorf("%q, size %d, %v: %+v", node, size, err, hub.passed)
+	node, ledgerSize, err := FileComplaints(t.Context(), hub, &Author{}, objections, false)
+	if err != nil || node != "n1" || ledgerSize != 0 || len(hub.passed.Complaints) != 1 {
+		t.Errorf("%q, size %d, %v: %+v", node, ledgerSize, err, hub.passed)
 	}
 	hub.err = errors.New("no node of the hub could be reached")
 	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, objections, false); !errors.Is(err, hub.err) {

@@ -53,7 +53,7 @@ func (c *Client) ComplaintOf(ctx context.Context, receipt string) (*apiv1.Compla
 	}
 	if complaint != nil {
 		for _, step := range complaint.Steps {
-			step.Words = nil
+			step.Words = nil // the encrypted content
 		}
 	}
 	return complaint, err

@@ -14,7 +14,7 @@ import (
 
 // DecryptedStep holds the decrypted content of one step of a complaint, or the decryption error.
 type DecryptedStep struct {
-	Words *ComplaintContent // nil if the step has no content
+	Words *ComplaintContent // the content; nil if the step has none
 	Err   error
 }
 
@@ -33,7 +33,7 @@ func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
 	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
 	for i, step := range slices.Backward(c.Steps) { // backwards: a share follows the steps it unlocks
-		if len(step.Words) == 0 {
+		if len(step.Words) == 0 { // Words is the encrypted content here
 			continue
 		}
 		if keysErr != nil {

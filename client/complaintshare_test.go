@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newReader returns a profile with a new encryption key, and the public key.
-func newReader(t *testing.T) (*Profile, []byte) {
+// newDecryptingProfile returns a profile with a new encryption key, and the public key.
+func newDecryptingProfile(t *testing.T) (*Profile, []byte) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "one.seal")
 	public, err := NewSealingKey(file)
@@ -22,16 +22,16 @@ func newReader(t *testing.T) (*Profile, []byte) {
 }
 
 func TestShareContent(t *testing.T) {
-	hub, hubKey := newReader(t)
-	auditor, auditorKey := newReader(t)
-	secondReader, secondKey := newReader(t)
-	outsider, _ := newReader(t)
+	hub, hubKey := newDecryptingProfile(t)
+	auditor, auditorKey := newDecryptingProfile(t)
+	secondReader, secondKey := newDecryptingProfile(t)
+	outsider, _ := newDecryptingProfile(t)
 	newStep := func(act string, body risk.Body, err error) *apiv1.ComplaintStep {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &apiv1.ComplaintStep{Act: act, Words: body.Data}
+		return &apiv1.ComplaintStep{Act: act, Words: body.Data} // Words is the step's content
 	}
 	c := &apiv1.Complaint{}
 	for _, text := range []string{"the shop was sold", "two victims"} {

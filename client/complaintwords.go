@@ -91,7 +91,7 @@ func (s *Sealer) Seal(content ComplaintContent, readers ...string) (body risk.Bo
 // Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
 // would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // alias of PreparedComplaint
+	Complaining      // the complaint itself, a PreparedComplaint
 	Receipt, Refusal string
 }
 
@@ -144,12 +144,12 @@ func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 
 // NewPaper describes a document by its name and content hash. holder is the institution or office
 // that keeps the document.
-func NewPaper(listingID string, content io.Reader, holder string) (Paper, error) {
+func NewPaper(name string, content io.Reader, holder string) (Paper, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
 		return Paper{}, fmt.Errorf("paper: %w", err)
 	}
-	return Paper{Name: listingID, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
+	return Paper{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
 }
 
 // ReceiptText formats a receipt in groups of eight digits, for copying by hand.
@@ -201,7 +201,7 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive boo
 	return acts
 }
 
-// PassedNode is the part of [Client] that fetches the requests waiting for the hub.
+// PassedNode is the part of [Client] that fetches the requests that members have sent to the hub.
 type PassedNode interface {
 	PassedToHub(ctx context.Context, handled ...string) ([]PassedRequest, error)
 }

@@ -52,7 +52,7 @@ func TestAllowedActs(t *testing.T) {
 
 func TestMoneyLaunderingListingsAreNotDisclosed(t *testing.T) {
 	d := &apiv1.Decision{Answer: &apiv1.CheckResponse{Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 29}, {Rule: "large"}}}}
-	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoNotice) {
+	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoNotice) { // the law forbids a notice
 		t.Errorf("got %v", err)
 	}
 	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "9.1", Code: 12}, &apiv1.Reason{Listing: "9.1", Code: 12})

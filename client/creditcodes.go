@@ -42,8 +42,8 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
 	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
-		if list.Unread++; list.Unread == 1 {
-			list.FirstUnread = fmt.Errorf("line %d: %w", row.Line, withoutKind(err))
+		if list.Unread++; list.Unread == 1 { // counts unreadable codes
+			list.FirstUnread = fmt.Errorf("line %d: %w", row.Line, asFieldError(err))
 		}
 		return
 	}
@@ -92,7 +92,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 			m := &batch[i]
 			numbersByToken[string(m.number[:])] = m.value
 			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
-				Acquirer: acquirerIn(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
+				Acquirer: acquirerPrefix(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
 		}
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
 			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
@@ -111,8 +111,8 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	return questions, numbers, nil
 }
 
-// LacksLinks reports whether a call to the Links service failed because the node is too old, or
-// belongs to another institution.
+// LacksLinks reports whether a call failed because the node is too old, or belongs to another
+// institution. It applies to the Links service, which asks whether two merchants are the same.
 func LacksLinks(err error) bool {
 	callErr, ok := errors.AsType[*CallError](err)
 	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)

@@ -34,7 +34,7 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 		}
 		return err
 	}
-	for wait := firstWait; ; wait = nextWait(wait) {
+	for wait := minRetryPause; ; wait = nextWait(wait) {
 		previousCursor := after
 		streamCtx, cancel := context.WithCancel(ctx) // ends the stream if readStream returns early
 		address, err := c.attempt(streamCtx, false, readStream)
@@ -46,7 +46,7 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 			return explain(address, err)
 		}
 		if after != previousCursor {
-			wait = firstWait
+			wait = minRetryPause
 		}
 		if !pause(ctx, wait) {
 			return ctx.Err()

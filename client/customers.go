@@ -14,7 +14,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. It never leaves this process.
+// IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. It never leaves this
+// process. Nodes get only the tokens, as [apiv1.AskedToken].
 type IdentifiersByToken map[string]string
 
 // Lookup returns the identifier that an inbox entry refers to, or "" if it is unknown.
@@ -188,10 +189,10 @@ func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.Tok
 	}
 	s, err := report.subject()
 	if err == nil {
-		err = run.refuseRounded(s)
+		err = run.refuseSpreadsheetRounding(s)
 	}
 	if err != nil {
-		return risk.TokenLookup{}, withoutKind(err)
+		return risk.TokenLookup{}, asFieldError(err)
 	}
 	return run.tokenOf(s), nil
 }

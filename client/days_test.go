@@ -58,8 +58,8 @@ func TestDateUsesMachineTimeZone(t *testing.T) {
 		{"America/Los_Angeles", "2026-12-31", "2026-12-31T08:00:00Z", "2027-01-01T08:00:00Z"},
 		{"America/Los_Angeles", "2026-03-08", "2026-03-08T08:00:00Z", "2026-03-09T07:00:00Z"},
 		{"America/Los_Angeles", "2026-11-01", "2026-11-01T07:00:00Z", "2026-11-02T08:00:00Z"},
-		{"America/Sao_Paulo", "2018-11-04", "2018-11-04T03:00:00Z", "2018-11-05T02:00:00Z"}, // the day begins at one o'clock
-		{"Asia/Beirut", "2026-03-29", "2026-03-28T22:00:00Z", "2026-03-29T21:00:00Z"},       // the day begins at one o'clock
+		{"America/Sao_Paulo", "2018-11-04", "2018-11-04T03:00:00Z", "2018-11-05T02:00:00Z"}, // daylight saving time skips midnight
+		{"Asia/Beirut", "2026-03-29", "2026-03-28T22:00:00Z", "2026-03-29T21:00:00Z"},       // daylight saving time skips midnight
 		{"America/Havana", "2026-11-01", "2026-11-01T04:00:00Z", "2026-11-02T05:00:00Z"},    // the day has two midnights
 		{"Asia/Amman", "2021-10-29", "2021-10-28T21:00:00Z", "2021-10-29T22:00:00Z"},        // the day has two midnights
 	} {
@@ -132,7 +132,7 @@ func TestRowOptionsZoneAppliesToDates(t *testing.T) {
 // Reimporting an unchanged record keeps the listing's expiry. Adding an end date counts as a
 // change.
 func TestDelistingDateEndsCurrentListing(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		source := newSource(t, newNetwork(t), risk.KindDevice).useDatedCSV()
 		source.importList("value,from,until\na,2020-01-01,\nb,2020-01-01,\n")
 		if got := source.importList("value,from,until\na,2020-01-01,2026-12-18\nb,2020-01-01,2026-12-17\n"); got.Revised != 1 || got.Lifted != 1 {

@@ -22,7 +22,7 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Decision, error) {
 		return apiv1.NewDecisionsClient(conn).GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id})
 	})
-	return out, explainDecisions(err)
+	return out, rewordOldNodeError(err)
 }
 
 // Decisions calls visit for each page of matching decisions, newest first. It stops at the filter's
@@ -40,7 +40,7 @@ func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 			err = visit(out)
 		}
 		if err != nil {
-			return request.After, explainDecisions(err)
+			return request.After, rewordOldNodeError(err)
 		}
 		request.After = out.Next
 		if filter.Limit > 0 {
@@ -61,7 +61,7 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	}
 	s, err := token.Normalise(subjectType.kind, value)
 	if err != nil {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -74,9 +74,9 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	return out, nil
 }
 
-// explainDecisions rewords errors from older nodes, which either keep no decisions or do not know
+// rewordOldNodeError rewords errors from older nodes, which either keep no decisions or do not know
 // every request field.
-func explainDecisions(err error) error {
+func rewordOldNodeError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:

@@ -118,7 +118,7 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	command, err := risk.DecodeCommand(signed.Header)
 	switch {
 	case err != nil:
-		return fmt.Errorf("holds a command that this program cannot read (%w); use the version that wrote it", withoutKind(err))
+		return fmt.Errorf("holds a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}

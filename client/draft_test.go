@@ -68,6 +68,7 @@ func (n *threeKeyNetwork) writeDraft(t testing.TB) []byte {
 	t.Helper()
 	items, bodies := makeProtection(t)
 	_, err := n.author().Drafting(keyID(n.secondKey)).Do(t.Context(), &risk.Protect{}, items, bodies)
+	// A DraftedError means success here: the command was saved in a draft instead of being sent.
 	drafted, ok := errors.AsType[*client.DraftedError](err)
 	if !ok || len(n.sent) != 0 {
 		t.Fatalf("%v; %d commands were sent", err, len(n.sent))

@@ -100,7 +100,7 @@ func (a *Author) addToDraft(signed *risk.Signed) error {
 	return &DraftedError{Draft: &a.draftWriter.draft}
 }
 
-func isDrafted(err error) bool {
+func isSavedForCosigning(err error) bool {
 	_, ok := errors.AsType[*DraftedError](err)
 	return ok
 }
@@ -171,7 +171,7 @@ func (d *CommandDraft) isDecision() bool {
 	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool { return c.Params.Kind() != risk.KindAnswerComplaints })
 }
 
-// Cosign adds the author's pending signatures to a draft.
+// Cosign signs a draft with the keys of a, the cosigner.
 func (a *Author) Cosign(d *CommandDraft) error {
 	if _, err := d.MaySign(a.KeyIDs()...); err != nil {
 		return err

@@ -26,11 +26,11 @@ import (
 // earlierResults holds a merchant's latest inspection results from the ledger. Times are Unix
 // milliseconds, or zero if there is no such result.
 type earlierResults struct {
-	failedAt       int64 // failed inspection whose listing is current
-	isUndated      bool  // failedAt is the time of sending
-	nextInspection int64 // follow-up date set by the failed inspection
-	liftedAt       int64 // latest failed inspection whose listing was lifted
-	passedAt       int64 // passed inspection; time of lifting if undated
+	failedAt        int64 // failed inspection whose listing is current
+	isUndated       bool  // failedAt is the time of sending
+	nextInspection  int64 // follow-up date set by the failed inspection
+	liftedFailureAt int64 // latest failed inspection whose listing was lifted
+	passedAt        int64 // passed inspection, or else when the listing was lifted
 }
 
 // passedDatePattern matches the date that liftNote appends.
@@ -56,7 +56,7 @@ func (e *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
 				passedAt = s.first
 			}
 		}
-		e.liftedAt, e.passedAt = max(e.liftedAt, inspectedAt), max(e.passedAt, passedAt)
+		e.liftedFailureAt, e.passedAt = max(e.liftedFailureAt, inspectedAt), max(e.passedAt, passedAt)
 	case l.EndedAtMs == 0 && l.ExpiresAtMs > wallclock.Now().UnixMilli() && inspectedAt > e.failedAt:
 		e.failedAt, e.isUndated, e.nextInspection = inspectedAt, l.FoundMs == 0, l.ReviewMs
 	}
@@ -74,7 +74,7 @@ func (e *earlierResults) validate(r *Report) error {
 	case e.failedAt > inspectedAt.last && !isRepeated:
 		return bilingual.Errorf("时间：该商户此后（%s）另有不合格的巡检结果，以该结果为准；如本条更新，请更正日期",
 			"time: the merchant has failed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.failedAt))
-	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedAt >= inspectedAt.first):
+	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedFailureAt >= inspectedAt.first):
 		return bilingual.Errorf("时间：该商户此后（%s）巡检已合格，以该结果为准；如本条更新，请更正日期",
 			"time: the merchant has passed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.passedAt))
 	}

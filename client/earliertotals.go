@@ -37,18 +37,18 @@ type EarlierTotalsChange struct {
 	// unreadable.
 	Totals, Before *figures.EarlierTotals
 
-	node        EarlierTotalsNode
-	readers     [][]byte
-	isCommitted bool // the ledger has the hash of Totals
+	node          EarlierTotalsNode
+	recipientKeys [][]byte
+	isCommitted   bool // the ledger has the hash of Totals
 }
 
 // PlanEarlierTotals compares totals with the stored version. Different totals get the state
-// "differs", or "corrected" if the caller allows a correction by setting correct.
-func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, correct bool, now time.Time) (*EarlierTotalsChange, error) {
+// "differs", or "corrected" if the caller allows a correction by setting allowCorrection.
+func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, allowCorrection bool, now time.Time) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err
 	}
-	readers, err := readersOfFigures(ctx, node)
+	recipientKeys, err := readersOfFigures(ctx, node)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 	if err != nil {
 		return nil, err
 	}
-	c := &EarlierTotalsChange{Totals: &totals, node: node, readers: readers}
+	c := &EarlierTotalsChange{Totals: &totals, node: node, recipientKeys: recipientKeys}
 	lastVersion := len(committed) // fallback, in case the node has lost the stored totals
 	if len(stored) > 0 {
 		lastVersion, c.Before = int(stored[0].Version), decryptEarlierTotals(stored[0], keys)
@@ -73,7 +73,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 	switch {
 	case isEqual && committed[risk.CommitDay(c.Before.CommitmentText())]:
 		c.Totals, c.isCommitted, c.State = c.Before, true, "unchanged"
-		if correct {
+		if allowCorrection {
 			c.State = "sealed again"
 		}
 		return c, nil
@@ -82,7 +82,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 		return c, nil
 	case lastVersion == 0:
 		c.State = "entered"
-	case correct:
+	case allowCorrection:
 		c.State = "corrected"
 	default:
 		c.State, totals.Version = "differs", lastVersion
@@ -126,10 +126,11 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 	if err != nil {
 		return err
 	}
-	encrypted, err := sealed.SealLetter(text, c.readers...)
+	encrypted, err := sealed.SealLetter(text, c.recipientKeys...)
 	if err != nil {
 		return err
 	}
+	// Again tells the node that it already has this version, and only the encryption is new.
 	day := &apiv1.ClosedDay{Date: risk.EarlierTotalsDate, Version: uint32(c.Totals.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: c.Totals == c.Before}
 	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted {
 		return err

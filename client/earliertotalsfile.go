@@ -97,7 +97,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit Amounts) (
 			figure.Count, err = parseCount(text)
 		case text == "" || c.Field == walletNameField.Name:
 		case c.Field == "rail" || c.Field == "channel" || c.Field == "scene":
-			err = setCategory(&figure.Words, c.Field, text)
+			err = setCategory(&figure.Words, c.Field, text) // Words holds the row's categories
 		default:
 			if strings.HasPrefix(c.Field, "amount") {
 				amountText = text
@@ -114,7 +114,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit Amounts) (
 	if err := s.setAmount(&q); err != nil {
 		return figure, err
 	}
-	if err := validateSign(amountText, q.Payment.Currency); err != nil {
+	if err := validateCurrencySymbol(amountText, q.Payment.Currency); err != nil {
 		return figure, err
 	}
 	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {

@@ -34,16 +34,16 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 
 // withMerchantTokens invokes call with the tokens (keyed hashes) of a merchant, so that the
 // merchant's identifier is never sent. It retries if the keyring changed in the meantime.
-func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, scopesVersion uint64) (Out, error)) (out Out, err error) {
+func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, keyringVersion uint64) (Out, error)) (out Out, err error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
 		return out, err
 	}
 	keys, err := c.Keyring(ctx)
-	deadline := time.Now().Add(patience)
-	for wait := firstWait; err == nil; wait = nextWait(wait) {
+	deadline := time.Now().Add(retryTimeout)
+	for wait := minRetryPause; err == nil; wait = nextWait(wait) {
 		tokens, _ := keys.makeSubject("", subject, nil)
-		tokens.Acquirer = acquirerIn(subject)
+		tokens.Acquirer = acquirerPrefix(subject)
 		out, err = call(tokens, keys.version)
 		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "scopes_version: ") || !time.Now().Before(deadline) || !pause(ctx, wait) {
 			break

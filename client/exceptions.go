@@ -34,12 +34,12 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 	}
 	subject, err := token.Normalise(e.Kind, e.Value)
 	if err != nil {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
 	if sharedErr := refuseShared(subject); sharedErr != nil && !e.Anybody {
 		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
 	}
-	return &apiv1.Override{Kind: e.Kind.String(), Tokens: askedListings(keys.ring.ListingTokens(subject)), Advice: e.Advice.String(),
+	return &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(keys.ring.ListingTokens(subject)), Advice: e.Advice.String(),
 		ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}, nil
 }
 
@@ -48,7 +48,7 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 func scopeOf(kind risk.Kind, raw string) (*apiv1.Scope, error) {
 	subject, err := token.Normalise(kind, raw)
 	if err != nil || subject.Scope == (risk.Scope{}) {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
 	return &apiv1.Scope{Family: uint32(subject.Scope.Family), Length: uint32(subject.Scope.Length)}, nil
 }
@@ -245,7 +245,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 type OwnExceptions struct {
 	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice
-	// To sets the exceptions on a node, as [Client.PutOverrides] does.
+	// To is the function that stores the exceptions on a node, as [Client.PutOverrides] does.
 	To func(context.Context, []*apiv1.Override) (changed int, err error)
 }
 
@@ -275,7 +275,7 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	if len(list) == 0 {
 		return nil
 	}
-	changed, err := run.Own.To(run.ctx, list)
+	changed, err := run.Own.To(run.ctx, list) // stores them on our node
 	run.mu.Lock()
 	run.result.Own += changed
 	run.mu.Unlock()

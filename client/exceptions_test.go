@@ -46,7 +46,7 @@ func TestPutOverrideRejectsSharedValue(t *testing.T) {
 		case test.wantError != "" && (err == nil || !strings.HasPrefix(err.Error(), test.wantError) || !strings.Contains(err.Error(), "--anybody") || len(n.overrides) != countBefore):
 			t.Errorf("%s: got %v, want %q", test.value, err, test.wantError)
 		}
-		e.Anybody = true
+		e.Anybody = true // permits values that many people share
 		if _, err := c.PutOverride(t.Context(), e); err != nil {
 			t.Errorf("%s is refused although Anybody is set: %v", test.value, err)
 		}

@@ -10,9 +10,9 @@ import (
 
 // GiveUpAfter sets for a test how long a query is repeated while no node answers.
 func GiveUpAfter(t *testing.T, after time.Duration) {
-	before := patience
-	patience = after
-	t.Cleanup(func() { patience = before })
+	before := retryTimeout
+	retryTimeout = after
+	t.Cleanup(func() { retryTimeout = before })
 }
 
 // GoHomeAfter sets for a test how long a node that did not answer is not asked again.

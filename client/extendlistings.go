@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// extension groups the listings (blacklist entries) of unchanged import records that get the same
-// new dates. Within a group, either every expiry changes or none does, because the ledger stores a
-// command most compactly if all its outcomes are equal.
+// An extension is a group of listings (blacklist entries) that get the same new dates. Nothing else
+// about them changes. Within a group, either every expiry changes or none does, because the ledger
+// stores a command most compactly if all its outcomes are equal.
 type extension struct {
 	expiry, sourceDate int64
 
 	listings []matchedListing // not sent yet
-	searched int              // how many of them sendDenseExtensions has examined
+	searched int              // how many of them sendCompactExtensionsEarly has examined
 }
 
 // matchedListing is an existing listing that matches an imported record. It is packed into 16
@@ -26,7 +26,7 @@ type extension struct {
 type matchedListing struct {
 	leaf   uint64
 	item   uint16
-	size   uint8  // number of listings in its case
+	size   uint8  // number of listings made from the same record
 	record uint32 // index among the buffered records
 }
 
@@ -59,7 +59,7 @@ func (run *importRun) sendWaiting(isLast bool) error {
 	}
 	run.waitForCommands() // later comparisons must see these commands
 	run.stopComparing()
-	run.comparedSize = 0
+	run.comparedLedgerSize = 0
 	return run.ctx.Err()
 }
 
@@ -69,12 +69,12 @@ func (run *importRun) waitForCommands() {
 	keys := slices.Collect(maps.Keys(run.inFlight))
 	run.mu.Unlock()
 	for _, key := range keys {
-		run.waitForListing(key)
+		run.waitForCommandAbout(key)
 	}
 }
 
 const (
-	// denseCheckInterval is the number of new listings that makes sendDenseExtensions examine a group
+	// denseCheckInterval is the number of new listings that makes sendCompactExtensionsEarly examine a group
 	// again.
 	denseCheckInterval = 4 * risk.MaxItems
 	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
@@ -82,10 +82,10 @@ const (
 	maxDenseLeaves = 4
 )
 
-// sendDenseExtensions sends some Extend commands early, so that the nodes can work while the file
+// sendCompactExtensionsEarly sends some Extend commands early, so that the nodes can work while the file
 // is still being read. It sends only "dense" commands: full commands that refer to few ledger
 // entries. They occur when the records are in the same order as in the previous import.
-func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
+func (run *importRun) sendCompactExtensionsEarly(waiting *importBuffer) {
 	for i := range waiting.extensions {
 		e := &waiting.extensions[i]
 		if len(e.listings)-e.searched < denseCheckInterval {
@@ -107,7 +107,7 @@ func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
 }
 
 // sendExtensions sends the remaining [risk.Extend] commands and waits for all of them to finish.
-func (run *importRun) sendExtensions(waiting *waitingImport, showProgress bool) error {
+func (run *importRun) sendExtensions(waiting *importBuffer, showProgress bool) error {
 	total, reportProgress := 0, func(int) {}
 	for _, e := range waiting.extensions {
 		total += len(e.listings)
@@ -154,8 +154,8 @@ func countLeaves(ids []risk.ListingID) (n int) {
 }
 
 // startExtension sends one command in the background. It blocks while too many are in flight.
-func (run *importRun) startExtension(waiting *waitingImport, e *extension, ids []risk.ListingID, listings []matchedListing) {
-	command := &risk.Extend{Size: run.comparedSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
+func (run *importRun) startExtension(waiting *importBuffer, e *extension, ids []risk.ListingID, listings []matchedListing) {
+	command := &risk.Extend{Size: run.comparedLedgerSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
 	waiting.extending.Add(1)
 	run.group.Go(func() error {
 		defer waiting.extending.Done()
@@ -187,7 +187,7 @@ func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, is
 
 // sendExtension sends one command and counts the outcomes. Refused records are resent later as
 // ordinary reports, which gives them a proper outcome or error.
-func (run *importRun) sendExtension(waiting *waitingImport, command *risk.Extend, listings []matchedListing) error {
+func (run *importRun) sendExtension(waiting *importBuffer, command *risk.Extend, listings []matchedListing) error {
 	receipt, err := run.To.Do(run.ctx, command, nil, nil)
 	if _, isRefused := errors.AsType[*RefusedError](err); isRefused {
 		run.recordNotExtended(waiting, listings)
@@ -225,7 +225,7 @@ func (run *importRun) sendExtension(waiting *waitingImport, command *risk.Extend
 }
 
 // recordNotExtended marks the listings' records to be sent as reports.
-func (run *importRun) recordNotExtended(waiting *waitingImport, listings []matchedListing) {
+func (run *importRun) recordNotExtended(waiting *importBuffer, listings []matchedListing) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	for _, l := range listings {
@@ -235,20 +235,20 @@ func (run *importRun) recordNotExtended(waiting *waitingImport, listings []match
 
 // setExceptionsOfExtended creates our institution's exceptions (advice overrides) for the records
 // that were extended rather than reported.
-func (run *importRun) setExceptionsOfExtended(waiting *waitingImport) error {
-	if run.Own == nil {
+func (run *importRun) setExceptionsOfExtended(waiting *importBuffer) error {
+	if run.Own == nil { // the import creates no exceptions
 		return nil
 	}
 	accepted := &apiv1.Outcome{Status: risk.Extended.String()}
 	return waiting.visitCommands(false, func(command *pendingCommand) error {
-		receipt := &apiv1.Receipt{Leaf: run.extendedSize - 1, Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items))}
+		receipt := &apiv1.Receipt{Leaf: run.ledgerSizeAfterExtend - 1, Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items))}
 		return run.setOwnExceptions(command, receipt)
 	})
 }
 
 // visitCommands groups buffered records into commands and calls visit for each command. needsReport
 // selects either the records that must be reported or the records that were extended.
-func (waiting *waitingImport) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
+func (waiting *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
 	err := waiting.records.visit(func(number int) bool { return waiting.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {
 		if !command.hasSpaceFor(parts) {

@@ -73,12 +73,12 @@ func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject)
 	content := risk.ProtectionBody{Token: subject.Token, Epoch: subject.Epoch, Covers: p.Covers, Comment: p.Comment}
 	data, err := content.Encode()
 	if err != nil {
-		return "", nil, withoutKind(err)
+		return "", nil, asFieldError(err)
 	}
 	body := risk.NewBody(data)
 	item := risk.Item{Op: risk.ItemProtect, Kind: subject.Kind, Scope: subject.Scope, Expiry: p.Until.UnixMilli(), Commitment: body.Commit()}
 	if err := risk.CheckProtect(&item, wallclock.Now().UnixMilli()); err != nil {
-		return "", nil, withoutKind(err)
+		return "", nil, asFieldError(err)
 	}
 	receipt, err = to.Do(ctx, &risk.Protect{}, []risk.Item{item}, []risk.Body{body})
 	if err != nil {

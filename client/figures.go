@@ -21,8 +21,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MonthNode is the part of [Client] that fetches closed days. A closed day is an institution's
-// final, encrypted payment statistics for one day.
+// MonthNode is the part of [Client] that fetches closed days for a monthly report. A closed day is
+// an institution's final, encrypted payment statistics for one day.
 type MonthNode interface {
 	KeptDays(ctx context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error)
 	Profile() *Profile
@@ -65,8 +65,8 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 	return err
 }
 
-// DecryptDays decrypts closed days. The result unreadable has an entry for each day that is invalid
-// or was not encrypted for us, for example because we became an auditor after the day was closed.
+// DecryptDays decrypts closed days. Days that are invalid or were not encrypted for us are returned
+// separately. That happens, for example, if we became an auditor after a day was closed.
 func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
@@ -166,19 +166,19 @@ type CloseDayResult struct {
 	// Amounts and AmountsBefore are the totals by currency of the new and the previous version.
 	Amounts       []figures.Sum `json:"amounts"`
 	AmountsBefore []figures.Sum `json:"amounts_before"`
-	// LacksWalletNames means that the figures are unchanged, except that the stored version has no
-	// wallet names. A correction adds them.
+	// LacksWalletNames means that only the brands of the payers' wallets, such as K PLUS, are
+	// missing from the stored version. A correction adds them.
 	LacksWalletNames bool `json:"lacks_wallet_names,omitempty"`
 }
 
 // CloseDays encrypts and stores our institution's figures for the given days.
 //
 // If a day was already closed with different figures, it gets the state "differs" and nothing is
-// stored. Setting correct stores a new version of that day instead, and also re-encrypts the
-// unchanged days for the current readers.
+// stored. With allowCorrection, a new version of that day is stored instead. Unchanged days are
+// then re-encrypted for the current readers.
 //
 // Wallet names must come from a [WalletNamer].
-func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
+func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
 	if err := validateDays(days, now); err != nil {
 		return nil, err
 	}
@@ -199,7 +199,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 		hasDifferent bool
 	)
 	for i := range days {
-		result := compareDay(&days[i], previousVersions, correct, now)
+		result := compareDay(&days[i], previousVersions, allowCorrection, now)
 		hasDifferent = hasDifferent || result.State == "differs"
 		if results = append(results, result); result.State == "unchanged" || hasDifferent {
 			continue
@@ -241,7 +241,7 @@ func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]fi
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
-func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, correct bool, now time.Time) ([]CloseDayResult, error) {
+func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
 	if len(days) == 0 {
 		return []CloseDayResult{}, nil
 	}
@@ -251,7 +251,7 @@ func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, correc
 	}
 	var results []CloseDayResult
 	for _, day := range days {
-		result := compareDay(&day, previousVersions, correct, now)
+		result := compareDay(&day, previousVersions, allowCorrection, now)
 		result.State = cmp.Or(dryRunStates[result.State], result.State)
 		results = append(results, result)
 	}
@@ -295,7 +295,7 @@ const saltBytes = 16
 
 // compareDay compares day with its previous version, and sets its version number, timestamps and
 // salt.
-func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, now time.Time) CloseDayResult {
+func compareDay(day *figures.Day, previousVersions []figures.Day, allowCorrection bool, now time.Time) CloseDayResult {
 	result := CloseDayResult{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
 	day.FirstClosed = now.UnixMilli()
 	if index := slices.IndexFunc(previousVersions, func(d figures.Day) bool { return d.Date == day.Date }); index >= 0 {
@@ -303,11 +303,11 @@ func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, 
 		result.AmountsBefore = previous.Amounts()
 		result.Version, result.Before, day.FirstClosed, day.Salt = previous.Version, previous.Payments(), previous.FirstClosed, previous.Salt
 		switch isEqual := previous.Equal(day); {
-		case isEqual && correct:
+		case isEqual && allowCorrection:
 			result.State = "sealed again"
 		case isEqual:
 			result.State = "unchanged"
-		case correct:
+		case allowCorrection:
 			result.Version, result.State = previous.Version+1, "corrected"
 		case previous.Equal(day.WithoutWallets()): // only wallet names were added
 			result.State, result.LacksWalletNames = "unchanged", true

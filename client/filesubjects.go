@@ -33,13 +33,13 @@ type subjectClaim struct {
 func newFileSubjects(template *Report, kinds []risk.Kind) *fileSubjects {
 	subjects := &fileSubjects{isListed: map[subjectClaim]bool{}, claims: map[claim]uint32{}}
 	for _, kind := range kinds {
-		subjects.claimNumber(claimOf(kind, &template.Item))
+		subjects.registerClaim(claimOf(kind, &template.Item))
 	}
 	return subjects
 }
 
-// claimNumber returns the number of a claim, assigning one if it is new.
-func (f *fileSubjects) claimNumber(c claim) uint32 {
+// registerClaim returns the number of a claim, assigning one if it is new.
+func (f *fileSubjects) registerClaim(c claim) uint32 {
 	n, ok := f.claims[c]
 	if !ok {
 		n = uint32(len(f.claims))
@@ -66,10 +66,10 @@ func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool)
 }
 
 // add records a subject under each of its tokens. The subject counts as listed if any record
-// blacklists it. add reports whether an earlier record already did. The import skips such
-// duplicates, which would otherwise overwrite each other on every run.
+// blacklists it. add reports whether an earlier record has blacklisted the subject. The import
+// skips such duplicates, which would otherwise overwrite each other on every run.
 func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
-	n := f.claimNumber(c)
+	n := f.registerClaim(c)
 	for i, token := range tokens {
 		key := subjectClaim{token, n}
 		wasListed, isInFile := f.isListed[key]

@@ -27,6 +27,7 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 			return apiv1.NewRegistryClient(conn).FindListings(ctx, request)
 		})
 		if err == nil {
+			// Epoch selects the listings that were hashed with one key.
 			if request.Epoch != 0 { // older nodes ignore this filter
 				page.Listings = slices.DeleteFunc(page.Listings, func(l *apiv1.Listing) bool { return l.Epoch != request.Epoch })
 			}

@@ -133,6 +133,8 @@ func TestOldNodeCannotFilterListings(t *testing.T) {
 	}
 }
 
+// The ledger stores a commitment, which is a salted hash of an institution's name. An opening
+// reveals that name and the salt.
 func TestLoadOpenings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "openings.txt")
 	if list, err := client.LoadOpenings(path); len(list) != 0 || err != nil {

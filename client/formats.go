@@ -43,17 +43,17 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// claimPublished determines which listings the import of a published sanctions list may remove. It
-// adds a [claim] for the watch list, where uncertain aliases are stored. It exempts names that may
+// setRemovableSanctions determines which listings the import of a published sanctions list may
+// remove. It includes the watch list, where uncertain aliases are stored. It exempts names that may
 // come from a separate alias file that was not read.
-func (run *importRun) claimPublished(rows *RowReader) {
+func (run *importRun) setRemovableSanctions(rows *RowReader) {
 	if run.subjects == nil {
 		return
 	}
 	watchListItem := run.Template.Item
 	watchListItem.List = risk.ListWatch
 	for _, kind := range rows.WeakAliasKinds() {
-		run.subjects.claimNumber(claimOf(kind, &watchListItem))
+		run.subjects.registerClaim(claimOf(kind, &watchListItem))
 	}
 	run.isInOtherFile = func(l *apiv1.Listing) bool { return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) }
 }

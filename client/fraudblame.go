@@ -61,7 +61,7 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 		return false, nil
 	}
 	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
-		fraud.Left = skippedVictim
+		fraud.Left = skippedVictim // Left is the reason for skipping
 		return true, nil
 	}
 	if !isPlace(field, decisions[0]) {
@@ -186,7 +186,7 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	}
 	payer := payerOf(d)
 	if payer == nil {
-		fraud.LacksAnswers = true
+		fraud.LacksAnswers = true // the payer's history is unknown
 		return fraud, nil
 	}
 	history, err := b.loadHistory(ctx, payer, fraud.At)
@@ -220,6 +220,7 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 	history, from := &payerHistory{}, paidAtMs-blame.Window
 	request := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: paidAtMs + blame.Window}
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
+		// Decisions from before AdvisedFromMs have been deleted.
 		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
 			isUnusual, err := b.isUnusual(ctx, d)

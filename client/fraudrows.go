@@ -52,9 +52,9 @@ type fraudMatcher struct {
 
 func newFraudMatcher(frauds []*apiv1.Decision, rows []*fraudRow) *fraudMatcher {
 	if !apiv1.AreOnePayment(frauds) {
-		// Nodes of the second release recorded a fraud against every payment that had its
-		// transaction number. Such records have no payment time. Drop them, because they may belong
-		// to a different payment.
+		// If several payments shared a transaction number, older nodes marked all of them as fraud.
+		// Such records have no payment time. Drop them, because they may belong to a different
+		// payment.
 		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
 	}
 	m := &fraudMatcher{all: frauds}

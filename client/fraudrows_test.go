@@ -31,7 +31,7 @@ func TestMatchRowWithSharedTransactionNumber(t *testing.T) {
 		"the fraud has no subject":                                {[]*apiv1.Decision{decisionAbout()}, skippedUnclear, skippedUnclear},
 		"the fraud has the payee of a third payment":              {[]*apiv1.Decision{decisionAbout("payee.merchant=C")}, skippedNoMatch, skippedNoMatch},
 		"an earlier release recorded the fraud for both payments": {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), withoutTime(decisionAbout("payee.merchant=B"))}, skippedSeveralPayments, skippedSeveralPayments},
-		"a later outcome identifies B":                            {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
+		"only the fraud of B has a payment time":                  {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
 		"an earlier release recorded the fraud only for B":        {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=B"))}, skippedOtherPayment, ""},
 	} {
 		rows := []*fraudRow{{number: "42", subjects: a}, {number: "42", subjects: b}}

@@ -46,7 +46,7 @@ type Fraud struct {
 	Transaction string
 	Confirmed   int64  // in Unix milliseconds
 	Field       string // such as payee.account
-	// Left is the reason why the subject was left out, or "" if it is reported.
+	// Left (for "left out") is the reason why the subject was skipped, or "" if it is reported.
 	Left string
 	// Blame says whether the card or the terminal or shop is at fault. It is set only for
 	// card-present fraud.
@@ -152,7 +152,7 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 			}
 		}
 		if err != nil {
-			fraud.Left = withoutKind(err).Error()
+			fraud.Left = asFieldError(err).Error()
 		} else if fraud.Left, err = f.reasonToSkip(ctx, field, subject, decisions, confirmation.AtMs); err != nil {
 			return err
 		}
@@ -204,6 +204,8 @@ func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, deci
 				continue
 			}
 			for _, t := range checkedSubject.Tokens {
+				// A token with a Kind stands for only a part of the identifier, such as an e-mail
+				// domain.
 				if t.Kind != "" || !slices.Contains(f.keys.ring.Epochs(), risk.Epoch(t.Epoch)) {
 					continue
 				}
@@ -240,7 +242,7 @@ func (f *FraudFinder) Missing() (ids []string) {
 
 // listingsOf is like [Client.Listings], but takes a normalised identifier.
 func (c *Client) listingsOf(ctx context.Context, keys *Keyring, s token.Subject) (all []*apiv1.Listing, err error) {
-	for batch := range slices.Chunk(askedListings(keys.ring.ExactTokens(s)), risk.MaxLiveEpochs) {
+	for batch := range slices.Chunk(toRequestTokens(keys.ring.ExactTokens(s)), risk.MaxLiveEpochs) {
 		list, err := c.listings(ctx, &apiv1.ListingsRequest{Kind: s.Kind.String(), Tokens: batch})
 		if err != nil {
 			return nil, err

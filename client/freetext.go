@@ -47,8 +47,8 @@ func personalNumberError(field string) error {
 }
 
 // countMasked counts a record whose text was masked, or returns an error in a strict import. A
-// record may produce several listings, but counts only once. previousField is report.maskedField
-// from before the current listing, and is set if the record was already counted.
+// record may produce several listings, but counts only once. previousField is the field that was
+// masked in an earlier listing of the record, or "".
 func (run *importRun) countMasked(report *Report, previousField string) error {
 	switch {
 	case report.maskedField == "":

@@ -83,7 +83,7 @@ func (s *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 		Signature: ed25519.Sign(s.key, append([]byte(draftsDomain), data...))}
 	node := s.client
 	if !node.pinned { // drafts are not replicated, so do not fail over
-		node = node.homeClient()
+		node = node.configuredNodeClient()
 		defer node.Close()
 	}
 	return query(ctx, node, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.KeepDraftsResponse, error) {

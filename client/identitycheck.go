@@ -15,8 +15,9 @@ import (
 type IdentityCheck struct {
 	Passed bool
 	Valid  time.Duration // how long the result is valid; zero means 24 hours
-	// Size is the ledger size from the answer that advised step_up. A listing added or revised
-	// after that point requires a new verification. Zero means the node's current size.
+	// Size marks a point in time by the number of ledger entries. Copy it from the answer that
+	// advised step_up. A listing added or revised after that point requires a new verification.
+	// Zero means the node's current size.
 	Size uint64
 }
 
@@ -43,7 +44,7 @@ func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, chec
 
 func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
-	if !hasPayerDevice(subjects) { // nodes of earlier releases refuse these fields
+	if !hasPayerDevice(subjects) { // set only if needed, as older nodes refuse these fields
 		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
 	}
 	if check.Passed {

@@ -32,8 +32,8 @@ type ImportForecast struct {
 	// IsUnusual is set if PaidSubjects is at least 20 and ten times as high as in earlier imports
 	// of the list, either in absolute terms or relative to Subjects.
 	IsUnusual bool
-	// StopsPrograms is set if the institution has configured unattended imports to stop when they
-	// are unusual.
+	// StopsPrograms is set if unusual imports by unattended programs must be aborted. The
+	// institution configures that.
 	StopsPrograms bool
 	// LargestImport is the number of subjects in the largest earlier import, or zero.
 	LargestImport uint64
@@ -103,6 +103,7 @@ func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, fro
 	return response.GetEntry(), err
 }
 
+// toImportShare returns the counts that show which fraction of the subjects was paid.
 func (f *ImportForecast) toImportShare() *apiv1.ImportShare {
 	return &apiv1.ImportShare{List: f.list, Subjects: f.Subjects, Paid: f.PaidSubjects}
 }

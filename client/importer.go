@@ -191,14 +191,14 @@ type importRun struct {
 	hasExactNumbers bool // has long numbers that no spreadsheet has rounded
 	unread          unreadLines
 	sources         sources // nil if the list has no mark
-	aggregate       bool    // the file is a public list, compiled from other lists
+	isPublicList    bool    // the file is a public list, compiled from other lists
 
 	mu       sync.Mutex
 	drafted  error // a [DraftedError] if commands are drafted, not sent
 	result   ImportResult
 	inFlight map[listingKey]*pendingCommand
-	// extendedSize is the size of the ledger after the last [risk.Extend] command; zero if there was none.
-	extendedSize uint64
+	// ledgerSizeAfterExtend is the size of the ledger after the last [risk.Extend] command; zero if there was none.
+	ledgerSizeAfterExtend uint64
 }
 
 // Run reads all records, and returns when each has its outcome. The result is also valid together with an error. If To
@@ -219,11 +219,11 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	}
 	run.markSource()
 	run.Template.isDryRun = run.To == nil
-	run.aggregate = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
+	run.isPublicList = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
 	if im.To == nil && im.each == nil || im.Standing != nil || rows.IgnoresDuplicates() {
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
 	}
-	run.claimPublished(rows)
+	run.setRemovableSanctions(rows)
 	if im.To != nil && im.Past != nil && im.Keys != nil {
 		run.moves = moves{}
 	}
@@ -292,7 +292,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 		if subject.Kind != 0 && !strings.Contains(subject.Value, "*") { // rejected, but still named by the file
 			run.recordSubject(&report, subject, run.tokenOf(subject))
 		} else {
-			run.recordUnread(rows, row)
+			run.recordUnreadableRow(rows, row)
 		}
 		return run.reject(row, err)
 	}
@@ -301,7 +301,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	}
 	asked := run.tokenOf(subject)
 	again := run.recordSubject(&report, subject, asked)
-	if report.isTakenBack() {
+	if report.isDelisted() {
 		run.count(&run.result.Ended)
 		return nil
 	}
@@ -393,7 +393,7 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	}
 	subject, err := report.subject()
 	if err == nil {
-		if err = run.refuseRounded(subject); err != nil {
+		if err = run.refuseSpreadsheetRounding(subject); err != nil {
 			subject = token.Subject{} // a rounded number is another subject's
 		}
 	}
@@ -451,14 +451,14 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, asked risk.
 	if run.subjects == nil {
 		return false
 	}
-	run.claimOtherTable(asked.Kind, &report.Item)
+	run.registerMerchantTableCode(asked.Kind, &report.Item)
 	tokens := []risk.Token{asked.Token}
 	if run.Keys != nil {
 		for _, other := range run.Keys.ring.ReplacedTokens(s) {
 			tokens = append(tokens, other.Token)
 		}
 	}
-	return run.subjects.add(claimOf(asked.Kind, &report.Item), tokens, !report.isTakenBack())
+	return run.subjects.add(claimOf(asked.Kind, &report.Item), tokens, !report.isDelisted())
 }
 
 // OpenRows opens a file for an import. If the template has no source date, it gets the time at which the source made

@@ -47,22 +47,22 @@ func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 		return receipt, err
 	}
 	if params.Kind() == risk.KindExtend {
-		r.run.extendedSize = max(r.run.extendedSize, receipt.Leaf+1)
+		r.run.ledgerSizeAfterExtend = max(r.run.ledgerSizeAfterExtend, receipt.Leaf+1)
 		return receipt, nil
 	}
-	r.run.result.addLeaf(receipt.Leaf)
+	r.run.result.includeLedgerIndex(receipt.Leaf)
 	r.run.result.CanUndo = r.run.result.CanUndo || slices.ContainsFunc(receipt.Outcomes, canBeUndone)
 	return receipt, nil
 }
 
 // finalResult returns the result of the import. The result has the range of ledger entries that an
-// undo would cover. Extend commands may move the end of that range, but never its start. An undo
-// reverts the source list of the first change in the range, so an earlier start could select a list
-// that someone else imported in the meantime.
+// undo would cover. Extend commands may move the end of that range, but never its start. These
+// commands only postpone the expiry of listings. An undo applies to one imported list: the list of
+// the first change in the range. With an earlier start, that could be someone else's list.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
-	if run.extendedSize > result.Size {
-		result.addLeaf(run.extendedSize - 1)
+	if run.ledgerSizeAfterExtend > result.Size {
+		result.includeLedgerIndex(run.ledgerSizeAfterExtend - 1)
 	}
 	return result
 }

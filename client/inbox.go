@@ -75,6 +75,7 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 		if err != nil {
 			return nil, err
 		}
+		// A link is a listing of the new number of a merchant that has changed its acquirer.
 		if measure != 0 && entry.IsLink {
 			return nil, errors.New("action: the listing is a link, so the ledger would show your reporting id beside the merchant's number; leave it out")
 		}
@@ -94,6 +95,8 @@ var notSharedReasons = func() map[string]string {
 		"other institutions learn of a complaint from its answer, not from your measure", "the subject is not listed any more, so no other institution is told of your measure"
 	const manyReason = "the entry is about many listings; report your measures with risknet feedback"
 	return map[string]string{
+		// "word_lost_weight" means that our reports now count for less. The types that end in
+		// "_braked" are about the automatic brake on a change of rules.
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
 		"rules_changed": "a change of rules is not about a listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,

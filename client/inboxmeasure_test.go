@@ -12,6 +12,7 @@ import (
 // An inbox entry about a whole import refers to just one of thousands of listings. A measure (the
 // action taken) for such an entry would be published for that arbitrary listing.
 func TestCloseEntryRejectsMeasureForWholeImport(t *testing.T) {
+	// UndoFrom and UndoTo are the ledger range of an import. They are zero for a single listing.
 	inbox := &fakeInbox{InboxEntry: &apiv1.InboxEntry{Id: "payments-1", What: "payments_passed", Listing: "51.7", UndoFrom: 51, UndoTo: 57}}
 	_, err := CloseEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds)
 	if err == nil || !strings.Contains(err.Error(), "action: the entry is about many listings") || inbox.isReported {

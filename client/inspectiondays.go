@@ -111,6 +111,6 @@ func (r *Report) setInspectionTime(text string) error {
 		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1
 	}
 	r.hasDays = r.hasDays || s.day
-	r.inspectedOn, r.Body.Found = s, s.first
+	r.inspectedOn, r.Body.Found = s, s.first // Found is the time of discovery
 	return nil
 }

@@ -40,9 +40,9 @@ const (
 
 // inspections is the state shared by all reports of one inspection import.
 type inspections struct {
-	results map[string]inspection // by normalised merchant identifier
-	latest  map[string]latestRow  // set by Report.ScanLatestInspections
-	earlier map[string]*earlierResults
+	results map[string]inspection      // by normalised merchant identifier
+	latest  map[string]latestRow       // set by Report.ScanLatestInspections
+	earlier map[string]*earlierResults // results from earlier imports
 	passed  []passedMerchant
 	days    map[string]string // date of the passed inspection, by listing ID
 	note    string            // the reason given when lifting
@@ -145,7 +145,7 @@ func (r *Report) validateInspection() error {
 // it or supersedes it.
 func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 	previous, hasResult := i.results[s.Value]
-	hasPassed := r.isTakenBack()
+	hasPassed := r.isDelisted() // a pass delists the merchant
 	switch latest := i.latest[s.Value]; {
 	case latest.contradicting != 0:
 		return bilingual.Errorf("巡检结果：同一商户的巡检结果互相矛盾（第 %d 行和第 %d 行），请增加“巡检日期”列，或删除较早的一条",
@@ -184,7 +184,7 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 			"inspection: needs protocol %d, and the network uses an older one; the hub raises it with risknet cluster protocol --raise", SourcesProtocol)
 	}
 	m := &inspectedMerchants{c, im}
-	im.Standing = m
+	im.Standing = m // supplies the current listings
 	return m.findEarlierResults(ctx)
 }
 

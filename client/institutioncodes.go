@@ -92,7 +92,7 @@ func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	}
 	for i := range q.subjects {
 		s := &q.subjects[i]
-		if s.unread != "" {
+		if s.invalidReason != "" {
 			continue
 		}
 		if state, code := k.codes.StateOf(s.subject.Kind, s.subject.Value); state == token.CodeUnknown {
@@ -149,8 +149,8 @@ func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 }
 
 // countInstitutionCode counts a record whose institution code is unknown or retired. If the
-// directory is closed (declared complete by the hub), it returns an error instead. Even then, a
-// retired alias of an active institution is accepted.
+// directory is closed (declared complete by the hub), it returns an error instead. But a retired
+// code is always accepted if its institution has a current code.
 func (run *importRun) countInstitutionCode(s token.Subject) error {
 	if run.Keys == nil || run.anyCode {
 		return nil

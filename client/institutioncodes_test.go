@@ -126,6 +126,7 @@ func newAcquirerSource(t *testing.T, isClosed bool) *testSource {
 func TestImportReportsUnknownInstitutionCodes(t *testing.T) {
 	source := newAcquirerSource(t, false)
 	got := source.importList("jialian/1\n48021000/1\njialan/1\njialan/2\n嘉联/3\n")
+	// Unlisted holds the codes that are retired or missing from the directory.
 	if got.err != nil || got.Accepted != 4 || got.Unchanged != 1 || got.Unlisted == nil {
 		t.Fatalf("%s: %v", got.counts(), got.err)
 	}

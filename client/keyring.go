@@ -60,8 +60,8 @@ func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
 	return c.FreshKeyring(ctx)
 }
 
-// homeClient returns a client that asks only the profile's own node, because no other node is trusted without proof.
-func (c *Client) homeClient() *Client {
+// configuredNodeClient returns a client that asks only the profile's own node, because no other node is trusted without proof.
+func (c *Client) configuredNodeClient() *Client {
 	one := &Client{profile: c.profile, files: c.files, tls: c.tls, caller: c.caller, reach: c.reach, pinned: true, conns: map[string]*grpc.ClientConn{}}
 	one.useOnlyNode(c.profile.Endpoint)
 	return one
@@ -77,7 +77,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 		}
 	}
 	if err != nil {
-		return nil, explainOnlyOwnNodes(err)
+		return nil, addWhyNoFailover(err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,9 +103,9 @@ func fetchKeyring(ctx context.Context, conn grpc.ClientConnInterface) (*Keyring,
 	return NewKeyring(in)
 }
 
-// explainOnlyOwnNodes adds to the error of a node without token keys why no other node was asked. An error about a certificate
+// addWhyNoFailover adds to the error of a node without token keys why no other node was asked. An error about a certificate
 // stays as it is, because no other node would answer either.
-func explainOnlyOwnNodes(err error) error {
+func addWhyNoFailover(err error) error {
 	failed, ok := errors.AsType[*CallError](err)
 	if !ok || handshakeMessage(failed.Status.Message()) != "" {
 		return err
@@ -128,7 +128,7 @@ func (k *Keyring) checkTokens(s token.Subject, room []risk.TokenLookup) []risk.T
 func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
 	room = k.checkTokens(s, room)
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(room))}
-	out.Acquirer = k.acquirerOf(role, s)
+	out.Acquirer = k.acquirerToSend(role, s)
 	tokens := make([]apiv1.AskedToken, len(room))
 	secret := make([]byte, 0, len(room)*len(risk.Token{}))
 	for i := range room {
@@ -150,7 +150,7 @@ func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.TokenLoo
 func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {
-		return risk.TokenLookup{}, withoutKind(err)
+		return risk.TokenLookup{}, asFieldError(err)
 	}
 	return k.ring.ListSubject(s), nil
 }
@@ -166,22 +166,22 @@ func (k *Keyring) exactTokens(kind risk.Kind, raw string) ([]*apiv1.AskedListing
 	if err != nil { // the first release accepted it, so it may be listed
 		first, failed := token.NormaliseLegacy(kind, raw)
 		if failed != nil {
-			return nil, withoutKind(err)
+			return nil, asFieldError(err)
 		}
 		s = first
 	}
-	return askedListings(k.ring.ExactTokens(s)), nil
+	return toRequestTokens(k.ring.ExactTokens(s)), nil
 }
 
-func askedListings(asked []risk.TokenLookup) (tokens []*apiv1.AskedListing) {
+func toRequestTokens(asked []risk.TokenLookup) (tokens []*apiv1.AskedListing) {
 	for _, a := range asked {
 		tokens = append(tokens, &apiv1.AskedListing{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 	}
 	return tokens
 }
 
-// withoutKind removes the kind of a refusal from an error that was found before anything was sent.
-func withoutKind(err error) error {
+// asFieldError removes the kind of a refusal from an error that was found before anything was sent.
+func asFieldError(err error) error {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Field != "" {
 		return &wrongField{refusal}
 	}

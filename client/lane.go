@@ -59,12 +59,12 @@ func newLane(a *Asker, node *askedNode) *lane {
 }
 
 // lane returns the lane with the shortest queue. It returns nil if no lane can be used.
-func (n *askedNode) lane(now time.Duration, avoidLate bool, patience time.Duration) *lane {
+func (n *askedNode) lane(now time.Duration, avoidLate bool, hedgeDelay time.Duration) *lane {
 	var best *lane
 	for _, l := range n.lanes {
 		switch state := l.state.Load(); {
 		case time.Duration(l.shedUntil.Load()) > now:
-		case state == laneDown, state == laneProbed && len(l.queue) > 0, avoidLate && l.isLate(now, patience):
+		case state == laneDown, state == laneProbed && len(l.queue) > 0, avoidLate && l.isLate(now, hedgeDelay):
 		case best == nil || len(l.queue) < len(best.queue):
 			best = l
 		}
@@ -81,10 +81,10 @@ func (l *lane) pauseForLoad(rest time.Duration) {
 	}
 }
 
-// isLate reports whether the node has not answered the oldest message for longer than patience.
-func (l *lane) isLate(now, patience time.Duration) bool {
+// isLate reports whether the node has not answered the oldest message for longer than hedgeDelay.
+func (l *lane) isLate(now, hedgeDelay time.Duration) bool {
 	since := l.oldestSentAt.Load()
-	return since != 0 && now-time.Duration(since) > patience
+	return since != 0 && now-time.Duration(since) > hedgeDelay
 }
 
 // enqueue passes an attempt to the lane, which then answers it. It returns false if the queue is full.
@@ -131,7 +131,7 @@ func (l *lane) pauseAfter(opened bool, err error) time.Duration {
 		return 0
 	}
 	failures := l.failures.Add(1)
-	wait := firstWait
+	wait := minRetryPause
 	for range min(failures-1, 10) {
 		wait = nextWait(wait)
 	}

@@ -18,10 +18,11 @@ func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, n
 	return run.liftWithReason(ctx, risk.LiftWithdrawn, ids, note)
 }
 
-// liftWithReason lifts listings using concurrent commands. Commands with the reason LiftAlone are
-// sent one at a time, because they change groups of listings that the next command may refer to.
+// liftWithReason lifts listings using concurrent commands. The reason LiftAlone removes one listing
+// from a group of listings that were reported together. The next command may refer to that group,
+// so such commands are sent one at a time.
 func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
-	if run.To == nil || len(ids) == 0 {
+	if run.To == nil || len(ids) == 0 { // a dry run has no sender
 		run.result.Lifted += len(ids)
 		return nil
 	}
@@ -67,7 +68,7 @@ func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, 
 			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], outcome.Refusal, cureOf(outcome.Refusal))
 		}
 	}
-	run.result.addLeaf(receipt.Leaf)
+	run.result.includeLedgerIndex(receipt.Leaf)
 	reportProgress(len(ids))
 	return nil
 }

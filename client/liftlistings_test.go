@@ -22,9 +22,11 @@ func deviceNames(count int) string {
 	return text.String()
 }
 
-func TestImportReportsProgressOfLift(t *testing.T) {
+func TestImportReportsProgressWhileEndingListings(t *testing.T) {
 	const count = 3*risk.MaxItems + 7
 	source := newSource(t, newNetwork(t), risk.KindDevice)
+	// Sync lifts (ends) the listings that the file lacks. Anyway permits that even for most of
+	// them.
 	source.importer.Sync, source.importer.Anyway = true, true
 	if got := source.importList(deviceNames(count)); got.err != nil || got.Accepted != count {
 		t.Fatal(got.counts(), got.err)

@@ -147,7 +147,7 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	copy(content.Token[:], request.Merchant.GetToken())
 	data, err := content.Encode()
 	if err != nil {
-		return item, body, withoutKind(err)
+		return item, body, asFieldError(err)
 	}
 	body = risk.NewBody(data)
 	item.Kind, item.Origin, item.Commitment = risk.KindMerchant, risk.LinkOrigin(sourceID), body.Commit()

@@ -38,7 +38,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 	var draftErr error
 	for batch := range slices.Chunk(ids, maxItems) {
 		receipt, err := send(batch)
-		if isDrafted(err) {
+		if isSavedForCosigning(err) {
 			draftErr = err // saved for cosigning; later commands join the same draft
 			continue
 		}
@@ -76,7 +76,7 @@ func (c *Client) ReportersOf(ctx context.Context, ids ...risk.ListingID) (report
 	for batch := range slices.Chunk(ids, risk.MaxItems) {
 		batchReporters, unknownIndex := []string(nil), 0
 		for start := time.Now(); ; {
-			if _, batchReporters, err = c.SealingKeys(ctx, batch...); err != nil {
+			if _, batchReporters, err = c.SealingKeys(ctx, batch...); err != nil { // also returns the reporters
 				return nil, err
 			}
 			if len(batchReporters) != len(batch) {
@@ -85,7 +85,7 @@ func (c *Client) ReportersOf(ctx context.Context, ids ...risk.ListingID) (report
 			if unknownIndex = slices.Index(batchReporters, ""); unknownIndex < 0 {
 				break
 			}
-			if time.Since(start) > maxReporterWait || !pause(ctx, firstWait) {
+			if time.Since(start) > maxReporterWait || !pause(ctx, minRetryPause) {
 				return nil, errors.Join(ctx.Err(), refusalOf(batch[unknownIndex], &apiv1.Outcome{Refusal: risk.NotFound.String()}))
 			}
 		}

@@ -229,7 +229,7 @@ func draining(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 func streamLoad(ctx context.Context, p *pace, c *caller) {
-	for oneStream(ctx, p, c) != nil && pause(ctx, firstWait) {
+	for oneStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
 	}
 }
 

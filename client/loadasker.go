@@ -34,7 +34,7 @@ func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 		return LoadResult{}, err
 	}
 	defer a.Close()
-	soon, cancel := context.WithTimeout(ctx, patience)
+	soon, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	if err := a.Await(soon); err != nil {
 		return LoadResult{}, err

@@ -13,12 +13,13 @@ import (
 // AddMembersWithoutDays completes an auditor's monthly report with the institutions that run nodes
 // but submitted no daily figures. It does nothing unless the profile is an auditor's.
 //
-// The hub (the network operator) submits no figures and is left out. openings maps reporter IDs to
-// institution names, and is needed to find the hub's name.
+// The hub (the network operator) submits no figures and is left out. Its name is looked up in
+// openings. Each opening reveals the name of the institution behind a reporter ID.
 func AddMembersWithoutDays(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 }, report *figures.Month, openings []NamedOpening, now time.Time) error {
+	// Closed is the number of days with submitted figures.
 	if node.Profile().Role() != identity.RoleAuditor || report.Closed == 0 {
 		return nil
 	}

@@ -44,7 +44,7 @@ func Money(text, currency string) (int64, error) {
 		return 0, err
 	}
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
-	if err := validateSign(normalised, currency); err != nil {
+	if err := validateCurrencySymbol(normalised, currency); err != nil {
 		return 0, err
 	}
 	if match := amountWithCurrency.FindStringSubmatch(normalised); match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
@@ -74,8 +74,8 @@ func simplifyAmount(amount, currency string) string {
 	return strings.TrimSuffix(whole+"."+fraction[:decimals], ".")
 }
 
-// validateSign rejects an amount with the sign or code of a different currency.
-func validateSign(amount, currency string) error {
+// validateCurrencySymbol rejects an amount with the sign or code of a different currency.
+func validateCurrencySymbol(amount, currency string) error {
 	amount = norm.NFKC.String(amount)
 	for sign, currencies := range currencySigns {
 		if strings.Contains(amount, sign) && !slices.Contains(currencies, currency) {

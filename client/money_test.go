@@ -42,13 +42,13 @@ func TestCurrencySignMatchesCurrency(t *testing.T) {
 		amount, currency string
 		isAccepted       bool
 	}{{"$5", "CNY", false}, {"$5", "HKD", true}, {"€5", "USD", false}, {"￥5", "CNY", true}, {"5元", "USD", false}, {"5", "THB", true}, {"THB 5", "THB", true}, {"THB 5", "CNY", false}} {
-		if err := validateSign(c.amount, c.currency); (err == nil) != c.isAccepted {
+		if err := validateCurrencySymbol(c.amount, c.currency); (err == nil) != c.isAccepted {
 			t.Errorf("%s in %s: got %v", c.amount, c.currency, err)
 		}
 	}
 }
 
-func TestTitleMatchesCurrency(t *testing.T) {
+func TestColumnHeaderMatchesCurrency(t *testing.T) {
 	for _, c := range []struct {
 		title, currency string
 		isAccepted      bool

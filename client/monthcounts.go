@@ -79,9 +79,11 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reach := hits.GetReach()
-	n := int64(reach.GetPayments().GetPayments() + reach.GetLeftOut())
-	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: reach.GetCut() != "" || len(reach.GetMissing()) > 0})
+	// The coverage says which payments the node has examined. LeftOut counts the skipped ones, and
+	// Cut says why the node stopped early. Least marks a count as a lower bound.
+	coverage := hits.GetReach()
+	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
+	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0})
 	return nil
 }
 
@@ -157,7 +159,7 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
 		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: m.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
 			holidays := &risk.Holidays{}
-			for _, p := range page.Closed {
+			for _, p := range page.Closed { // periods in which offices are closed
 				holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 			}
 			for _, c := range page.Complaints {

@@ -24,6 +24,8 @@ func (n *fakeFigureNode) Profile() *Profile { return n.profile }
 func (n *fakeFigureNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
 	return &apiv1.NetworkResponse{Protocol: risk.ProtocolVersion}, nil
 }
+
+// KeptDays returns the stored days. A day is "closed" once its figures have been submitted.
 func (n *fakeFigureNode) KeptDays(_ context.Context, from, to string, _ bool) ([]*apiv1.ClosedDay, error) {
 	if n.day.Date < from || n.day.Date > to {
 		return nil, nil
@@ -35,8 +37,8 @@ func (n *fakeFigureNode) DayCommitments(context.Context, string, string) (map[ri
 }
 
 func TestMissingFiguresAreExplained(t *testing.T) {
-	profile, _ := newReader(t)
-	_, otherPublic := newReader(t)
+	profile, _ := newDecryptingProfile(t)
+	_, otherPublic := newDecryptingProfile(t)
 	sealedDay, err := sealed.SealLetter([]byte("{}"), otherPublic)
 	if err != nil {
 		t.Fatal(err)
@@ -54,9 +56,9 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 }
 
 func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
-	profile, public := newReader(t)
+	profile, public := newDecryptingProfile(t)
 	dimensions := figures.Dimensions{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
-	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: dimensions, Count: 2, Amount: 300}}}
+	day := &figures.Day{Date: "2026-03-01", Version: 1, Salt: []byte("0123456789abcdef"), Figures: []figures.Figure{{Words: dimensions, Count: 2, Amount: 300}}} // Words holds the categories
 	committedHash := risk.CommitDay(day.CommitmentText())
 	for _, c := range []struct {
 		name   string

@@ -47,9 +47,10 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	}
 	current, olderListings := map[listingKey]bool{}, map[listingKey]risk.ListingID{}
 	cases, reportProgress := ownCases{}, run.beginStage("compare", 0)
+	// run.Past supplies the existing listings.
 	err := run.exportOwn(ctx, run.Past, false, func(l *apiv1.Listing) error {
 		reportProgress(1)
-		_, key, err := run.claimAndKey(l)
+		_, key, err := run.claimAndKey(l) // only the key is needed
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,8 @@ func TestImportMovesListingsToNewerKey(t *testing.T) {
 	}
 }
 
-// newKey adds a second token key to the network.
+// newKey adds a second hashing key to the network. The API calls it a token key, and its number an
+// epoch.
 func (n *fakeNetwork) newKey(t *testing.T) *client.Keyring {
 	t.Helper()
 	secret := [32]byte{2}
@@ -42,7 +43,7 @@ func (n *fakeNetwork) newKey(t *testing.T) *client.Keyring {
 	return keys
 }
 
-// countListings counts the current listings under a token key.
+// countListings counts the current listings under a hashing key.
 func (n *fakeNetwork) countListings(t *testing.T, epoch uint32) (count int) {
 	for _, l := range n.currentListings(t) {
 		if l.Epoch == epoch {
@@ -52,8 +53,8 @@ func (n *fakeNetwork) countListings(t *testing.T, epoch uint32) (count int) {
 	return count
 }
 
-// A case (the listings of one record) moves only as a whole. Lifting it for one identifier would
-// lose the others.
+// A case (the listings of one record) moves only as a whole. A move ends the old case, so moving
+// one identifier would lose the others.
 func TestWholeCaseMovesToNewerKey(t *testing.T) {
 	network := newNetwork(t)
 	source := newCaseSource(t, network)

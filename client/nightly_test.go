@@ -18,7 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nightlyImport is the result of an import. The rejects and the exceptions are sorted.
+// nightlyImport is the result of an import. Its exceptions are local overrides of the advice, which
+// the import sets. The rejects and the exceptions are sorted.
 type nightlyImport struct {
 	client.ImportResult
 	rejects, exceptions []string
@@ -37,6 +38,7 @@ func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer,
 	}
 	var mu sync.Mutex
 	exceptions := map[string]int64{}
+	// Standing supplies the current listings. Anyway lets Sync end any number of them.
 	im := &client.Importer{Template: report, Keys: testKeyring(t, 1), To: n.author(), Comparer: comparer, Reporter: n.reporter, InFlight: 1,
 		Cases: true, Source: "nightly", Standing: n, Sync: true, Anyway: true,
 		Reject: func(r client.Reject) error {
@@ -61,7 +63,7 @@ func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer,
 }
 
 func (i nightlyImport) counts() string {
-	return fmt.Sprintf("read %d accepted %d unchanged %d revised %d extended %d rejected %d lifted %d suspended %d here %d, %v",
+	return fmt.Sprintf("read %d accepted %d unchanged %d revised %d extended %d rejected %d lifted %d suspended %d exceptions %d, %v",
 		i.Read, i.Accepted, i.Unchanged, i.Revised, i.Extended, i.Rejected, i.Lifted, i.Suspended, i.Own, i.err)
 }
 
@@ -126,7 +128,7 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 		{"one in a hundred is replaced", deviceRow, records / 100, 2.7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			atNoon(t, func(t *testing.T) {
+			withFakeClock(t, func(t *testing.T) {
 				n, rows, random := newNetwork(t), makeRows(records, c.row), rand.New(rand.NewPCG(1, 2))
 				importNightly(t, n, n.comparer(), rows)
 				bytesBefore := n.leafBytes
@@ -170,7 +172,7 @@ func TestExtendingMatchesResending(t *testing.T) {
 			if seed == 1 {
 				client.LimitWaitingItems(t, 300)
 			}
-			atNoon(t, func(t *testing.T) { compareRandomNights(t, rand.New(rand.NewPCG(seed, 1)), seed > 0) })
+			withFakeClock(t, func(t *testing.T) { compareRandomNights(t, rand.New(rand.NewPCG(seed, 1)), seed > 0) })
 		})
 	}
 }
@@ -220,7 +222,7 @@ func (f comparerFunc) CompareReports(ctx context.Context, c *risk.Comparison) (r
 func (n *fakeNetwork) comparer() client.ReportComparer { return comparerFunc(n.compareReports) }
 
 func TestListingChangedAfterComparisonIsResent(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		n, rows := newNetwork(t), makeRows(600, deviceRow)
 		firstLeaf := importNightly(t, n, n.comparer(), rows).From
 		time.Sleep(day)
@@ -233,7 +235,7 @@ func TestListingChangedAfterComparisonIsResent(t *testing.T) {
 			}
 			return result, err
 		}), rows)
-		want := "read 600 accepted 1 unchanged 0 revised 0 extended 598 rejected 1 lifted 0 suspended 1 here 599, <nil>"
+		want := "read 600 accepted 1 unchanged 0 revised 0 extended 598 rejected 1 lifted 0 suspended 1 exceptions 599, <nil>"
 		if got.counts() != want || len(got.rejects) != 1 || !strings.HasPrefix(got.rejects[0], "{7 ") || !strings.Contains(got.rejects[0], rows[5]) {
 			t.Errorf("%s, with the rejects %q; want %s, and line 7 with its text", got.counts(), got.rejects, want)
 		}
@@ -255,7 +257,7 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 			if c.hasNoTmpDir {
 				t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
 			}
-			atNoon(t, func(t *testing.T) {
+			withFakeClock(t, func(t *testing.T) {
 				n, rows := newNetwork(t), makeRows(c.records, deviceRow)
 				importNightly(t, n, n.comparer(), rows)
 				time.Sleep(day)
@@ -279,7 +281,7 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 }
 
 func TestUnchangedRecordsAfterManyNewRecordsAreExtended(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		const old, added = 16 * risk.MaxItems, 14 * risk.MaxItems
 		n, rows := newNetwork(t), makeRows(added+old, deviceRow)
 		importNightly(t, n, nil, rows[added:])
@@ -295,7 +297,7 @@ func TestUnchangedRecordsAfterManyNewRecordsAreExtended(t *testing.T) {
 func TestFailedExtensionAbortsImport(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		n, rows := newNetwork(t), makeRows(600, deviceRow)
 		importNightly(t, n, n.comparer(), rows)
 		time.Sleep(day)
@@ -313,7 +315,7 @@ func TestFailedExtensionAbortsImport(t *testing.T) {
 }
 
 func TestRepublishExtendsSurvivingListings(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		n := newNetwork(t)
 		survivor := risk.ListingID{Leaf: importNightly(t, n, nil, makeRows(1, deviceRow)).From}
 		time.Sleep(day)

@@ -40,7 +40,7 @@ func TestPrivateRequestsGoOnlyToOwnNodes(t *testing.T) {
 	ownNode.overrides, hubNode.overrides = exceptions, exceptions
 	c := dialNode(t, p, ownNode.address, "")
 	client.GiveUpAfter(t, 0)
-	client.GoHomeAfter(t, 0)
+	client.GoHomeAfter(t, 0) // retry our own node without delay
 	if _, err := c.Network(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestPrivateRequestsGoOnlyToOwnNodes(t *testing.T) {
 		t.Errorf("%s answers while our node is down, want %s", got, hubNode.address)
 	}
 	if _, err := c.Overrides(t.Context()); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), ownNode.address) {
-		t.Errorf("exceptions while our node is down: %v; want an Unavailable error from %s", err, ownNode.address)
+		t.Errorf("overrides while our node is down: %v; want an Unavailable error from %s", err, ownNode.address)
 	}
 	listener, err := net.Listen("tcp", ownNode.address)
 	if err != nil {
@@ -59,14 +59,14 @@ func TestPrivateRequestsGoOnlyToOwnNodes(t *testing.T) {
 	restarted.mu.Lock()
 	restarted.overrides = exceptions
 	restarted.mu.Unlock()
-	await.Condition(t, "our node returns exceptions again", func() bool {
+	await.Condition(t, "our node returns overrides again", func() bool {
 		list, err := c.Overrides(t.Context())
 		return err == nil && len(list) == 1
 	})
 	await.Condition(t, "our node is called first again", func() bool { return answeringNode(t, c) == ownNode.address })
 }
 
-// Our node's certificate is untrusted, and other institutions' nodes may not serve the request.
+// Our node's certificate is untrusted, and other institutions' nodes are not allowed to serve the request.
 func TestPrivateRequestFailsIfOwnNodeIsUntrusted(t *testing.T) {
 	p, otherCA := newPKI(t), newPKI(t)
 	ownNode, hubNode := p.startNode(t, nil), p.startNode(t, nil)
@@ -84,7 +84,7 @@ func TestPrivateRequestFailsIfOwnNodeIsUntrusted(t *testing.T) {
 	client.GiveUpAfter(t, time.Hour)
 	ctx := await.Context(t)
 	if _, err := c.Overrides(ctx); err == nil || !strings.Contains(err.Error(), "get the new ca from the hub") {
-		t.Errorf("exceptions from a node of another CA: %v", err)
+		t.Errorf("overrides from a node of another CA: %v", err)
 	}
 	if ctx.Err() != nil {
 		t.Error("the client retried a permanent failure")

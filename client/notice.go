@@ -188,7 +188,7 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 // describeObjection describes how to object, with which documents and by when.
 func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []string) {
 	for _, r := range reasons {
-		if r.Exit == nil {
+		if r.Exit == nil { // Exit holds the instructions for an appeal
 			continue
 		}
 		exit := *r.Exit

@@ -9,15 +9,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func newStoppedDecision(reasons ...*apiv1.Reason) *apiv1.Decision {
+func newDenyDecision(reasons ...*apiv1.Reason) *apiv1.Decision {
 	return &apiv1.Decision{AtMs: 1_790_000_000_000, Payment: &apiv1.Payment{TransactionId: "T-1", Amount: 9900, Currency: "CNY"},
 		Answer: &apiv1.CheckResponse{Advice: "deny", Reasons: reasons}}
 }
 
 func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
-	exit := risk.DefaultExit()
+	appeal := risk.DefaultExit()
 	listing := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny", Text: "merchant is on the black list", Reporter: "5a386e6b68a2007898b5d3ce4845ae65",
-		Exit: &apiv1.Exit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom, Days: 7}}
+		Exit: &apiv1.Exit{How: appeal.How, Papers: appeal.Papers, Whom: appeal.Whom, Days: 7}}
 	for _, c := range []struct {
 		chinese bool
 		want    []string
@@ -25,7 +25,7 @@ func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 		{false, []string{"it was refused", "99.00 CNY", "T-1", "High-risk merchant", "acme has decided this", "Documents: ", "within 7 days", "a person to review this decision"}},
 		{true, []string{"拒绝交易", "99.00 CNY", "T-1", "高风险商户", "由acme作出", "所需材料：", "7 日内答复", "人工复核"}},
 	} {
-		n, err := NoticeOf(newStoppedDecision(listing), "acme", nil, c.chinese)
+		n, err := NoticeOf(newDenyDecision(listing), "acme", nil, c.chinese)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,10 +42,10 @@ func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 
 func TestNoNoticeAboutMoneyLaundering(t *testing.T) {
 	moneyLaundering := &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "deny"}
-	if n, err := NoticeOf(newStoppedDecision(moneyLaundering), "acme", nil, false); !errors.Is(err, ErrNoNotice) {
+	if n, err := NoticeOf(newDenyDecision(moneyLaundering), "acme", nil, false); !errors.Is(err, ErrNoNotice) {
 		t.Errorf("got %v, %v", n, err)
 	}
-	n, err := NoticeOf(newStoppedDecision(moneyLaundering, &apiv1.Reason{Listing: "42.0", Code: 12, Advice: "deny"}), "acme", nil, false)
+	n, err := NoticeOf(newDenyDecision(moneyLaundering, &apiv1.Reason{Listing: "42.0", Code: 12, Advice: "deny"}), "acme", nil, false)
 	if err != nil || strings.Contains(n.String(), "laundering") || strings.Contains(n.String(), "41.7") {
 		t.Errorf("notice with another reason: %v, %v", n, err)
 	}

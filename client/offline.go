@@ -37,7 +37,7 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 				answer.Response, err = ask(ctx, request)
 			}
 			if err != nil {
-				answer.Error = status.Convert(withoutKind(err)).Message()
+				answer.Error = status.Convert(asFieldError(err)).Message()
 			}
 		}
 		if err := c.Answer(answer); err != nil {

@@ -15,9 +15,9 @@ func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(conte
 	request, _ := q.request(keys, nil)
 	answer, err := ask(ctx, request)
 	if err != nil {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
-	q.reportPlaceholders(answer)
+	q.addReasonsForDummyValues(answer)
 	q.reportUnknownCodes(keys, answer)
 	return answer, nil
 }

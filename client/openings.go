@@ -48,8 +48,8 @@ func LoadOpenings(path string) (openings []NamedOpening, err error) {
 	return openings, scanner.Err()
 }
 
-// ParseOpenings splits a draft's comment into openings and remaining text. The openings are
-// unverified; see [NamedOpening.Matches].
+// ParseOpenings splits the comment that is sent to the cosigners of a command into openings and
+// remaining text. The openings are unverified; see [NamedOpening.Matches].
 func ParseOpenings(comment string) (openings []NamedOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {

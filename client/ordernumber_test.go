@@ -51,8 +51,8 @@ func TestPersonalNumberIsNotAnOrderNumber(t *testing.T) {
 	}
 }
 
-// Checks and outcomes must normalise a number identically, or the outcome would not find its
-// payment.
+// A payment is first checked with a Question, and its outcome is reported later. Both steps must
+// normalise the transaction ID alike, or the outcome would not match the payment.
 func TestOutcomeAndCheckNormaliseAlike(t *testing.T) {
 	for _, text := range []string{"'4200002817202612", `="4200002817202612"`, "4200002817202612.0", "４２００００２８１７２０２６１２", " T-1 "} {
 		var q Question

@@ -42,6 +42,7 @@ func FuzzOutbox(f *testing.F) {
 
 func outboxLines(command string, sentCommand *client.Sent) []client.OutboxLine {
 	lines := []client.OutboxLine{{Command: command, Leaf: sentCommand.Leaf}}
+	// A promise is a node's signed confirmation of the command.
 	for _, promise := range sentCommand.Promises {
 		lines = append(lines, client.OutboxLine{Command: command, Promise: promise})
 	}

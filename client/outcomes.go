@@ -46,7 +46,7 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 				"outcomes: the node has answered %d of %d; use the same version for client and node", len(response.Results), len(batch))
 		}
 		if err != nil {
-			return results, explainDecisions(err)
+			return results, rewordOldNodeError(err)
 		}
 		for i, r := range response.Results {
 			if r.Error != "" && dropReasons[i] != "" {
@@ -82,7 +82,7 @@ func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome
 	var subjects []*apiv1.Subject
 	for _, s := range o.Subjects {
 		if s.Value == "" {
-			if s.Unread != "" {
+			if s.Unread != "" { // why the identifier is invalid
 				dropReason = s.Kind + ": " + s.Unread
 			} else {
 				subjects = append(subjects, s)
@@ -145,7 +145,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 			return bilingual.Errorf("交易结果没有 %q 这个字段", "%s: is not a field of an outcome", field)
 		}
 		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
-		if subject.Unread = f.read(text).unread; subject.Unread != "" {
+		if subject.Unread = f.read(text).invalidReason; subject.Unread != "" {
 			subject.Value = ""
 		}
 		o.Subjects = append(o.Subjects, subject)

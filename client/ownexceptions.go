@@ -48,9 +48,9 @@ type ownException struct {
 	advice    risk.Advice
 	expiresMs int64
 	comment   string
-	reporter  string // set if the exception is tied to a listing
+	reporter  string // reporter of the related blacklist entry, if any
 	changedMs int64
-	leaf      uint64 // ledger index of that listing; zero if unknown
+	leaf      uint64 // ledger index of that entry; zero if unknown
 }
 
 func (x *ownExceptions) group(token []byte) *ownGroup {
@@ -115,7 +115,7 @@ func (c *Client) ownNodes(network *apiv1.NetworkResponse) (nodes []*Client) {
 			nodes = append(nodes, c.ownNodeClient(n.Api))
 			continue
 		}
-		ownNode := c.homeClient()
+		ownNode := c.configuredNodeClient()
 		ownNode.useOnlyNode(n.Api)
 		nodes = slices.Insert(nodes, 0, ownNode)
 	}

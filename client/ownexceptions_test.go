@@ -39,7 +39,7 @@ func adviceOfRule(a *apiv1.CheckResponse, rule string) string {
 
 // Until the client has loaded our exceptions (private advice overrides), it must not pass on an
 // "allow" from another institution's node.
-func TestErrorAdviceAppliesWhileExceptionsAreUnknown(t *testing.T) {
+func TestFallbackAdviceAppliesUntilOverridesAreLoaded(t *testing.T) {
 	exception := &apiv1.Reason{Rule: risk.ReasonOverride, Advice: "allow"}
 	for name, c := range map[string]struct {
 		adviceForErrors risk.Advice
@@ -51,7 +51,7 @@ func TestErrorAdviceAppliesWhileExceptionsAreUnknown(t *testing.T) {
 		"the caller has configured the advice": {adviceForErrors: risk.HoldFunds, want: "hold_funds"},
 		"the rule set configures the advice": {adviceForErrors: risk.HoldFunds, want: "limit",
 			changeAnswer: func(a *apiv1.CheckResponse) { a.OtherInstitution = &apiv1.OtherInstitution{OnError: "limit"} }},
-		"an old node applied its own exception": {want: "step_up", ownExceptions: []*apiv1.Override{},
+		"an old foreign node applied an override": {want: "step_up", ownExceptions: []*apiv1.Override{},
 			changeAnswer: func(a *apiv1.CheckResponse) { a.Listed, a.Reasons = true, []*apiv1.Reason{exception} }},
 	} {
 		t.Run(name, func(t *testing.T) {

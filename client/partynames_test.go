@@ -16,8 +16,8 @@ func sdnRecord(name, partyType, remarks string) string {
 	return fmt.Sprintf("7,%q,%s,\"TEST\",-0- ,-0- ,-0- ,-0- ,-0- ,-0- ,-0- ,%q\n", name, partyType, remarks)
 }
 
-// listedValues returns the identifiers in a list, separated by "|". Watch-list entries are in
-// parentheses.
+// listedValues parses a sanctions list and returns its identifiers, separated by "|". Watch-list
+// entries are in parentheses.
 func listedValues(t *testing.T, format client.Format, text string) string {
 	t.Helper()
 	rows, err := partyRows(t, format, text)

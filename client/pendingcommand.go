@@ -31,7 +31,7 @@ func (run *importRun) send(command *pendingCommand) {
 		return
 	}
 	for _, key := range command.keys {
-		run.waitForListing(key)
+		run.waitForCommandAbout(key)
 	}
 	run.mu.Lock()
 	for _, key := range command.keys {
@@ -40,7 +40,7 @@ func (run *importRun) send(command *pendingCommand) {
 	run.mu.Unlock()
 	run.group.Go(func() error {
 		receipt, err := sendItems(run.ctx, run.To, command.items, command.bodies)
-		if isDrafted(err) { // keep going; later commands join the same draft
+		if isSavedForCosigning(err) { // not sent yet; later commands are saved with it
 			run.mu.Lock()
 			run.drafted = err
 			run.mu.Unlock()
@@ -50,7 +50,7 @@ func (run *importRun) send(command *pendingCommand) {
 		if err == nil {
 			err = run.countOutcomes(command, receipt)
 		}
-		if err == nil && run.Own != nil {
+		if err == nil && run.Own != nil { // the import also sets local overrides
 			err = run.setOwnExceptions(command, receipt)
 		}
 		run.finishCommand(command)
@@ -58,8 +58,8 @@ func (run *importRun) send(command *pendingCommand) {
 	})
 }
 
-// waitForListing waits until no command about the same listing is in flight.
-func (run *importRun) waitForListing(key listingKey) {
+// waitForCommandAbout waits until no command about the same listing is in flight.
+func (run *importRun) waitForCommandAbout(key listingKey) {
 	run.mu.Lock()
 	previous := run.inFlight[key]
 	run.mu.Unlock()
@@ -113,7 +113,7 @@ func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Rece
 			run.result.Extended++
 		}
 	}
-	run.result.addLeaf(receipt.Leaf)
+	run.result.includeLedgerIndex(receipt.Leaf)
 	return nil
 }
 

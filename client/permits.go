@@ -32,20 +32,21 @@ func (c *Client) Permits(ctx context.Context, product, acquirer string) (*apiv1.
 
 // CheckPermit asks whether a merchant, such as 0102/4711, may use a product. The node sees the
 // acquirer's code, but only a keyed hash of the merchant.
-func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minSize uint64) (*apiv1.CheckPermitResponse, error) {
+// The node must have at least minLedgerSize ledger entries.
+func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minLedgerSize uint64) (*apiv1.CheckPermitResponse, error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
-		return nil, withoutKind(err)
+		return nil, asFieldError(err)
 	}
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	deadline := time.Now().Add(patience)
-	for wait := firstWait; ; wait = nextWait(wait) {
-		request := &apiv1.CheckPermitRequest{Product: product, ScopesVersion: keys.version, MinSize: minSize}
+	deadline := time.Now().Add(retryTimeout)
+	for wait := minRetryPause; ; wait = nextWait(wait) {
+		request := &apiv1.CheckPermitRequest{Product: product, ScopesVersion: keys.version, MinSize: minLedgerSize}
 		request.Subject, _ = keys.makeSubject("", subject, nil)
-		request.Subject.Acquirer = acquirerIn(subject)
+		request.Subject.Acquirer = acquirerPrefix(subject)
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CheckPermitResponse, error) {
 			return apiv1.NewPermitsClient(conn).CheckPermit(ctx, request)
 		})
@@ -58,17 +59,17 @@ func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minS
 	}
 }
 
-// acquirerOf returns the acquirer code to send along with a merchant's hashes. It returns "" if the
+// acquirerToSend returns the acquirer code to send along with a merchant's hashes. It returns "" if the
 // merchant is the payer or the node is too old for the field.
-func (k *Keyring) acquirerOf(role string, s token.Subject) string {
+func (k *Keyring) acquirerToSend(role string, s token.Subject) string {
 	if !k.acquirers || s.Kind != risk.KindMerchant || role == risk.RolePayer.String() {
 		return ""
 	}
-	return acquirerIn(s)
+	return acquirerPrefix(s)
 }
 
-// acquirerIn returns the acquirer code of a merchant: the part before the slash.
-func acquirerIn(s token.Subject) string {
+// acquirerPrefix returns the acquirer code of a merchant: the part before the slash.
+func acquirerPrefix(s token.Subject) string {
 	if s.Kind != risk.KindMerchant {
 		return ""
 	}
@@ -83,7 +84,7 @@ func acquirerIn(s token.Subject) string {
 func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error) {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, name)
 	if err != nil {
-		return "", bilingual.Errorf("收单机构代码或名称有误：%v", "acquirer: %w", withoutKind(err))
+		return "", bilingual.Errorf("收单机构代码或名称有误：%v", "acquirer: %w", asFieldError(err))
 	}
 	index := directory.Find(1<<risk.KindMerchant, code)
 	if index < 0 {

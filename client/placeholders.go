@@ -8,16 +8,16 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// reportPlaceholders adds a reason to the answer for each identifier that is a placeholder such as
+// addReasonsForDummyValues adds a reason to the answer for each identifier that is a placeholder such as
 // NULL, so that the user notices a column of bogus values. The client must do this because the node
 // sees only hashes. The node notices a placeholder only if its hash is blacklisted.
-func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
+func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
 	}
 	for i := range q.subjects {
 		s := &q.subjects[i]
-		if s.unread != "" {
+		if s.invalidReason != "" {
 			continue
 		}
 		reason := token.WhyNonIdentifying(s.subject)

@@ -12,8 +12,9 @@ import (
 // PrepareImport fills in the fields of im that depend on the network, such as the hashing keys and
 // the protocol features. Set im.To first, or leave it nil for a dry run.
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
+	// Past supplies the listings of earlier imports.
 	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
-	if im.Own != nil {
+	if im.Own != nil { // the import also sets local overrides
 		im.Own.To = c.PutOverrides
 		if _, err := c.PutOverrides(ctx, nil); err != nil { // fail early, before anything is published
 			return fmt.Errorf("here: %w", err)

@@ -111,6 +111,7 @@ func importPublished(t *testing.T, network *fakeNetwork, format client.Format, t
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Anyway lets a sync end listings even if the list has shrunk a lot.
 	source.keys, source.options.Format, source.importer.Sync, source.importer.Anyway = keys, format, sync, true
 	got := source.importList(text)
 	if got.err != nil {
@@ -136,6 +137,7 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 	if err != nil {
 		return false
 	}
+	// As in a real check, dummy values such as NULL are replaced by a standard dummy value.
 	for _, lookup := range keys.AskSubject(nil, token.SubstituteNonIdentifying(s), token.ScopesInUse{}) {
 		if listings[lookup.Token] != nil {
 			return true

@@ -37,10 +37,10 @@ type Question struct {
 // askedSubject has only a kind if its identifier cannot be read. Unread is then the reason, without any part of the
 // identifier.
 type askedSubject struct {
-	role    string
-	subject token.Subject
-	unread  string
-	err     error // the same, with the name of the kind
+	role          string
+	subject       token.Subject
+	invalidReason string
+	err           error // the same, with the name of the kind
 }
 
 // paymentFields are the fields of a check that are not identifiers.
@@ -137,8 +137,8 @@ func (f subjectField) read(text string) askedSubject {
 	subject, err := token.Normalise(f.kind, text)
 	one := askedSubject{role: f.role, subject: subject}
 	if err != nil {
-		one.subject.Kind, one.err = f.kind, withoutKind(err)
-		one.unread = strings.TrimPrefix(one.err.Error(), f.kind.String()+": ")
+		one.subject.Kind, one.err = f.kind, asFieldError(err)
+		one.invalidReason = strings.TrimPrefix(one.err.Error(), f.kind.String()+": ")
 	}
 	return one
 }
@@ -163,7 +163,7 @@ func (q *Question) Set(field, text string) error {
 	}
 	if f, ok := subjectFields[field]; ok {
 		one := f.read(text)
-		if one.unread != "" {
+		if one.invalidReason != "" {
 			return one.fault()
 		}
 		q.subjects = append(q.subjects, one)
@@ -192,7 +192,7 @@ func (s *askedSubject) fault() error { return s.err }
 
 // Validate returns an error if the question cannot be asked.
 func (q *Question) Validate() error {
-	readable := func(s askedSubject) bool { return s.unread == "" }
+	readable := func(s askedSubject) bool { return s.invalidReason == "" }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
 		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; name at least one identifier")
@@ -218,8 +218,8 @@ func (q *Question) request(k *Keyring, room []risk.TokenLookup) (*apiv1.CheckReq
 	in := &apiv1.CheckRequest{Payment: q.Payment, MinSize: q.MinSize, MaxAgeMs: q.maxAgeMillis(),
 		Explain: q.Explain, NoSubjects: q.NoSubjects, ScopesVersion: k.version, Subjects: make([]*apiv1.Subject, len(q.subjects))}
 	for i := range q.subjects {
-		if s := &q.subjects[i]; s.unread != "" {
-			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role, Unread: s.unread}
+		if s := &q.subjects[i]; s.invalidReason != "" {
+			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role, Unread: s.invalidReason}
 		} else {
 			in.Subjects[i], room = k.makeSubject(s.role, s.subject, room)
 		}
@@ -236,8 +236,8 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 	if err != nil {
 		return nil, err
 	}
-	deadline := time.Now().Add(patience)
-	for wait := firstWait; ; wait = nextWait(wait) {
+	deadline := time.Now().Add(retryTimeout)
+	for wait := minRetryPause; ; wait = nextWait(wait) {
 		var answer *apiv1.CheckResponse
 		in, _ := q.request(keys, nil)
 		err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -246,7 +246,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 		})
 		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !pause(ctx, wait) {
 			if err == nil {
-				q.reportPlaceholders(answer)
+				q.addReasonsForDummyValues(answer)
 				q.reportUnknownCodes(keys, answer)
 			}
 			return answer, err

@@ -30,18 +30,19 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 	var raiseReceipt *apiv1.Receipt
 	var raiseErr error
 	if network.Protocol < version {
-		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isDrafted(raiseErr) {
+		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isSavedForCosigning(raiseErr) {
 			return nil, raiseErr
 		}
 	}
 	if protocol := max(network.Protocol, version); protocol >= firstWithStopRecord && protocol <= lastWithStopRecord {
+		// The stop record is a version of the directory of institution codes. Version 0 means none.
 		codes, err := node.InstitutionCodes(ctx)
 		var receipt *apiv1.Receipt
 		if err == nil && codes.Version == 0 {
 			receipt, err = sender.Do(ctx, risk.StopOlderPrograms(), nil, nil)
 		}
 		switch {
-		case err != nil && !isDrafted(err):
+		case err != nil && !isSavedForCosigning(err):
 			return nil, fmt.Errorf("protocol %d is in force, but programs of protocol 1 and 2 do not stop yet; run the same command again: %w", protocol, err)
 		case receipt != nil || err != nil:
 			return receipt, err

@@ -15,5 +15,5 @@ func (c *Client) CountRefusals(ctx context.Context, in *apiv1.CountRefusalsReque
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
 		return apiv1.NewTrialsClient(conn).CountRefusals(ctx, in)
 	})
-	return out, explainDecisions(err)
+	return out, rewordOldNodeError(err)
 }

@@ -11,6 +11,8 @@ import (
 
 // rejectsInChinese translates field errors from nodes of the second release, which send only
 // English. Errors from newer nodes carry their own Chinese text.
+// The keys are the exact words of those nodes, so they cannot be reworded. A "chain" is a
+// blockchain.
 var rejectsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",

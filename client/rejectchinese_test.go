@@ -11,10 +11,11 @@ import (
 // Nodes of the second release send errors only in English.
 func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 	for reason, want := range map[string]string{
-		"phone: has no country code; write it like +86 138 0013 8000":     "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略",
-		"ip: is an address inside a private network; list the address":    "IP 地址：是内部网络地址，请填写公网地址",
+		"phone: has no country code; write it like +86 138 0013 8000":  "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略",
+		"ip: is an address inside a private network; list the address": "IP 地址：是内部网络地址，请填写公网地址",
+		// Only the refusal's name before the colon is looked up.
 		"cleared: it was lifted as an error; to list it again, give news": refusalsInChinese[risk.Cleared],
-		"a sentence of a newer node, which sends the Chinese one":         "",
+		"an error that has no translation":                                "",
 	} {
 		if got := RejectInChinese(reason); got != want {
 			t.Errorf("%q: got %q, want %q", reason, got, want)

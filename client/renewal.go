@@ -68,7 +68,7 @@ var errStale = errors.New("expires: the listing has ended, and this copy has not
 // hasEnded reports whether a listing was already imported from this copy, or a newer one, and has
 // since ended. A stale copy must not revive it.
 func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
-	if run.Past == nil {
+	if run.Past == nil { // no source of earlier listings
 		return false, nil
 	}
 	if run.ended == nil {
@@ -81,8 +81,9 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	return run.ended[key], nil
 }
 
-// readEnded reports, for each key, whether all our listings with that key have ended. It considers
-// only listings that were copied from another list, and are at least as new as this file.
+// readEnded reports whether all our listings with the same key have ended. A key identifies the
+// subject, list, risk code and origin. It considers only listings that were copied from another
+// list, and are at least as new as this file.
 func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 	ended := map[listingKey]bool{}
 	now := report.now.UnixMilli()

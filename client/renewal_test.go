@@ -12,8 +12,8 @@ import (
 
 const day = 24 * time.Hour
 
-// atNoon runs a test with a fake clock that starts at 12:00 UTC on 18 December 2026.
-func atNoon(t *testing.T, test func(*testing.T)) {
+// withFakeClock runs a test with a fake clock that starts at 12:00 UTC on 18 December 2026.
+func withFakeClock(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)))
 		test(t)
@@ -31,7 +31,7 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 		name       string
 		nextImport func(time.Time) time.Time
 		text       string
-		changed    time.Time
+		modTime    time.Time
 		options    client.RowOptions
 		fields     []string
 	}{
@@ -51,14 +51,14 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 		{"the Security Council's list, made in February", nextWeek, fixture(t, "consolidated.xml"), noon, client.RowOptions{Format: client.FormatUN}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			atNoon(t, func(t *testing.T) {
+			withFakeClock(t, func(t *testing.T) {
 				source := newSource(t, newNetwork(t), risk.KindDevice, c.fields...)
 				if source.options = c.options; c.options.Format.Source() != "" {
 					source.kind = 0
 				}
 				maxAccepted := 0
 				for end := time.Now().AddDate(1, 0, 0); time.Now().Before(end); {
-					if source.changed = c.changed; strings.HasPrefix(c.name, "a copy") {
+					if source.changed = c.modTime; strings.HasPrefix(c.name, "a copy") { // the file's modification time
 						source.changed = time.Now()
 					}
 					got := source.importList(c.text)
@@ -84,7 +84,7 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 // Older versions used the file's timestamp as the source date. Their listings must still be
 // renewed.
 func TestListingWithFileTimeIsRenewed(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		network := newNetwork(t)
 		modTime := time.Now().Add(-40 * day)
 		newSource(t, network, risk.KindDevice, "source_date", modTime.Format(time.RFC3339)).importList("a\nb\n")
@@ -109,7 +109,7 @@ func TestListingWithFileTimeIsRenewed(t *testing.T) {
 }
 
 func TestGivenSourceDateIsKept(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		source := newSource(t, newNetwork(t), risk.KindDevice)
 		source.options.Format = client.FormatCSV
 		text := "device,source_date\na,2026-12-01\nb,\n"
@@ -122,7 +122,7 @@ func TestGivenSourceDateIsKept(t *testing.T) {
 }
 
 func TestStaleCopyRenewsNothing(t *testing.T) {
-	atNoon(t, func(t *testing.T) {
+	withFakeClock(t, func(t *testing.T) {
 		network := newNetwork(t)
 		source := newSource(t, network, risk.KindDevice, "origin", "copy:feed", "expires", "10d")
 		source.changed = time.Now()
@@ -145,7 +145,7 @@ func TestStaleCopyRenewsNothing(t *testing.T) {
 		}
 		ownList := newSource(t, network, risk.KindDevice, "code", "7", "expires", "10d")
 		if got := ownList.importList("a\n"); got.Accepted != 1 || got.Stale != 0 {
-			t.Errorf("our own list, dated 1970: %s, %d stale", got.counts(), got.Stale)
+			t.Errorf("our own list, which is never stale: %s, %d stale", got.counts(), got.Stale)
 		}
 	})
 }
@@ -162,7 +162,7 @@ func TestSyncRecognisesOlderFile(t *testing.T) {
 		{"two old files with the same timestamp", 30 * day, 30 * day, 1, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			atNoon(t, func(t *testing.T) {
+			withFakeClock(t, func(t *testing.T) {
 				source := newSource(t, newNetwork(t), risk.KindDevice)
 				now := time.Now()
 				source.changed = now.Add(-c.firstAge)

@@ -215,8 +215,8 @@ func (r *Report) parseDelisted(text string) (int64, error) {
 	return r.parseEnd(strings.TrimPrefix(text, "after "))
 }
 
-// isTakenBack reports whether the source has ended its listing.
-func (r *Report) isTakenBack() bool { return r.Delisted != 0 && r.Delisted <= r.now.UnixMilli() }
+// isDelisted reports whether the source has ended its listing.
+func (r *Report) isDelisted() bool { return r.Delisted != 0 && r.Delisted <= r.now.UnixMilli() }
 
 // level reads the level of a risk by its number or by a word for it.
 func (r *Report) level(text string) error {
@@ -315,7 +315,7 @@ func (r *Report) subject() (token.Subject, error) {
 	}
 	s, err := token.Normalise(r.Kind, value)
 	if err != nil {
-		return s, withoutKind(err)
+		return s, asFieldError(err)
 	}
 	if r.Anybody {
 		return s, nil
@@ -364,11 +364,11 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item
 		content = masked
 	}
 	if err := risk.CheckPublish(&it, r.now.UnixMilli()); err != nil {
-		return it, risk.Body{}, withoutKind(err)
+		return it, risk.Body{}, asFieldError(err)
 	}
 	data, err := content.Encode()
 	if err != nil {
-		return it, risk.Body{}, withoutKind(err)
+		return it, risk.Body{}, asFieldError(err)
 	}
 	if r.isDryRun {
 		return it, risk.Body{Data: data}, nil

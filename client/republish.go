@@ -75,10 +75,11 @@ func Republish(ctx context.Context, author *Author, lost []LostCommand) (Republi
 }
 
 // republishRun is an index of all lost commands.
+// A report can have several items, and is identified by its first one.
 type republishRun struct {
 	firstLeaf uint64                   // ledger index of the earliest lost command
 	commands  map[uint64]*risk.Command // by ledger index
-	lifted    map[risk.ListingID]bool  // lifted lost reports, by their first item
+	lifted    map[risk.ListingID]bool  // reports that a later lost command has ended
 }
 
 func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
@@ -129,7 +130,7 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 }
 
 // removeLostListings removes lost listings from an Extend command, because their IDs may since have
-// been reused. It also limits p.Size to the size of the ledger before the first lost command.
+// been reused. It also limits params.Size to the size of the ledger before the first lost command.
 func (r *republishRun) removeLostListings(params *risk.Extend, result *RepublishResult) {
 	countBefore := len(params.Listings)
 	params.Listings = slices.DeleteFunc(params.Listings, func(id risk.ListingID) bool { return id.Leaf >= r.firstLeaf })

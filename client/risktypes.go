@@ -60,7 +60,7 @@ func (r *Report) setRiskType(text string) error {
 
 // setRole parses the listed person's role in the crime: suspect, victim or linked.
 func (r *Report) setRole(text string) error {
-	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParsePart)
+	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParsePart) // Part is the role
 	r.hasRole = r.hasRole || err == nil
 	return err
 }
@@ -71,8 +71,8 @@ func (r *Report) setRole(text string) error {
 func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	if len(kinds) == 0 {
 		kinds = append(kinds, r.Kind)
-		for _, merchantItem := range r.others {
-			kinds = append(kinds, merchantItem.kind)
+		for _, other := range r.others {
+			kinds = append(kinds, other.kind)
 		}
 	}
 	if r.unsureType != "" && r.CodeTable == 0 && AreKindsOfPersons(kinds...) {
@@ -161,7 +161,7 @@ func (run *importRun) validateType(r *Report) error {
 		return nil
 	}
 	if run.result.Unsure == nil {
-		run.result.Unsure = &UnnamedCodes{Records: map[uint16]int{}}
+		run.result.Unsure = &UnnamedCodes{Records: map[uint16]int{}} // counts by ambiguous code
 	}
 	run.result.Unsure.Records[r.Item.Code]++
 	return nil
@@ -182,21 +182,21 @@ func validateCodeProtocol(code uint16, protocol uint32) error {
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
-// claimOtherTable lets [Importer.Sync] end the listings of an earlier import that wrongly used the
-// merchant table. Sync ends only listings whose code occurs in the file, so claimOtherTable
+// registerMerchantTableCode lets [Importer.Sync] end the listings of an earlier import that wrongly used the
+// merchant table. Sync ends only listings whose code occurs in the file, so registerMerchantTableCode
 // registers the item's code from the merchant table too.
-func (run *importRun) claimOtherTable(kind risk.Kind, item *risk.Item) {
+func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item) {
 	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
 	}
 	merchantItem := *item
 	merchantItem.Code -= risk.PersonCodeOffset
-	run.subjects.claimNumber(claimOf(kind, &merchantItem))
+	run.subjects.registerClaim(claimOf(kind, &merchantItem))
 }
 
 // isListedForPerson reports whether the file lists the subject with the same risk type number as c,
-// but from the person table instead of the merchant table. If so, the existing listing with claim c
-// came from an import that used the wrong table.
+// but from the person table instead of the merchant table. If so, the existing listing that c
+// describes came from an import that used the wrong table.
 func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {
 	if run.Template.CodeTable != risk.PersonTable || c.code >= risk.PersonCodeOffset {
 		return false

@@ -89,7 +89,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 			listings: "card 1010 victim step_up, phone 1010 victim step_up"},
 		"a type for suspects":                        {table: risk.PersonTable, text: "card,code\n" + card + ",07\n", listings: "card 1007 suspect deny"},
 		"a merchant with a phone":                    {answer: "nothing", text: "merchant,phone,code\n48021000/898440358120181,13800138000,04\n", listings: "merchant 4 suspect deny, phone 4 suspect deny"},
-		"a number that only merchants have":          {answer: "nothing", text: "card,code\n" + card + ",46\n", listings: "card 46 suspect deny"},
+		"a code only in the merchant table":          {answer: "nothing", text: "card,code\n" + card + ",46\n", listings: "card 46 suspect deny"},
 		"no type":                                    {answer: "nothing", text: "card\n" + card + "\n", listings: "card 99 suspect deny"},
 		"a default type":                             {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "say which types are meant"},
 		"a stricter advice for a victim":             {table: risk.PersonTable, text: "card,code\n" + card + ",04\n", fields: []string{"advice", "hold_funds", "level", "1"}, listings: "card 1004 victim step_up"},
@@ -134,6 +134,7 @@ func TestSyncEndsListingsOfOtherRiskTable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// Standing supplies the current listings, and Past the earlier ones.
 		im := client.Importer{Template: report, Keys: testKeyring(t, 1), To: network.author(), Standing: network, Past: network, Reporter: network.reporter, Source: "cards", Sync: true}
 		if _, err := im.Run(t.Context(), rows); err != nil {
 			t.Fatal(err)

@@ -29,9 +29,9 @@ var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk
 var stripSeparators = strings.NewReplacer(" ", "", "-", "")
 
 // countZeros examines the number at the end of an identifier. zeros is the count of digits after
-// the 15th if they are all zero, and 0 otherwise. isRound reports whether digits 12 to 15 are zero
+// the 15th if they are all zero, and 0 otherwise. isIssuedWithZeros reports whether digits 12 to 15 are zero
 // too, which suggests that the number was issued that way.
-func countZeros(value string) (length, zeros int, isRound bool) {
+func countZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
 	number := value[strings.LastIndexAny(value, "/:")+1:]
 	if len(number) <= sheetDigits || strings.Trim(number, "0123456789") != "" {
 		return len(number), 0, false
@@ -42,14 +42,14 @@ func countZeros(value string) (length, zeros int, isRound bool) {
 	return len(number), len(number) - sheetDigits, strings.HasSuffix(number[:sheetDigits], "0000")
 }
 
-// refuseRounded rejects a number that appears to be rounded. A 16-digit number that ends in zero is
+// refuseSpreadsheetRounding rejects a number that appears to be rounded. A 16-digit number that ends in zero is
 // accepted if the file has other long numbers that are intact.
-func (run *importRun) refuseRounded(s token.Subject) error {
+func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
 	if run.Exact || !roundedKinds.Has(s.Kind) {
 		return nil
 	}
-	_, zeros, isRound := countZeros(s.Value)
-	if zeros == 0 || isRound || zeros == 1 && run.hasExactNumbers {
+	_, zeros, isIssuedWithZeros := countZeros(s.Value)
+	if zeros == 0 || isIssuedWithZeros || zeros == 1 && run.hasExactNumbers {
 		return nil
 	}
 	return listfile.AddFieldName(s.Kind.String(), errRounded)

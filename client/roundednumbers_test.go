@@ -26,6 +26,8 @@ func dryRun(t *testing.T, kind risk.Kind, isExact bool, list string) (client.Imp
 	return result, rejects, err
 }
 
+// Spreadsheets keep 15 digits and replace the rest with zeros. A single zero may be genuine, so it
+// is accepted if another long number in the file is intact.
 func TestRoundedNumbersAreRejected(t *testing.T) {
 	const rounded, exactNumber = "102/6222020200112230000", "102/6222020200112233"
 	for _, test := range []struct {

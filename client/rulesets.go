@@ -44,8 +44,8 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 	if _, err := author.Do(ctx, &risk.PublishRules{Hash: hash}, []risk.Item{item}, []risk.Body{body}); err != nil {
 		return 0, err
 	}
-	deadline := time.Now().Add(patience)
-	for wait := firstWait; ; wait = nextWait(wait) {
+	deadline := time.Now().Add(retryTimeout)
+	for wait := minRetryPause; ; wait = nextWait(wait) {
 		sets, err := c.RuleSets(ctx)
 		if err != nil {
 			return 0, err

@@ -98,14 +98,14 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
 		firstErr = cmp.Or(firstErr, explainTrials(explain(conn.address, err)))
-		if err == nil || isTimeout || !retryable(err) || failures.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, firstWait) {
+		if err == nil || isTimeout || !retryable(err) || failures.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, minRetryPause) {
 			return out, explainTrials(explain(conn.address, err))
 		}
 	}
 }
 
-// explainTrials rewords errors from older nodes that do not support trials of rule sets or
-// policies.
+// explainTrials rewords errors from older nodes that do not support trials. A trial can test a rule
+// set or a policy, which says how much weight reports get.
 func explainTrials(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {

@@ -13,7 +13,7 @@ import (
 )
 
 func (n *fakeNode) TryRules(context.Context, *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	return &apiv1.TrialResult{}, n.tries
+	return &apiv1.TrialResult{}, n.trialErr
 }
 
 // A failed trial returns our own node's error, not the refusal from the fallback node.
@@ -28,7 +28,7 @@ func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newPKI(t)
 			ownNode, foreignNode := p.startNode(t, nil), p.startNode(t, nil)
-			ownNode.tries, foreignNode.tries = c.ownError, status.Error(codes.PermissionDenied, "role: may not use this")
+			ownNode.trialErr, foreignNode.trialErr = c.ownError, status.Error(codes.PermissionDenied, "role: may not use this")
 			ownNode.isOwn, ownNode.peers = true, []string{foreignNode.address}
 			caller, err := client.Dial(p.profile(t, ownNode.address), "")
 			if err != nil {

@@ -42,14 +42,14 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := &Profile{}
-	firstKeyFile, command, err := p.AddSealingKey(file, nil)
+	firstKeyFile, registration, err := p.AddSealingKey(file, nil)
 	if err != nil || firstKeyFile != filepath.Join(dir, "acme.seal") {
 		t.Fatal(firstKeyFile, err)
 	}
-	if reusedKeyFile, reused, err := p.AddSealingKey(file, nil); err != nil || reusedKeyFile != firstKeyFile || string(reused.Public) != string(command.Public) {
+	if reusedKeyFile, reused, err := p.AddSealingKey(file, nil); err != nil || reusedKeyFile != firstKeyFile || string(reused.Public) != string(registration.Public) {
 		t.Errorf("%s, %v: a second key was made", reusedKeyFile, err)
 	}
-	nextKeyFile, _, err := p.AddSealingKey(file, command.Public)
+	nextKeyFile, _, err := p.AddSealingKey(file, registration.Public)
 	if err != nil || nextKeyFile != filepath.Join(dir, "acme-2.seal") || len(p.SealingKeys) != 2 || p.SealingKeys[0] != nextKeyFile {
 		t.Errorf("got %s, %v, %v", nextKeyFile, p.SealingKeys, err)
 	}
@@ -66,7 +66,7 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 	}
 }
 
-func TestReceiptIsParsedInAnyGrouping(t *testing.T) {
+func TestComplaintReceiptIsParsedWithAnySeparators(t *testing.T) {
 	digits, id := NewReceipt()
 	for _, text := range []string{digits, ReceiptText(digits), " " + strings.ToUpper(ReceiptText(digits)) + "\n", strings.ReplaceAll(ReceiptText(digits), "-", " ")} {
 		if got, err := ParseReceipt(text); err != nil || got != id {

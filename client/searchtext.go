@@ -17,14 +17,14 @@ import (
 type SearchText struct {
 	Text string // stripped of quotes and invisible characters
 	// Order is the text as an order number, or "" if it cannot be one. NeedsConfirmation means that
-	// it could also be a personal number. In that case, do not send it to a node until the user
-	// confirms that it is an order number.
+	// it could also be personal data, such as a phone or card number. In that case, do not send it
+	// to a node until the user confirms that it is an order number.
 	Order             string
 	NeedsConfirmation bool
 	Listing           string // id of a listing, such as 12.7
 	Entry             string // index of a ledger entry
 	ID                string // 32 hex digits: id of a decision, complaint or institution
-	Complaint         string // complaint ID, if the text is a receipt
+	Complaint         string // complaint ID, if the text is a complainant's secret code
 	// Kinds are the possible identifier kinds, most likely first. IsIdentifier means that the text
 	// is definitely an identifier rather than an order number, such as the merchant 0102/4711.
 	Kinds        []risk.Kind
@@ -152,7 +152,7 @@ func (s *SearchText) findKinds() {
 // vagueness ranks a kind by how permissive its format is, from 0 (strict) to 2 (almost any text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
-	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // PREFIX/ID also matches name/San Zhang
+	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // almost any text with a slash fits
 		return 1
 	case risk.KindDevice, risk.KindMiniProgram:
 		return 2

@@ -16,7 +16,7 @@ func possibleMeanings(s client.SearchText) string {
 			parts = append(parts, part.name+" "+part.value)
 		}
 	}
-	if s.NeedsConfirmation {
+	if s.NeedsConfirmation { // may be personal data, so the user is asked first
 		parts = append(parts, "after confirmation")
 	}
 	if s.IsIdentifier {
@@ -109,7 +109,8 @@ func TestLineWithSeveralNumbersIsSplit(t *testing.T) {
 	}
 }
 
-// People write receipts in groups, in upper case or with full-width characters.
+// A receipt is the code for looking up a complaint. People type it with dashes or spaces, in upper
+// case or with full-width characters.
 func TestReceiptIsRecognisedInAnyForm(t *testing.T) {
 	id, err := client.ParseReceipt("0193f0e2a1b2deadbeef000000000007")
 	for _, text := range []string{"0193F0E2-A1B2DEAD-BEEF0000-00000007", "０193f0e2 a1b2dead beef0000 00000007."} {

@@ -46,7 +46,7 @@ func parseLabelled(text string) (SearchText, bool) {
 // record ID.
 func parseAs(field, text string) (s SearchText, ok bool) {
 	switch field {
-	case "transaction_id": // labelled by the user, so no confirmation is needed
+	case "transaction_id": // the user says that it is an order number
 		order, err := orderNumber(stripGroupSeparators(text))
 		return SearchText{Text: text, Order: order}, err == nil && order != ""
 	case "record":

@@ -123,7 +123,7 @@ type fakeNode struct {
 	before func(context.Context, *apiv1.CheckRequest) error
 	shape  func(*apiv1.CheckResponse)
 
-	tries error // what a trial ends with
+	trialErr error // what a trial ends with
 
 	// copyExceptions gives the exceptions, and overrides those of a node of the first release;
 	// without either the node has none to give.

@@ -18,9 +18,9 @@ import (
 
 // SettlementReader accumulates the payments in settlement files for a monthly report.
 type SettlementReader struct {
-	Amounts  Amounts
-	Currency string // default for rows without a currency
-	Rail     string // default clearing network, such as "unionpay"
+	Amounts  Amounts // unit of the amounts in the file
+	Currency string  // default for rows without a currency
+	Rail     string  // default clearing network, such as "unionpay"
 	// Several is set when more than one file is read. Every payment must then have a number, so
 	// that duplicates across files can be detected.
 	Several  bool
@@ -109,8 +109,8 @@ func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 		return s.Amounts, nil
 	}
 	title := strings.ToLower(norm.NFKC.String(columns[index].Name))
-	titleHas := func(dimensions ...string) bool {
-		return slices.ContainsFunc(dimensions, func(word string) bool { return strings.Contains(title, word) })
+	titleHas := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(title, word) })
 	}
 	switch {
 	case strings.TrimSpace(title) == "amount" || titleHas("分", "fen", "cent", "minor"):
@@ -123,6 +123,7 @@ func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 }
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit Amounts) error {
+	// A Question is a payment check. Here it only serves to parse the payment's fields.
 	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
@@ -177,7 +178,7 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit Amounts) error {
 	if err := s.setAmount(&q); err != nil {
 		return err
 	}
-	if err := validateSign(amountText, payment.Currency); err != nil {
+	if err := validateCurrencySymbol(amountText, payment.Currency); err != nil {
 		return err
 	}
 	dimensions.Currency = payment.Currency

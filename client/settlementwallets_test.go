@@ -12,7 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeWalletNode serves a directory with two wallets. Only K PLUS is built in.
+// fakeWalletNode serves a list of institution codes with two wallets. The program already knows K
+// PLUS, but not NEW PAY.
 type fakeWalletNode struct {
 	FigureNode
 	protocol uint32
@@ -77,13 +78,14 @@ func TestWalletNamer(t *testing.T) {
 }
 
 func TestCloseDaysRejectsWalletsBeforeProtocol8(t *testing.T) {
-	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}}
+	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}} // Words holds the categories
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
 	if err == nil || !strings.Contains(err.Error(), "names of wallets need protocol 8") {
 		t.Errorf("got error %v", err)
 	}
 }
 
+// The files hold the "earlier totals": the payments from before daily reporting began.
 func TestReadTotals(t *testing.T) {
 	const titles = "清算渠道,支付方式,累计笔数,累计金额(元)\n"
 	for _, c := range []struct{ name, file, want string }{

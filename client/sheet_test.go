@@ -36,6 +36,7 @@ func writeWorkbook(t *testing.T, rows ...[]any) string {
 }
 
 func TestWorkbookIsReadLikeTable(t *testing.T) {
+	// Identity is the field that gets the identifiers of a file without columns.
 	listOptions := client.RowOptions{Format: client.FormatValues, Fields: client.ReportFields(), Identity: "value", Guess: true}
 	day := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	text := writeWorkbook(t, []any{"2026年名单"}, nil, []any{"手机号", "备注", "到期日"},
@@ -134,7 +135,7 @@ func TestSheetSelection(t *testing.T) {
 		}
 	}
 	workbook = writeSheets(t, [][]any{{"11月"}, {"商户编号", "备注"}, {"0102/7211", "x"}}, [][]any{{"说明"}, {"填报说明"}}, [][]any{{"12月"}, {"备注", "商户编号"}, {"y", "0102/7212"}})
-	// Line 20000002 is row 2 of the second sheet.
+	// Line numbers include the sheet: 20000002 is row 2 of the second sheet that is read.
 	if got, want := read("all"), "说明: 2 0102/7211|x 20000002 0102/7212|y"; got != want {
 		t.Errorf("all sheets: %s, want %s", got, want)
 	}

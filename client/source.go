@@ -45,14 +45,15 @@ func (run *importRun) markSource() {
 	for _, mark := range marks[1:] {
 		run.sources[risk.Origin{Kind: risk.OriginOwn, Ref: mark}] = current
 	}
+	// An import of merchant inspections must not end unmarked reports, which come from other lists.
 	if run.Template.inspections == nil {
 		run.sources[unnamedOrigin] = current
 	}
 	run.Template.Item.Origin = current
 }
 
-// claimAndKey is like the function claimAndKey, but treats a listing with one of the list's former
-// marks as having the current mark.
+// claimAndKey returns a listing's claim and key. The claim is its kind, list, risk code and origin.
+// The key also identifies its subject. A former mark of the list counts as the current mark.
 func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
 	c, key, err = claimAndKey(l)
 	if current, isFormer := run.sources[c.origin]; isFormer {
@@ -62,9 +63,9 @@ func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, er
 }
 
 // isReplacedByCopy reports whether the import of a public list replaces l. Older programs imported
-// such lists as the institution's own reports, whereas their origin is now "copy".
+// public lists as the institution's own reports. Now such reports are labelled as copies.
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
-	if !run.aggregate || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
+	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
 	}
 	c.origin = run.Template.Item.Origin

@@ -53,6 +53,7 @@ func TestCopyOfPublicListReplacesOwnListing(t *testing.T) {
 	newSource(t, network, risk.KindIP).importList("198.51.100.1\n198.51.100.2\n")
 	source := newSource(t, network, risk.KindIP, "origin", "copy:ipsum")
 	source.options.Format = client.FormatIPsum
+	// Moved counts the old listings that were replaced by new ones.
 	if got := source.syncList("198.51.100.1\t5\n"); got.err != nil || got.Accepted != 1 || got.Moved != 1 || got.Lifted != 0 || len(network.currentListings(t)) != 2 {
 		t.Errorf("%s moved %d, lifted %d, %d listings are current (%v)", got.counts(), got.Moved, got.Lifted, len(network.currentListings(t)), got.err)
 	}

@@ -114,7 +114,7 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 // in use any more. They cannot be compared, and checks do not find them either.
 func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	var found comparison
-	cases := currentCases{}
+	cases := existingCases{}
 	epochs, done := run.Keys.ring.Epochs(), run.beginStage("compare", 0)
 	err := run.exportOwn(ctx, run.Standing, false, func(l *apiv1.Listing) error {
 		done(1)

@@ -45,7 +45,7 @@ type UndoPlan struct {
 	RevisedListings CodeCount // will revert to their earlier content
 	LiftedListings  CodeCount // will be reinstated
 	// AlreadyWithdrawn counts the reports in NewListings that the reporter has already ended. The
-	// undo still marks them as undone, so that the whole range counts as one mistake.
+	// undo still marks them as undone, like the other reports in the range.
 	AlreadyWithdrawn int
 	AlreadyUndone    int
 	// UnchangedByReason counts the reports that the undo leaves alone. The keys are:
@@ -94,12 +94,13 @@ const maxPlanTries = 10
 // PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
 // progress is not nil, it is called with the number of reports found so far.
 func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
+	// Again also asks for later commands that repeated these listings.
 	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
 	}
 	outageStart := time.Time{} // start of the current outage
-	for wait, tries := firstWait, 1; ; wait, tries = nextWait(wait), tries+1 {
+	for wait, tries := minRetryPause, 1; ; wait, tries = nextWait(wait), tries+1 {
 		collector := newChangeCollector(r)
 		address, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 			stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, request)
@@ -125,14 +126,14 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporter}
 		case err == nil:
 			return collector.makePlan(), nil
-		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < patience && pause(ctx, wait): // start over, possibly on another node
+		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && pause(ctx, wait): // start over, possibly on another node
 		default:
-			return nil, explainChanges(explain(address, err))
+			return nil, rewordListChangesError(explain(address, err))
 		}
 	}
 }
 
-func explainChanges(err error) error {
+func rewordListChangesError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
@@ -204,6 +205,7 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 		if id.Leaf < report.id.Leaf {
 			report.id = id
 		}
+		// WordsLeaf is the ledger index of the listing's current content.
 		report.code, report.state, report.endedBy, report.contentLeaf = uint16(change.Code), change.State, change.EndedBy, max(report.contentLeaf, change.WordsLeaf)
 		report.isLifted = report.isLifted || change.Change == risk.Lifted.String()
 	}

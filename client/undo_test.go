@@ -17,6 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// listingChange returns a change of a listing. contentLeaf is the index of the ledger entry that
+// holds the listing's current content. The API calls it WordsLeaf.
 func listingChange(listing, change, state, endedBy string, contentLeaf uint64) *apiv1.ListingChange {
 	return &apiv1.ListingChange{Listing: listing, Change: change, Code: 12, State: state, EndedBy: endedBy, WordsLeaf: contentLeaf}
 }
@@ -67,6 +69,7 @@ func TestPlanCountsCaseOnce(t *testing.T) {
 }
 
 func TestOpenRangeEndsWithLastChange(t *testing.T) {
+	// LeftOut counts the changes that were skipped because they belong to another source list.
 	messages := []*apiv1.ListChangesResponse{{Leaf: 52, Changes: []*apiv1.ListingChange{listingChange("52.0", "created", "active", "", 52)}},
 		{Leaf: 55, Changes: []*apiv1.ListingChange{listingChange("55.0", "created", "active", "", 55)}}, {LeftOut: 3}}
 	for name, c := range map[string]struct {
@@ -215,7 +218,8 @@ func TestUndoSurvivesLostReceipt(t *testing.T) {
 	}
 }
 
-// A draft holds a limited number of commands, so some listings are left for the next.
+// A draft is a file of commands that wait for a second signature. Its size is limited, so some
+// listings must wait for another draft.
 func TestLargeUndoNeedsSeveralDrafts(t *testing.T) {
 	network := newNetwork(t)
 	plan, err := client.PlanOf(client.UndoRange{Reporter: risk.ID{2}, From: 1, To: 101}, importedLeaves(1, 101, risk.MaxItems)...)

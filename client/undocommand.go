@@ -16,7 +16,7 @@ func (r *ImportResult) Undo() string {
 	case r.unanswered:
 		return fmt.Sprintf("%d-", r.From)
 	}
-	return undoRange(r.From, r.Size)
+	return undoRange(r.From, r.Size) // Size is the end of the range
 }
 
 // UndoCommand returns the command line that undoes the import, or "" if nothing changed.
@@ -27,8 +27,8 @@ func (r *ImportResult) UndoCommand() string {
 	return ""
 }
 
-// addLeaf extends the import's ledger range to include leaf.
-func (r *ImportResult) addLeaf(leaf uint64) {
+// includeLedgerIndex extends the import's ledger range to include leaf.
+func (r *ImportResult) includeLedgerIndex(leaf uint64) {
 	if r.Size == 0 || leaf < r.From {
 		r.From = leaf
 	}

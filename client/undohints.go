@@ -32,7 +32,7 @@ type UndoHints struct {
 type ImportSummary struct {
 	From, To   uint64 // ledger indexes, as in [UndoRange]
 	At         time.Time
-	Listings   int // reports changed
+	Listings   int // changed listings; those of one report count once
 	lastSentAt time.Time
 }
 
@@ -41,8 +41,8 @@ type importFinder struct {
 	latestBySource  map[string]*ImportSummary // the latest import of each source
 	allImports      []*ImportSummary
 	current         *ImportSummary            // the import of the message being processed
-	reportByListing map[string]*changedReport // by listing ID, except a report's first listing
-	otherReporter   risk.ID
+	reportByListing map[string]*changedReport // further listings of multi-listing reports
+	otherReporter   risk.ID                   // another institution with changes in the range
 }
 
 // findImport assigns the command in message to an import. A command that only lifts listings does

@@ -34,7 +34,8 @@ func TestUndoPlanListsImportsInRange(t *testing.T) {
 }
 
 // Overlapping imports must be undone newest first.
-func TestUndoPlanListsImportToUndoFirst(t *testing.T) {
+func TestUndoPlanNamesLaterOverlappingImport(t *testing.T) {
+	// Listing 66.0 was revised at ledger index 68, which belongs to a later import.
 	plan, err := client.PlanOf(client.UndoRange{From: 66, To: 67},
 		changesOfCommand(66, 0, "a", listingChange("66.0", "created", "active", "", 68), listingChange("66.1", "created", "active", "", 66)),
 		changesOfCommand(67, time.Second, "a"), changesOfCommand(68, time.Second, "a"), changesOfCommand(70, time.Hour, "a"))

@@ -27,7 +27,7 @@ type UndoRun struct {
 	mu        sync.Mutex
 	done      int
 	result    UndoResult
-	draftErr  error // a [DraftedError] if the commands go into a draft
+	draftErr  error // set if the commands were saved for cosigning
 	postponed []postponedUndo
 	isLastTry bool // do not postpone any more listings
 }
@@ -44,7 +44,7 @@ type postponedUndo struct {
 type UndoResult struct {
 	Ended     int // also counts the changes made by Suspend
 	Restored  int // reverted to their earlier content
-	Returned  int // reinstated after being lifted
+	Returned  int // had been ended, and are in force again
 	Unchanged int // already undone
 	// Refused counts the network's refusals by reason.
 	Refused map[risk.Refusal]int
@@ -64,14 +64,14 @@ func (r *UndoResult) Done() int {
 	return n
 }
 
-// Undo reverts the changes in a plan. If the hub sets abuse, each report counts as a false report
-// in the reporter's record.
-func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult, error) {
+// Undo reverts the changes in a plan. Only the network operator may set isAbuse. Each report then
+// counts as a false report in the reporter's record.
+func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
-		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: abuse, Listings: ids})
+		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: isAbuse, Listings: ids})
 	}
 	toEnd := p.toEnd
-	if abuse {
+	if isAbuse {
 		toEnd = slices.Concat(toEnd, p.endedEarlier)
 	}
 	steps := []struct {
@@ -171,7 +171,7 @@ func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *in
 			sendCtx, cancel := extendContext(groupCtx, receiptWait)
 			defer cancel()
 			receipt, err := send(sendCtx, batch)
-			if isDrafted(err) {
+			if isSavedForCosigning(err) {
 				u.mu.Lock()
 				defer u.mu.Unlock()
 				u.draftErr = err

@@ -17,7 +17,7 @@ import (
 type UnreadableLinesError struct {
 	Lines   []int // the first few line numbers
 	Count   int
-	Dropped int // listings that would have been lifted
+	Dropped int // listings missing from the file, but kept
 }
 
 func (e *UnreadableLinesError) Error() string {
@@ -37,9 +37,10 @@ type unreadLines struct {
 	count int
 }
 
-// recordUnread records a rejected row if it might contain an identifier. It ignores sanctions
-// lists, because their rejected entries were never imported and so have no listing.
-func (run *importRun) recordUnread(rows *RowReader, row Row) {
+// recordUnreadableRow records a rejected row if it might contain an identifier. It ignores
+// published sanctions lists. Their rejected entries are assumed to fail in every import, and so to
+// have no listing.
+func (run *importRun) recordUnreadableRow(rows *RowReader, row Row) {
 	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
 	}

@@ -35,6 +35,7 @@ func TestSyncLiftsNothingAfterUnreadableLine(t *testing.T) {
 		if isError != c.isError || !isError && (got.err != nil || got.Lifted != 1) {
 			t.Errorf("%s: lifted %d (%v)", name, got.Lifted, got.err)
 		}
+		// Dropped counts the listings that are missing from the file. They must be kept.
 		if isError && (got.Lifted != 0 || linesErr.Dropped != 1 || linesErr.Lines[0] != 3 || len(network.currentListings(t)) != 3) {
 			t.Errorf("%s: lifted %d, %+v", name, got.Lifted, linesErr)
 		}

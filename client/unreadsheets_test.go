@@ -35,7 +35,7 @@ func twoSheets(t *testing.T, secondName string) []byte {
 	return packed.Bytes()
 }
 
-func TestSyncLiftsNothingWithUnreadSheet(t *testing.T) {
+func TestSyncFailsIfSheetIsNotRead(t *testing.T) {
 	options := client.RowOptions{Format: client.FormatCSV, Guess: true, Fields: []string{"merchant", "delisted"}}
 	rows, err := client.NewRowReader(bytes.NewReader(twoSheets(t, "12月")), options)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 type waitingRecord struct {
 	Line  int
 	Text  string
-	Parts []byte // its items and bodies, encoded as a [risk.Comparison]
+	Parts []byte // the listings to send
 }
 
 // waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
@@ -59,6 +59,8 @@ func (w *waitingRecords) newStream() cipher.Stream {
 
 // add appends a record. It omits the random salts and hashes, which do not compress.
 func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
+	// An item is the header of a listing, and a body is its content. A Comparison serves only as a
+	// compact encoding for them.
 	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
 	for i := range parts.Items {
 		parts.Items[i].Commitment = risk.Hash{}
@@ -108,7 +110,7 @@ func (r *waitingRecord) decodeParts() ([]casePart, error) {
 	parts := make([]casePart, len(decoded.Items))
 	for i, item := range decoded.Items {
 		p := &parts[i]
-		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // only the first item is encoded in full
+		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // Encode writes the shared fields only once
 		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = item.Op, item.Kind, item.Scope, p.body.Commit()
 		content, err := risk.DecodeListingBody(p.body.Data)
 		if err != nil {

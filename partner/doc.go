@@ -76,7 +76,7 @@ const (
 
 // Tasks for the settlement system of the holder; see apiv1.Hold.ToDo.
 const (
-	ToLookUp  = "look_up"
+	ToLookUp  = "look_up" // find the order, and refuse if it cannot be held
 	ToHold    = "hold"
 	ToExtend  = "extend"
 	ToRelease = "release"

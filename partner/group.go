@@ -33,7 +33,8 @@ func GroupOf(request *apiv1.PartnerMessage) string {
 }
 
 // Answerable returns the holds of a group to which answer applies. answer is [Allow] or [Refused].
-// A hold that was allowed can still be refused until the money is actually held.
+// Allow only approves a request, and the money is withheld later. Until then, the request can still
+// be refused.
 func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""

@@ -48,11 +48,11 @@ func TestMerchantOfOrderRejectsAmbiguity(t *testing.T) {
 		decisions []*apiv1.Decision
 		tokens    int
 	}{
-		"two phases of one payment":    {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("other", testToken(1, 1))}, 1},
-		"a new key between the phases": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 1), testToken(1, 1))}, 2},
-		"two payments with one number": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(1, 2))}, 0},
-		"two keys and no common token": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 2))}, 0},
-		"the merchant is the payer":    {[]*apiv1.Decision{decision("payer", testToken(1, 1))}, 0},
+		"two phases of one payment":          {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("other", testToken(1, 1))}, 1},
+		"a new key between the phases":       {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 1), testToken(1, 1))}, 2},
+		"two payments share an order number": {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(1, 2))}, 0},
+		"two keys and no common token":       {[]*apiv1.Decision{decision("payee", testToken(1, 1)), decision("payee", testToken(2, 2))}, 0},
+		"the merchant is the payer":          {[]*apiv1.Decision{decision("payer", testToken(1, 1))}, 0},
 	} {
 		if got := MerchantOfOrder(c.decisions); len(got) != c.tokens {
 			t.Errorf("%s: got tokens %v, want %d tokens", name, got, c.tokens)
@@ -79,6 +79,7 @@ func TestReturnAfterHoldEnded(t *testing.T) {
 			t.Errorf("%s: got hold %v", name, &h.Hold)
 		}
 		record := &apiv1.PartnerRecord{}
+		// Right counts the holds after which the payer got the money back.
 		if CountHold(record, &h.Hold); c.state == Returned && (record.Right != 1 || record.Wrong+record.Expired != 0) {
 			t.Errorf("%s: counted as %v", name, record)
 		}

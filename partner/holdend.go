@@ -20,8 +20,8 @@ func EndNoticeAt(h *apiv1.Hold) int64 {
 	return h.HeldUntilMs - min((h.HeldUntilMs-h.AskedAtMs)/3, maxEndNotice.Milliseconds())
 }
 
-// WentToMerchant reports whether a hold ended with the merchant keeping the money. The money can still go back to the
-// payer.
+// WentToMerchant reports whether a hold ended with the merchant keeping the money. A later return
+// to the payer can still be recorded.
 func WentToMerchant(h *apiv1.Hold) bool {
 	return h.State == Expired || h.State == Released && !IsPaidBack(h)
 }

@@ -24,6 +24,7 @@ var beijing = time.FixedZone("北京时间", 8*60*60)
 // Chinese text in Beijing time.
 func Notice(state *HoldState, holder, contact string, now time.Time, chinese bool) (string, error) {
 	h, reference := state.ViewFor(holder), state.Reference
+	// Longer is the state of a request to extend the hold.
 	if state.Longer == Asked { // the extension is not accepted yet, so cite the previous police or court order
 		reference = state.grantedTerms.reference
 	}

@@ -19,39 +19,40 @@ const (
 
 type message = apiv1.PartnerMessage
 
-// hoursAfter sets the id of m, and sets its time to the given number of hours after the hold request.
-func hoursAfter(hours float64, m *message) *message {
+// stampAtHour makes m a message about the test's hold. It dates m the given number of hours after
+// the hold request.
+func stampAtHour(hours float64, m *message) *message {
 	m.About, m.AtMs = holdID, askedAt+int64(hours*float64(time.Hour.Milliseconds()))
 	return m
 }
 
 func askMessage() *message {
-	return hoursAfter(0, &message{From: wallet, To: acquirer, What: Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72})
+	return stampAtHour(0, &message{From: wallet, To: acquirer, What: Ask, Orders: []string{"A-1"}, Amount: 500, Currency: "CNY", Code: 12, Hours: 72})
 }
 
 func walletMessage(hours float64, kind string) *message {
-	return hoursAfter(hours, &message{From: wallet, To: acquirer, What: kind})
+	return stampAtHour(hours, &message{From: wallet, To: acquirer, What: kind})
 }
 
 func acquirerMessage(hours float64, kind, reason string) *message {
-	return hoursAfter(hours, &message{From: acquirer, To: wallet, What: kind, Reason: reason})
+	return stampAtHour(hours, &message{From: acquirer, To: wallet, What: kind, Reason: reason})
 }
 
 func allowMessage(hours float64, by string) *message {
-	return hoursAfter(hours, &message{From: acquirer, To: acquirer, What: Allow, By: by, UntilMs: extendMessage(0, 5_000).UntilMs})
+	return stampAtHour(hours, &message{From: acquirer, To: acquirer, What: Allow, By: by, UntilMs: extendMessage(0, 5_000).UntilMs})
 }
 
 // heldMessage returns a Held message. Its time (hours) and the end of the hold (until) are in hours
 // after the request.
 func heldMessage(hours float64, amount int64, until float64) *message {
 	m := acquirerMessage(hours, Held, "")
-	m.Amount, m.PaidBy, m.OrderAmount, m.UntilMs = amount, wallet, 600, hoursAfter(until, &message{}).AtMs
+	m.Amount, m.PaidBy, m.OrderAmount, m.UntilMs = amount, wallet, 600, stampAtHour(until, &message{}).AtMs
 	return m
 }
 
 func extendMessage(hours, until float64) *message {
 	m := walletMessage(hours, Extend)
-	m.Reference, m.UntilMs = "court 7", hoursAfter(until, &message{}).AtMs
+	m.Reference, m.UntilMs = "court 7", stampAtHour(until, &message{}).AtMs
 	return m
 }
 
@@ -123,7 +124,7 @@ func TestHoldStateFollowsMessages(t *testing.T) {
 		"an answer is dated before the request":  {[]*message{acquirerMessage(-1, Refused, "no_balance")}, 1, "refused no_balance, ended -1h"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := describe(HoldOf(encodeSorted(t, append(c.messages, askMessage())...), hoursAfter(c.now, &message{}).AtMs)); got != c.want {
+			if got := describe(HoldOf(encodeSorted(t, append(c.messages, askMessage())...), stampAtHour(c.now, &message{}).AtMs)); got != c.want {
 				t.Errorf("got %s; want %s", got, c.want)
 			}
 		})
@@ -161,7 +162,7 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 		"a refusal after it is held":                  {held, acquirerMessage(2, Refused, "no_balance"), "id: the money is held until "},
 		"a release without a reason":                  {held, acquirerMessage(2, Released, ""), "reason: "},
 		"a court order with an earlier end":           {held, extendMessage(2, 72), "until: the money is already held "},
-		"a release after the end":                     {append(held, acquirerMessage(2, Returned, "")), acquirerMessage(3, Released, "cleared"), "id: the hold is returned since "},
+		"a release after a return":                    {append(held, acquirerMessage(2, Returned, "")), acquirerMessage(3, Released, "cleared"), "id: the hold is returned since "},
 		"a release after the last day":                {held, acquirerMessage(73, Released, "cleared"), "id: the hold is expired since "},
 		"an extension after a withdrawal":             {append(held, walletMessage(2, Withdraw)), extendMessage(3, 200), "id: the hold was withdrawn"},
 		"an answer after a withdrawal":                {[]*message{walletMessage(1, Withdraw)}, heldMessage(1.5, 500, 73), "id: Wallet has withdrawn the request "},
@@ -207,7 +208,7 @@ func TestHoldNeedsPermission(t *testing.T) {
 		"a refused extension":                     {append(extension, acquirerMessage(3, Refused, "")), true, "Li"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(1.5, &message{}).AtMs)
+			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), stampAtHour(1.5, &message{}).AtMs)
 			until := cmp.Or(h.WantedUntilMs, askedAt+72*3_600_000)
 			if err := h.ValidateHoldAllowed(askedAt, until); (err == nil) != c.canHold || h.AllowedBy != c.allowedBy {
 				t.Errorf("got AllowedBy %q and error %v", h.AllowedBy, err)
@@ -219,7 +220,7 @@ func TestHoldNeedsPermission(t *testing.T) {
 	}
 }
 
-func TestAcceptsApprovesAutomatically(t *testing.T) {
+func TestHoldWithinLimitsIsApprovedAutomatically(t *testing.T) {
 	accepted := &message{What: Accept, Currency: "CNY", Amount: 500, Hours: 72}
 	for name, c := range map[string]struct {
 		ask  *message
@@ -242,7 +243,7 @@ func TestAcceptsApprovesAutomatically(t *testing.T) {
 
 func TestWarningStateFollowsMessages(t *testing.T) {
 	warnMessage := func() *message {
-		return hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1", "A-2"}, Code: 12})
+		return stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1", "A-2"}, Code: 12})
 	}
 	done := func(hours float64, code uint32) *message {
 		return editMessage(acquirerMessage(hours, Done, ""), func(m *message) { m.Code = code })
@@ -265,7 +266,7 @@ func TestWarningStateFollowsMessages(t *testing.T) {
 		"an answer after a month":            {[]*message{done(month, 1)}, month, "delivered 720"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := WarningOf(encodeSorted(t, append(c.messages, warnMessage())...), hoursAfter(c.now, &message{}).AtMs)
+			w := WarningOf(encodeSorted(t, append(c.messages, warnMessage())...), stampAtHour(c.now, &message{}).AtMs)
 			ended := 0.0
 			if w.EndedAtMs != 0 {
 				ended = hoursOf(w.EndedAtMs)
@@ -297,7 +298,8 @@ func TestExtensionNeedsSeparateAnswer(t *testing.T) {
 		"a corrected end without a request":       {[]*message{allowMessage(0.5, "Li"), heldMessage(1, 500, 20), heldMessage(2, 500, 73)}, ", until 73h, to do: "},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), hoursAfter(6, &message{}).AtMs)
+			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), stampAtHour(6, &message{}).AtMs)
+			// Longer is the state of the extension.
 			if got := fmt.Sprintf("%s, until %vh, to do: %s", h.Longer, hoursOf(h.HeldUntilMs), h.ViewFor(acquirer).ToDo); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}

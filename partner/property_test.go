@@ -11,11 +11,13 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// drawMessage draws a message about the hold. Most of these messages fit the state of the hold.
+// drawMessage draws a message about a hold, which is a request to withhold the money for an order.
+// Most of these messages fit the state of the hold.
 func drawMessage(t *rapid.T) *message {
 	pick := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
 	hours := rapid.SampledFrom([]float64{-1, 0, 0.5, 1, 1.9, 2, 3, 10, 72, 73, 74, 100, 200}).Draw(t, "hours")
-	m := hoursAfter(hours, &message{What: pick("what", Withdraw, Extend, Allow, Held, Held, Refused, Released, Returned, Seen), Words: pick("words", "", "again"), By: pick("by", "Li", "Wang")})
+	// Words is a free-text note.
+	m := stampAtHour(hours, &message{What: pick("what", Withdraw, Extend, Allow, Held, Held, Refused, Released, Returned, Seen), Words: pick("words", "", "again"), By: pick("by", "Li", "Wang")})
 	m.From, m.To = acquirer, wallet
 	if m.What == Withdraw || m.What == Extend {
 		m.From, m.To = wallet, acquirer
@@ -53,6 +55,7 @@ func messagesSeenBy(t *rapid.T, institution string, sorted []Message) []Message 
 
 // sharedState describes the part of a hold that both institutions see.
 func sharedState(h *HoldState) string {
+	// Longer is the state of a request to extend the hold.
 	return fmt.Sprint(h.State, h.Reason, h.Held, h.HeldUntilMs, h.EndedAtMs, h.Withdrawn, h.Reference, h.WantedUntilMs, h.AnswerWords, h.Longer)
 }
 
@@ -103,7 +106,7 @@ func TestBothInstitutionsComputeSameHold(t *testing.T) {
 // FuzzRead passes arbitrary bytes as a message from a partner. The input must be rejected, or handled like any
 // other message.
 func FuzzRead(f *testing.F) {
-	for _, m := range []*message{askMessage(), heldMessage(1, 500, 73), extendMessage(2, 200), hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12}), acquirerMessage(2, Done, "")} {
+	for _, m := range []*message{askMessage(), heldMessage(1, 500, 73), extendMessage(2, 200), stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12}), acquirerMessage(2, Done, "")} {
 		data, err := m.MarshalVT()
 		if err != nil {
 			f.Fatal(err)
@@ -116,7 +119,7 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		fuzzed := Message{m, data}
-		for _, sorted := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
+		for _, sorted := range [][]Message{{fuzzed}, append(encodeSorted(t, askMessage(), heldMessage(1, 500, 73)), fuzzed), append(encodeSorted(t, stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})), fuzzed)} {
 			Sort(sorted)
 			if h := HoldOf(sorted, askedAt); h != nil {
 				if h.Held > h.Amount {

@@ -7,9 +7,9 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
-// Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. It
-// covers only holds requested at or after its own time. The caller must limit the hold to
-// accepted.Hours.
+// Accepts reports whether a hold is approved automatically. A hold is a request to withhold the
+// money for an order. An [Accept] message approves such requests in advance, from its own time on.
+// The caller must limit the hold to accepted.Hours.
 func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }
@@ -41,7 +41,7 @@ func CountHold(r *apiv1.PartnerRecord, h *apiv1.Hold) {
 		}
 	case Refused:
 		if IsAskerError(h.Reason) {
-			r.NotTheirs++
+			r.NotTheirs++ // not the asker's order or customer
 		} else {
 			r.TooLate++
 		}

@@ -33,6 +33,7 @@ func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 // Validate returns an error if a message is malformed. Whether the message fits the state of its
 // hold or warning is checked by [HoldState.Apply] and [WarningState.Apply].
 func Validate(m *apiv1.PartnerMessage) error {
+	// About is the id of the hold or warning.
 	if id, err := hex.DecodeString(m.About); m.What != Accept && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
 		return bilingual.Errorf("编号无效", "id: %q is not %d hex digits in small letters", m.About, 2*IDBytes)
 	}
@@ -159,6 +160,7 @@ func validateCode(code uint32) error {
 	return nil
 }
 
+// validateAcceptance checks an Accept message, which approves a partner's future holds in advance.
 func validateAcceptance(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.Partner == "":

@@ -16,10 +16,10 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		return &message{About: AcceptanceID(wallet, "CNY"), AtMs: askedAt, From: acquirer, To: acquirer, What: Accept, Partner: wallet, Currency: "CNY", Amount: 500, Hours: 72}
 	}
 	warnMessage := func() *message {
-		return hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})
+		return stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})
 	}
 	for want, messages := range map[string][]*message{
-		"id: ": {
+		"id: ": { // the id is in the field About
 			editMessage(askMessage(), func(m *message) { m.About = "" }),
 			editMessage(askMessage(), func(m *message) { m.About = strings.ToUpper(holdID) }),
 			editMessage(askMessage(), func(m *message) { m.About = AcceptanceID(wallet, "CNY") }), // this form of id is valid only for [Accept]
@@ -84,6 +84,7 @@ func TestNoticeContent(t *testing.T) {
 		{"the held amount", true, withCode(12, ""), "订单 A-1 的资金 0.80 CNY|风险类型：|北京时间|400-1|" + acquirer, wallet + "|公安"},
 		{"the reference of a court", false, withCode(12, "court 7"), "police or a court: court 7", wallet},
 		{"the reference of a court", true, withCode(12, "court 7"), "法院文书：court 7", wallet},
+		// Longer is the state of a request to extend the hold.
 		{"a court order that was not accepted yet", true, func(h *apiv1.Hold) { h.Reference, h.Longer = "court 7", Asked }, "止付", "court 7"},
 		{"a confidential risk type is omitted", false, withCode(29, ""), "a risk.\n", "Reported"},
 		{"a confidential risk type is omitted", true, withCode(41, ""), "存在风险。\n", "风险类型"},
@@ -103,7 +104,7 @@ func TestNoticeContent(t *testing.T) {
 			}
 		}
 	}
-	h := HoldOf(encodeSorted(t, askMessage(), extendMessage(0.5, 200), heldMessage(1, 80, 73), extendMessage(2, 200), allowMessage(2.1, "Li"), heldMessage(2.2, 80, 200), hoursAfter(3, &message{From: wallet, To: acquirer, What: Extend, Reference: "court 8", UntilMs: extendMessage(0, 300).UntilMs})), extendMessage(4, 0).AtMs)
+	h := HoldOf(encodeSorted(t, askMessage(), extendMessage(0.5, 200), heldMessage(1, 80, 73), extendMessage(2, 200), allowMessage(2.1, "Li"), heldMessage(2.2, 80, 200), stampAtHour(3, &message{From: wallet, To: acquirer, What: Extend, Reference: "court 8", UntilMs: extendMessage(0, 300).UntilMs})), extendMessage(4, 0).AtMs)
 	if text, err := Notice(h, acquirer, "", time.UnixMilli(askedAt).UTC(), false); err != nil || !strings.Contains(text, "court 7") || strings.Contains(text, "court 8") {
 		t.Errorf("pending second extension: want only the first court order; got error %v and notice\n%s", err, text)
 	}

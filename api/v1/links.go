@@ -1,8 +1,9 @@
 package apiv1
 
-// WaitsForDecision reports whether the institution that stores the link still has to decide on it.
-// That is the case for an acquirer if State is "asked", and for the hub if State is "yes" and
-// Institution is set. x may be nil.
+// WaitsForDecision reports whether the link still needs a decision here. A link is a proposal to
+// blacklist the new number of a merchant that has changed its acquirer. The new acquirer decides
+// first, while State is "asked". Its "yes" then waits for the network operator, whose copy names
+// that acquirer in Institution. x may be nil.
 func (x *MerchantLink) WaitsForDecision() bool {
 	return x.GetState() == "asked" || x.GetState() == "yes" && x.GetInstitution() != ""
 }

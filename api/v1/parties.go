@@ -6,9 +6,9 @@ import (
 )
 
 // partyKinds are the kinds of identifiers used to compare payers and payees, most reliable first.
-// Only the first kind present in both payments is compared, so a payer who retries with another
-// card but the same phone is still the same payer. IP addresses and devices are left out, because
-// they can change during a payment.
+// Two payments are compared by the most reliable kind that both have. For example, if the phones
+// match, the cards are ignored. IP addresses and devices are left out, because they can change
+// during a payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 
 // IsDifferentPayment reports whether two decisions with the same transaction id concern different

@@ -6,7 +6,8 @@ const (
 	// MinKnownEnds is the number of refused payments whose outcome (fraud or legitimate) must be
 	// known before a fraud rate is computed.
 	MinKnownEnds = 20
-	// An institution does not disclose a count of maxHiddenCount or less; see Count.Few.
+	// An institution hides a count of maxHiddenCount or less. Count.Few is the number of
+	// institutions that have hidden their count.
 	maxHiddenCount = 19
 )
 
@@ -16,8 +17,8 @@ func (x *Refusals) WithKnownOutcome() uint64 {
 }
 
 // FraudPercent returns the 95% Wilson interval of the fraud rate among refused payments with a
-// known outcome, in percent. Each undisclosed count (see Count.Few) can be anything from 0 to 19,
-// which widens the interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
+// known outcome, in percent. Each hidden count can be anything from 0 to 19, which widens the
+// interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
 func (x *Refusals) FraudPercent() (from, to int, ok bool) {
 	if x.WithKnownOutcome() < MinKnownEnds {
 		return 0, 0, false

@@ -3,6 +3,7 @@ package apiv1
 import "testing"
 
 func TestFraudPercent(t *testing.T) {
+	// An institution hides its count if the count is small. Few is the number of hidden counts.
 	count := func(payments uint64, hiddenCounts uint32) *Count {
 		return &Count{Payments: payments, Few: hiddenCounts}
 	}

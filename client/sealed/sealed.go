@@ -73,11 +73,12 @@ func Seal(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, MaxText, readers)
 }
 
-// SealLetter is like [Seal], but accepts texts of up to 1 MiB.
+// SealLetter is like [Seal], but for long texts of up to 1 MiB.
 func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, maxLongText, readers)
 }
 
+// seal encrypts a text of at most maxBytes. Errors begin with "words", the API's name for the text.
 func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 	switch {
 	case len(readers) == 0 || len(readers) > MaxReaders:
