@@ -25,7 +25,7 @@ var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留�
 	"the record names two identifiers; give only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), "+
 		"which treats them as one case")
 
-var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "the record names no identifier: the columns that are mapped to kinds are all empty; give one a value")
+var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "the record names no identifier: all its identifier columns are empty; fill in at least one")
 
 type identifier struct {
 	kind  risk.Kind

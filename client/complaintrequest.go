@@ -234,7 +234,7 @@ func (c *ComplaintToOpen) parse() (complaint PreparedComplaint, err error) {
 
 func parseBody(content, salt []byte) (body risk.Body, err error) {
 	if len(salt) != len(body.Salt) || len(content) > risk.MaxSealedTextBytes {
-		return body, errors.New("words: are damaged; ask for the file again")
+		return body, errors.New("words: the encrypted text is damaged; ask for the file again")
 	}
 	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, content...)}, nil
 }

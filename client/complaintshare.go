@@ -63,7 +63,7 @@ func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Dec
 func parseComplaintContent(text []byte) (*ComplaintContent, error) {
 	content := &ComplaintContent{}
 	if err := json.Unmarshal(text, content); err != nil {
-		return nil, errors.New("words: have a format that this program does not know; use a newer version")
+		return nil, errors.New("words: the text has a format that this program does not know; use a newer version")
 	}
 	return content, nil
 }

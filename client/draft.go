@@ -232,7 +232,7 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 		for k, signer := range command.Signers {
 			key, inUse := signerKey(command, signer, lookupKeys(signer.Reporter), now)
 			if !inUse {
-				return fmt.Errorf("names key %s, which is not in use; see risknet key list, and have it written again with another", signer.Key)
+				return fmt.Errorf("names key %s, which is not in use; see risknet key list, and have the draft written again with another key", signer.Key)
 			}
 			if d.hasSigned(i, k) && !ed25519.Verify(key, risk.SigningBytes(d.signed[i].Header), d.signed[i].Signatures[k]) {
 				return errChangedDraft

@@ -73,10 +73,10 @@ func (e *earlierResults) validate(r *Report) error {
 	switch {
 	case e.failedAt > inspectedAt.last && !isRepeated:
 		return bilingual.Errorf("时间：该商户此后（%s）另有不合格的巡检结果，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has failed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.failedAt))
+			"time: the merchant has failed a later inspection, on %s, and that result takes precedence; if this one is newer, correct its day", date(e.failedAt))
 	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedFailureAt >= inspectedAt.first):
 		return bilingual.Errorf("时间：该商户此后（%s）巡检已合格，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has passed a later inspection, on %s, which counts; if this one is newer, correct its day", date(e.passedAt))
+			"time: the merchant has passed a later inspection, on %s, and that result takes precedence; if this one is newer, correct its day", date(e.passedAt))
 	}
 	return nil
 }

@@ -43,7 +43,8 @@ type EarlierTotalsChange struct {
 }
 
 // PlanEarlierTotals compares totals with the stored version. Different totals get the state
-// "differs", or "corrected" if the caller allows a correction by setting allowCorrection.
+// "differs". With allowCorrection, they get the state "corrected", and equal totals are encrypted
+// again.
 func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, allowCorrection bool, now time.Time) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err

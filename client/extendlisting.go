@@ -19,7 +19,7 @@ import (
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
 	if len(listing.Identifiers) > 0 {
 		return nil, bilingual.Errorf("名单记录 %s 属于包含 %d 个标识的案件，请将全部标识重新报送以延期",
-			"listing %s: is one case of %d identifiers, which end together; report the record again with all of them", listing.Id, len(listing.Identifiers))
+			"listing %s: was reported in a group of %d identifiers, which expire together; report all of them again", listing.Id, len(listing.Identifiers))
 	}
 	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= listing.ExpiresAtMs {

@@ -355,7 +355,7 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	reporter := node.Profile().Reporter
 	switch {
 	case keys[reporter] == nil:
-		return nil, errors.New("profile: your institution has no sealing key, and figures are sealed for it; make one with risknet key seal")
+		return nil, errors.New("profile: your institution has no sealing key, which is needed to encrypt its figures; make one with risknet key seal")
 	case keys[network.Hub] == nil:
 		return nil, errors.New("network: the hub has no sealing key yet, so it could not read your figures; ask it to run risknet key seal")
 	}

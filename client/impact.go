@@ -46,8 +46,8 @@ type ImportForecast struct {
 
 var (
 	errHubHasNoPayments     = errors.New("the hub's nodes do not check payments")
-	errCannotCompare        = errors.New("this node cannot compare them; upgrade it, or ask a node of your institution")
-	errNoRememberedPayments = errors.New("your nodes have recorded none yet")
+	errCannotCompare        = errors.New("this node cannot compare a list with past payments; upgrade it, or ask a node of your institution")
+	errNoRememberedPayments = errors.New("your nodes have recorded no payments yet")
 )
 
 // ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our

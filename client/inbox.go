@@ -91,7 +91,7 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 
 // notSharedReasons explains, by entry type, why a measure cannot be shared with other institutions.
 var notSharedReasons = func() map[string]string {
-	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and other institutions are told only of measures on their listings",
+	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and a measure is shared only if another institution made the listing",
 		"other institutions learn of a complaint from its answer, not from your measure", "the subject is not listed any more, so no other institution is told of your measure"
 	const manyReason = "the entry is about many listings; report your measures with risknet feedback"
 	return map[string]string{

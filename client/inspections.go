@@ -152,7 +152,7 @@ func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 			"result: lines %d and %d contradict each other; add a column time with the day of each inspection, or leave out the older one", latest.line, latest.contradicting)
 	case latest.line != 0 && latest.line != line:
 		return bilingual.Errorf("商户：同一商户另有更晚的巡检结果（第 %d 行），以该结果为准",
-			"merchant: line %d has a later result of the same merchant, which counts", latest.line)
+			"merchant: line %d has a later result of the same merchant, and that result takes precedence", latest.line)
 	case hasResult && previous.hasPassed != hasPassed:
 		return bilingual.Errorf("巡检结果：与同一商户第 %d 行的结果不同，请删除较早的一条",
 			"result: line %d has the opposite result for the same merchant; leave out the older one", previous.line)

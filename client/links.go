@@ -167,5 +167,5 @@ func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	case risk.EpochClosed.String():
 		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse it, and ask the acquirer to submit its merchant list again")
 	}
-	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); it needs a key of the hub, and protocol %d", refusal, risk.LinkProtocol)
+	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
 }

@@ -51,7 +51,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, fmt.Errorf("key: %d are given, and %d of the hub's keys must sign together; give one more than that, in case a key is lost", len(keys), network.Threshold)
+		return nil, fmt.Errorf("key: %d are given, and %d of the hub's keys must sign together; give enough keys, and a spare in case one is lost", len(keys), network.Threshold)
 	}
 	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
@@ -200,7 +200,7 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 		return err
 	}
 	if otherCode, err := other.Code(); err != nil || otherCode != ownCode {
-		return errors.Join(errors.New("is a copy of another request; send the one that all have signed"), err)
+		return errors.Join(errors.New("is a copy of another request; send only copies of the same request"), err)
 	}
 	// The code does not cover the signing nodes, so the copies may list them differently.
 	merged := slices.Clone(r.Nodes)

@@ -132,7 +132,7 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 func (n *WalletNamer) Warning() string {
 	const maxShown = 10
 	if n.droppedNames {
-		return fmt.Sprintf("the names of wallets are left out, because they need protocol %d and the network has %d; their payments count by country",
+		return fmt.Sprintf("the names of wallets are left out, because they need protocol %d and the network has %d; their payments are counted only by country",
 			risk.FirstProtocolWithWalletNames, n.protocol)
 	}
 	names := slices.Sorted(maps.Keys(n.unknown))

@@ -25,7 +25,7 @@ func (e *UnreadableLinesError) Error() string {
 	if e.Count > len(e.Lines) {
 		lines += fmt.Sprintf(" and %d more", e.Count-len(e.Lines))
 	}
-	return fmt.Sprintf("sync: nothing was lifted, because some lines that may name a listed subject could not be read: %s. The other lines do not name %d current listings; correct the lines and import the list again", lines, e.Dropped)
+	return fmt.Sprintf("sync: nothing was lifted, because some lines that may name a listed subject could not be read: %s. The readable lines lack %d of the current listings; correct the lines and import the list again", lines, e.Dropped)
 }
 
 // maxShownLines limits the line numbers in the error.

@@ -131,7 +131,7 @@ func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 	}
 	if h.AllowedBy == "" && (!h.isHeld() || until > h.latestEnd) || h.isHeld() && h.Longer == Refused && until > h.latestEnd && !h.isAllowedAfterRefusal {
 		return bilingual.Errorf("该止付请求尚未批准，或已被拒绝：批准之前请勿止付",
-			"id: nobody has allowed this hold, or it was refused afterwards; hold no money until a person allows it (risknet hold allow). risknet partner accept sets which holds need no person")
+			"id: nobody has allowed this hold, or it was refused afterwards; hold no money until a person allows it (risknet hold allow). To allow holds automatically, use risknet partner accept")
 	}
 	if h.isHeld() && h.autoApprovedHours != 0 && h.autoApprovedHours < h.Hours && until > h.HeldUntilMs {
 		return bilingual.Errorf("未经人工批准，%s 的请求最多止付 %d 小时；如需更长，请由人工批准",

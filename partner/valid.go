@@ -166,7 +166,7 @@ func validateAcceptance(m *apiv1.PartnerMessage) error {
 	case m.Partner == "":
 		return bilingual.Errorf("请选择合作机构", "partner: is missing; name an institution")
 	case m.About != AcceptanceID(m.Partner, m.Currency):
-		return bilingual.Errorf("编号与合作机构和币种不符", "id: %q is not the id for accepted holds of %s in %s", m.About, m.Partner, m.Currency)
+		return bilingual.Errorf("编号与合作机构和币种不符", "id: %q is not the id of the advance approval for holds of %s in %s", m.About, m.Partner, m.Currency)
 	case !risk.Currencies.Has(m.Currency):
 		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not a currency of ISO 4217, such as CNY", m.Currency)
 	case m.Amount < 0:

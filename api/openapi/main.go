@@ -34,7 +34,7 @@ func generate(plugin *protogen.Plugin) error {
 	if err := encoder.Encode(object{
 		"openapi": "3.1.0",
 		"info": object{"title": "risknet", "version": "v1", "license": object{"name": "Apache-2.0", "identifier": "Apache-2.0"},
-			"description": "What a node answers as JSON over HTTPS, at its `http` port, to whoever has a certificate of the network. It is the unary shape of the Connect protocol. 64-bit numbers come as strings, fields that are zero or empty are left out."},
+			"description": "A node serves this API as JSON over HTTPS, at its `http` port. Callers need a certificate of the network. Each call is one request and one response, as in the Connect protocol. 64-bit numbers come as strings, fields that are zero or empty are left out."},
 		"paths": d.paths, "components": object{"schemas": d.schemas},
 	}); err != nil {
 		return err

@@ -12,7 +12,7 @@ func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) 
 	case allowFromMs > 0:
 		return "answers of allow are kept since " + formatTime(allowFromMs) + "; all others are still there"
 	case othersFromMs > 0:
-		return "answers above allow are kept since " + formatTime(othersFromMs)
+		return "answers other than allow are kept since " + formatTime(othersFromMs)
 	case x.KeptFromMs > 0: // only nodes of an earlier release responded
 		return "answers are kept since " + formatTime(x.KeptFromMs)
 	}

@@ -82,9 +82,9 @@ func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
 func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 	switch {
 	case len(readers) == 0 || len(readers) > MaxReaders:
-		return nil, fmt.Errorf("words: have %d readers; 1 to %d are allowed", len(readers), MaxReaders)
+		return nil, fmt.Errorf("words: the text has %d readers; 1 to %d are allowed", len(readers), MaxReaders)
 	case len(text) > maxBytes:
-		return nil, fmt.Errorf("words: have %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
+		return nil, fmt.Errorf("words: the text has %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
 	}
 	key := make([]byte, contentKeyBytes)
 	_, _ = rand.Read(key) // Read never returns an error
