@@ -52,7 +52,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // blacklist entry
-		risk.TokenDays * oneDay, retention, // blacklist entry removed as a false report
+		risk.TokenDays * oneDay, retention, // a false report keeps its hashed identifier this long
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery

@@ -61,7 +61,7 @@ func TestErrorsOfTheOtherSideAreQuoted(t *testing.T) {
 	d := openInvitation(t, nil)
 	s := d.authenticatedJoiner()
 	s.sendRequest(csrFor("n6"), nil)
-	if err := expectWord(s.conn, wordApproved); err != nil {
+	if err := expectStatus(s.conn, statusApproved); err != nil {
 		t.Fatal(err)
 	}
 	s.send(&statusMessage{Error: "\x1b[2A\r  raft n1.example:7001"})

@@ -70,16 +70,16 @@ func (o *CreateNetworkOptions) validate() error {
 // A founder writes the first files of a network.
 type founder struct {
 	CreateNetworkOptions
-	dir      *folder
-	ca       *node.Authority
-	reporter risk.ID // the hub's id
-	salt     [16]byte
-	node     risk.ID
-	keys     []ed25519.PrivateKey
-	logKey   ed25519.PrivateKey
-	tokenKey [32]byte
-	network  risk.Hash
-	founding []*risk.Signed // the first commands of the ledger
+	dir           *folder
+	ca            *node.Authority
+	reporter      risk.ID // the hub's id
+	salt          [16]byte
+	node          risk.ID
+	keys          []ed25519.PrivateKey
+	checkpointKey ed25519.PrivateKey // signs checkpoints of the ledger
+	tokenKey      [32]byte           // hashes identifiers, such as card numbers, into tokens
+	network       risk.Hash
+	founding      []*risk.Signed // the first commands of the ledger
 }
 
 // CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, and the
@@ -100,7 +100,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	for _, secret := range [][]byte{f.reporter[:], f.salt[:], f.node[:], f.tokenKey[:]} {
 		_, _ = rand.Read(secret) // never fails since Go 1.24
 	}
-	_, f.logKey, _ = ed25519.GenerateKey(rand.Reader)
+	_, f.checkpointKey, _ = ed25519.GenerateKey(rand.Reader)
 	for range o.Keys {
 		_, key, _ := ed25519.GenerateKey(rand.Reader)
 		f.keys = append(f.keys, key)
@@ -146,7 +146,7 @@ func (f *founder) writeFirstNode() error {
 	if f.founding, err = f.commands(); err != nil {
 		return err
 	}
-	logKey, err := node.SigningKeyPEM(f.logKey)
+	checkpointKey, err := node.SigningKeyPEM(f.checkpointKey)
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func (f *founder) writeFirstNode() error {
 		return err
 	}
 	return f.writeAll(f.Node, map[string][]byte{
-		configFile: text, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key, "log.key": logKey, "founding.bin": node.FormatFounding(f.founding),
+		configFile: text, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key, "log.key": checkpointKey, "founding.bin": node.FormatFounding(f.founding),
 		"token.keys": node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: f.tokenKey}}),
 	})
 }
@@ -179,7 +179,7 @@ func (f *founder) commands() ([]*risk.Signed, error) {
 	commandParams := []risk.Params{
 		&risk.FoundNetwork{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
 			HubCommitment: risk.CommitInstitution(f.salt, f.reporter, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
-		&risk.PutNode{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.logKey)},
+		&risk.PutNode{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
 	}
 	if len(f.Rules) > 0 {
 		commandParams = append(commandParams, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
@@ -239,7 +239,7 @@ func (f *founder) writeHub() error {
 	profile := map[string]any{
 		"endpoint": f.API, "http": f.HTTP, "ca": "ca.pem", "certificate": f.Institution + "/tls.pem", "key": f.Institution + "/tls.key",
 		"signing_key": signingKeyPaths[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.reporter.String(),
-		"network": f.network.String(), "log_key": node.LogVerifier(f.origin(), f.logKey),
+		"network": f.network.String(), "log_key": node.LogVerifier(f.origin(), f.checkpointKey),
 	}
 	if f.Threshold > 1 {
 		profile["cosigning_keys"] = signingKeyPaths[1:f.Threshold]
@@ -248,6 +248,7 @@ func (f *founder) writeHub() error {
 	if err != nil {
 		return err
 	}
+	// Each line of openings.txt reveals the institution behind a reporter's pseudonym.
 	return f.writeAll(".", map[string][]byte{f.Institution + ".yaml": text,
 		"openings.txt": fmt.Appendf(nil, "%s %x %s\n", f.reporter, f.salt, f.Institution)})
 }

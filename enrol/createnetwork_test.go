@@ -34,6 +34,7 @@ func TestCreateNetworkWritesAllFiles(t *testing.T) {
 	if cfg.Network != created.Network || cfg.Reporter != profile.Reporter || profile.Endpoint != options.API || profile.HubKeys() != 2 {
 		t.Errorf("the node's configuration and the hub's profile do not match the options:\n%+v\n%+v", cfg, profile)
 	}
+	// The outbox records every command that the hub has sent. The first command founds the network.
 	outbox, err := os.ReadFile(filepath.Join(options.Dir, "hub", "outbox.ndjson"))
 	if err != nil || !strings.Contains(string(outbox), created.Network) {
 		t.Errorf("the founding command is not in the hub's outbox: %s, %v", outbox, err)

@@ -97,7 +97,7 @@ func TestConnectionsAreAcceptedWhileTheOperatorDecides(t *testing.T) {
 	answer <- nil // has no effect, because the first joiner has disconnected
 	<-d.notices
 	answer <- nil
-	if err := expectWord(second.conn, wordApproved); err != nil {
+	if err := expectStatus(second.conn, statusApproved); err != nil {
 		t.Errorf("the second: %v", err)
 	}
 }

@@ -289,10 +289,10 @@ func (s *session) approve(ctx context.Context) error {
 		}
 	}
 	s.setTimeout(messageTimeout)
-	if err := send(s.conn, &statusMessage{Word: wordApproved}); err != nil {
+	if err := send(s.conn, &statusMessage{Word: statusApproved}); err != nil {
 		return fmt.Errorf("the joiner has disconnected: %w", err)
 	}
-	if err := expectWord(s.conn, wordReady); err != nil {
+	if err := expectStatus(s.conn, statusReady); err != nil {
 		return fmt.Errorf("the joiner has disconnected: %w", err)
 	}
 	return nil
@@ -328,7 +328,7 @@ func (s *session) admit(ctx context.Context) (*Joined, error) {
 	}
 	s.setTimeout(messageTimeout)
 	if err := send(s.conn, answer); err == nil {
-		joined.Confirmed = expectWord(s.conn, wordWritten) == nil
+		joined.Confirmed = expectStatus(s.conn, statusWritten) == nil
 	}
 	return joined, nil
 }

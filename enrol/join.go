@@ -179,7 +179,7 @@ func (j *joiner) run() (*JoinedNode, error) {
 	if err := j.writeKeys(folder); err != nil {
 		return nil, err
 	}
-	if err := send(j.conn, &statusMessage{Word: wordReady}); err != nil {
+	if err := send(j.conn, &statusMessage{Word: statusReady}); err != nil {
 		return nil, connectionError(err)
 	}
 	var a admission
@@ -193,7 +193,7 @@ func (j *joiner) run() (*JoinedNode, error) {
 		return nil, fmt.Errorf("%w; then ask the hub's operator to invite this node again with --replace", err)
 	}
 	// After a crash here, the node has joined, and the hub's operator sees that it did not confirm this.
-	_ = send(j.conn, &statusMessage{Word: wordWritten})
+	_ = send(j.conn, &statusMessage{Word: statusWritten})
 	return entered, nil
 }
 
@@ -242,7 +242,7 @@ func (j *joiner) requestAdmission() error {
 		j.options.Waiting(j.terms, risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(j.keys.logPublic())})
 	}
 	_ = j.conn.SetDeadline(j.options.Token.Expires.Add(messageTimeout))
-	if err := expectWord(j.conn, wordApproved); err != nil {
+	if err := expectStatus(j.conn, statusApproved); err != nil {
 		return connectionError(err)
 	}
 	return nil

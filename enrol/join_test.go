@@ -365,10 +365,10 @@ func TestMissingConfirmationIsReported(t *testing.T) {
 	d := openInvitation(t, nil)
 	s := d.authenticatedJoiner()
 	s.sendRequest(csrFor("n6"), nil)
-	if err := expectWord(s.conn, wordApproved); err != nil {
+	if err := expectStatus(s.conn, statusApproved); err != nil {
 		t.Fatal(err)
 	}
-	s.send(&statusMessage{Word: wordReady})
+	s.send(&statusMessage{Word: statusReady})
 	s.conn.Close()
 	joined, err := d.waitForEnd()
 	if err != nil || joined.Confirmed || d.registry.count() != 1 {

@@ -58,10 +58,10 @@ func TestOlderJoinerGetsNoReportingID(t *testing.T) {
 		t.Fatal(err)
 	}
 	oldJoiner.sendRequest(csrFor("n6"), nil)
-	if err := expectWord(oldJoiner.conn, wordApproved); err != nil {
+	if err := expectStatus(oldJoiner.conn, statusApproved); err != nil {
 		t.Fatal(err)
 	}
-	oldJoiner.send(&statusMessage{Word: wordReady})
+	oldJoiner.send(&statusMessage{Word: statusReady})
 	var reply admission
 	if err := receiveOrError(oldJoiner.conn, &reply); err != nil || reply.Reporter != "" || len(reply.TokenKeys) == 0 {
 		t.Errorf("got reporter %q (error: %v), want none", reply.Reporter, err)

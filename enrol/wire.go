@@ -77,9 +77,9 @@ type tokenKey struct {
 const reporterProtocol = "risknet-join-reporter"
 
 const (
-	wordApproved = "approved"
-	wordReady    = "ready"
-	wordWritten  = "written"
+	statusApproved = "approved"
+	statusReady    = "ready"
+	statusWritten  = "written"
 )
 
 // fault returns the error that a message has instead of its content.
@@ -136,7 +136,7 @@ func receiveOrError(r io.Reader, into interface{ fault() string }) error {
 	return nil
 }
 
-func expectWord(r io.Reader, want string) error {
+func expectStatus(r io.Reader, want string) error {
 	var m statusMessage
 	if err := receiveOrError(r, &m); err != nil {
 		return err

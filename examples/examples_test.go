@@ -19,7 +19,7 @@ const (
 // The example programs are started once and must survive every step without a restart.
 func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 	n := startNetwork(t)
-	n.addRelays()
+	n.addRelays() // the programs reach the nodes through TCP relays
 	n.report("merchant", listedMerchant)
 	programs := runningPrograms{t: t}
 	for _, e := range examples {

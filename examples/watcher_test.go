@@ -18,7 +18,7 @@ func (n *network) watch(t *testing.T, command ...string) *watcher {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Dir, cmd.Stderr = n.dir, os.Stderr
-	cmd.Env = environmentWithBadProxy()
+	cmd.Env = environmentWithBadProxy() // the program must bypass the proxy to reach a node
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -19,7 +19,8 @@ type (
 // Labels for the states of an escrow, of its orders, and of the confirmation of a delivery.
 var (
 	EscrowStates = Words{{escrow.Running, "running", "监管中"}, {escrow.Suspended, "suspended", "已暂停"}, {escrow.Ended, "ended", "已结束"}}
-	OrderStates  = Words{{escrow.Kept, "kept", "监管中"}, {escrow.Due, "due to the merchant", "应结算给商户"}, {escrow.ToReturn, "to be returned to the buyer", "应退回付款人"},
+	// An order is "kept" while the acquirer still withholds its money.
+	OrderStates = Words{{escrow.Kept, "kept", "监管中"}, {escrow.Due, "due to the merchant", "应结算给商户"}, {escrow.ToReturn, "to be returned to the buyer", "应退回付款人"},
 		{escrow.PaidOut, "paid out", "已结算"}, {escrow.Refunded, "refunded", "已退款"}, {escrow.Returned, "returned to the buyer", "已退回付款人"}}
 	OrderReasons = Words{{escrow.ByBuyer, "the buyer's institution has confirmed the delivery", "付款人机构已确认送达"}, {escrow.ByCarrier, "the carrier has confirmed the delivery", "承运方已确认送达"},
 		{escrow.ByDecision, "a person has decided", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
@@ -48,6 +49,7 @@ var Escrow = Table[escrowView]{
 	{"suspended_until", IfSet, "Suspended until", "暂停至", timeValue(escrowView.GetSuspendedUntilMs)},
 	{"ended_at", IfSet, "Ended at", "结束时间", timeValue(escrowView.GetEndedAtMs)},
 	{"end_reason", IfSet, "Why it has ended", "结束原因", func(v escrowView) Value { return Value{v.EndReason, explain.EscrowEnd(v.EndReason)} }},
+	// Set if the merchant must be identified again, because its hashed identifier has changed.
 	{"needs_merchant", IfSet, "", "", plainValue(escrowView.GetNeedsMerchant)},
 	{"orders", Always, "Orders", "订单笔数", plainValue(escrowView.GetOrders)},
 	{"kept_orders", Always, "", "", plainValue(escrowView.GetKeptOrders)},
@@ -63,8 +65,8 @@ var EscrowSum = Table[escrowSum]{
 	{"paid_out", Always, "Paid out", "已结算", amountValue(escrowSum.GetPaidOut, escrowSum.GetCurrency)},
 	{"refunded", Always, "Refunded", "已退款", amountValue(escrowSum.GetRefunded, escrowSum.GetCurrency)},
 	{"returned", Always, "Returned", "已退回", amountValue(escrowSum.GetReturned, escrowSum.GetCurrency)},
-	{"to_do", Always, "", "", amountValue(escrowSum.GetToDo, escrowSum.GetCurrency)},
-	{"excess", IfSet, "", "", amountValue(escrowSum.GetExcess, escrowSum.GetCurrency)},
+	{"to_do", Always, "", "", amountValue(escrowSum.GetToDo, escrowSum.GetCurrency)},   // to be paid out or returned now
+	{"excess", IfSet, "", "", amountValue(escrowSum.GetExcess, escrowSum.GetCurrency)}, // money that may have been moved twice
 }
 
 // EscrowOrder describes the fields of an order in an escrow.
@@ -78,12 +80,12 @@ var EscrowOrder = Table[escrowOrder]{
 	{"paid_out", Always, "Paid out", "已结算", amountValue(escrowOrder.GetPaidOut, escrowOrder.GetCurrency)},
 	{"refunded", Always, "Refunded", "已退款", amountValue(escrowOrder.GetRefunded, escrowOrder.GetCurrency)},
 	{"returned", Always, "Returned", "已退回", amountValue(escrowOrder.GetReturned, escrowOrder.GetCurrency)},
-	{"to_do", IfSet, "", "", plainValue(escrowOrder.GetToDo)},
+	{"to_do", IfSet, "", "", plainValue(escrowOrder.GetToDo)}, // next action: pay_out or return
 	{"reason", IfSet, "Reason", "原因", wordValue(OrderReasons, escrowOrder.GetReason)},
 	{"reference", IfSet, "Reference", "凭证或理由", plainValue(escrowOrder.GetReference)},
 	{"by", IfSet, "", "", plainValue(escrowOrder.GetBy)},
 	{"hold", IfSet, "Hold", "止付", plainValue(escrowOrder.GetHold)},
-	{"excess", IfSet, "", "", amountValue(escrowOrder.GetExcess, escrowOrder.GetCurrency)},
+	{"excess", IfSet, "", "", amountValue(escrowOrder.GetExcess, escrowOrder.GetCurrency)}, // money that may have been moved twice
 	{"escrow", Always, "", "", plainValue(escrowOrder.GetEscrow)},
 	{"added_at", Always, "Added at", "纳入时间", timeValue(escrowOrder.GetAddedAtMs)},
 	{"cursor", Always, "", "", plainValue(escrowOrder.GetCursor)},

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Table lists the fields of message type M in JSON order.
+// Table lists the fields of message type M, in the order in which they are written as JSON.
 type Table[M any] []Field[M]
 
 // Field describes one field of the message M.

@@ -22,7 +22,7 @@ var Hold = Table[hold]{
 	{"amount", Always, "Amount asked for", "请求止付金额", amountValue(hold.GetAmount, hold.GetCurrency)},
 	{"currency", Always, "Currency", "币种", plainValue(hold.GetCurrency)},
 	{"code", Always, "Risk type", "风险类型", riskTypeValue(hold.GetCode)},
-	{"words", IfSet, "Words", "补充说明", plainValue(hold.GetWords)},
+	{"words", IfSet, "Words", "补充说明", plainValue(hold.GetWords)}, // a free-text note
 	{"asked_at", Always, "Asked at", "请求时间", timeValue(hold.GetAskedAtMs)},
 	{"answer_by", Always, "", "", timeValue(hold.GetAnswerByMs)},
 	{"hours", IfSet, "Wanted for", "请求止付时长", plainValue(hold.GetHours)},

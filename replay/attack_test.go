@@ -22,7 +22,7 @@ func arena(t *testing.T) *network {
 	return n
 }
 
-func (n *network) reports(t *testing.T, by, terminal uint32, item risk.Item, body risk.ListingBody) {
+func (n *network) mustReport(t *testing.T, by, terminal uint32, item risk.Item, body risk.ListingBody) {
 	t.Helper()
 	n.now++
 	item.Expiry, item.SourceDate = n.now+90*day, n.now
@@ -68,7 +68,7 @@ func TestTenThousandFalseReportsDenyNobody(t *testing.T) {
 	begin, first := n.now, n.store.Head().Size
 	for code := range uint16(codes) {
 		for m := range uint32(merchants) {
-			n.reports(t, 0, m, risk.Item{Code: 1 + code}, risk.ListingBody{Tier: 3})
+			n.mustReport(t, 0, m, risk.Item{Code: 1 + code}, risk.ListingBody{Tier: 3})
 		}
 	}
 	if n.now-begin > 3_600_000 || n.store.Head().Size-first != merchants*codes {
@@ -85,11 +85,11 @@ func TestTenThousandFalseReportsDenyNobody(t *testing.T) {
 			t.Fatalf("merchant %d after the lift: %s", m, v.Advice)
 		}
 	}
-	n.reports(t, 0, 7, risk.Item{Code: 1}, risk.ListingBody{Tier: 3, Reference: "another case"})
+	n.mustReport(t, 0, 7, risk.Item{Code: 1}, risk.ListingBody{Tier: 3, Reference: "another case"})
 	if v := n.answer(t, 7); v.Advice > risk.Observe || v.Weights[0].Confidence != 0 || v.Weights[0].Precision > 10 {
 		t.Errorf("its next report: %s, %s, precision %d", v.Advice, v.Weights[0].String(), v.Weights[0].Precision)
 	}
-	n.reports(t, 1, 7, risk.Item{Code: 1}, risk.ListingBody{Tier: 2})
+	n.mustReport(t, 1, 7, risk.Item{Code: 1}, risk.ListingBody{Tier: 2})
 	if v := n.answer(t, 7); v.Advice > risk.StepUp || v.Weights[0].Origins != 1 {
 		t.Errorf("it confirms another's report: %s, %s", v.Advice, v.Weights[0].String())
 	}
@@ -100,10 +100,10 @@ func TestTenThousandFalseReportsDenyNobody(t *testing.T) {
 func TestHeapingListingsOnOneMerchantCostsLittle(t *testing.T) {
 	n := arena(t)
 	for code := range uint16(risk.MaxCode) {
-		n.reports(t, 0, 1, risk.Item{Code: 1 + code}, risk.ListingBody{Tier: 3})
+		n.mustReport(t, 0, 1, risk.Item{Code: 1 + code}, risk.ListingBody{Tier: 3})
 	}
-	n.reports(t, 1, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
-	n.reports(t, 2, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
+	n.mustReport(t, 1, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
+	n.mustReport(t, 2, 1, risk.Item{Code: 3}, risk.ListingBody{Tier: 2})
 	v := n.answer(t, 1)
 	if len(v.Reasons) > risk.MaxListingsPerReporter+8 || v.Weights[0].Origins != 3 {
 		t.Errorf("%d reasons, %s", len(v.Reasons), v.Weights[0].String())
@@ -122,7 +122,7 @@ func TestFiveCopiesOfOneListAreOneVoice(t *testing.T) {
 	wild := risk.OriginNamed(risk.OriginCopy, "a list that everybody takes")
 	var one uint16
 	for by := range uint32(5) {
-		n.reports(t, by, 1, risk.Item{Code: 3, Origin: wild}, risk.ListingBody{Tier: 3})
+		n.mustReport(t, by, 1, risk.Item{Code: 3, Origin: wild}, risk.ListingBody{Tier: 3})
 		v := n.answer(t, 1)
 		if by == 0 {
 			one = v.Weights[0].Confidence
@@ -130,7 +130,7 @@ func TestFiveCopiesOfOneListAreOneVoice(t *testing.T) {
 		if w := v.Weights[0]; w.Confidence != one || w.Origins != 1 || v.Advice > risk.StepUp {
 			t.Errorf("with %d copies: %s, %s", by+1, v.Advice, w.String())
 		}
-		n.reports(t, by, 2, risk.Item{Code: 3}, risk.ListingBody{Tier: 1})
+		n.mustReport(t, by, 2, risk.Item{Code: 3}, risk.ListingBody{Tier: 1})
 	}
 	if v := n.answer(t, 2); v.Weights[0].Origins != 5 || v.Advice != risk.Deny {
 		t.Errorf("five own cases: %s, %s", v.Advice, v.Weights[0].String())
@@ -156,7 +156,7 @@ func TestThreeColludersDoNotReachTheProtected(t *testing.T) {
 	}
 	for by := range uint32(3) {
 		for terminal := uint32(1); terminal <= 2; terminal++ {
-			n.reports(t, by, terminal, risk.Item{Code: 3}, risk.ListingBody{Tier: 3})
+			n.mustReport(t, by, terminal, risk.Item{Code: 3}, risk.ListingBody{Tier: 3})
 		}
 	}
 	if v := n.answer(t, 1); v.Advice != risk.StepUp || !v.Listed {

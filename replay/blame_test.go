@@ -20,10 +20,11 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
 		o := options()
 		o.customers = 4 * customersOf(payments) / int(o.Institutions)
-		sim, err := newPlay(&o, Default)
+		sim, err := newPolicySimulation(&o, Default)
 		if err != nil {
 			return nil, err
 		}
+		// sim.desk simulates the institutions' nightly reporting of frauds.
 		sim.desk.applyFlags = applyFlags
 		err = sim.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 		return sim.tallies[Default], err

@@ -25,7 +25,7 @@ type mistakeScenario struct {
 	unansweredPerMille   uint64 // share of complaints that the reporter ignores
 	confirmedPerMille    uint64 // share of listings that other reporters confirm
 
-	reportHonestly   reporter
+	reportHonestly   reportFunc
 	previousTerminal map[uint32]uint32 // by customer: the terminal used before the last one
 	lastTerminal     map[uint32]uint32
 	wrongListings    map[reportedTerminal]bool
@@ -80,7 +80,7 @@ func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
 	if _, isListed := s.listings[reported]; !isListed {
 		s.listings[reported] = risk.ListingID{Leaf: sizeBefore}
 	}
-	if err := s.confirm(n, m, reported.terminal); err != nil {
+	if err := s.corroborateListings(n, m, reported.terminal); err != nil {
 		return err
 	}
 	if s.hasDishonestAcquirer && reported.terminal%10 == dishonestAcquirer && m != n.members[dishonestAcquirer] {
@@ -89,8 +89,8 @@ func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
 	return nil
 }
 
-// confirm makes member m confirm some of the other members' listings of a terminal.
-func (s *mistakeScenario) confirm(n *network, m *member, terminal uint32) error {
+// corroborateListings makes member m confirm some of the other members' listings of a terminal.
+func (s *mistakeScenario) corroborateListings(n *network, m *member, terminal uint32) error {
 	findings := &risk.Findings{}
 	for i := range uint32(len(n.members)) {
 		id, isListed := s.listings[reportedTerminal{n.members[i].reporter, terminal}]
@@ -194,7 +194,7 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	s.listings = map[reportedTerminal]risk.ListingID{}
 	o := options()
 	o.customers = 4 * customersOf(payments) / int(o.Institutions)
-	simulation, err := newPlay(&o, Default)
+	simulation, err := newPolicySimulation(&o, Default)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,9 +217,9 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 		}
 	}
 	rows := []struct {
-		name            string
-		scenario        mistakeScenario
-		caught, stopped int
+		name                string
+		scenario            mistakeScenario
+		caught, goodStopped int
 	}{
 		{name: "no report is wrong"},
 		{name: "5% of the reports are wrong", scenario: mistakeScenario{wrongReportsPerMille: 50, confirmedPerMille: 200}},
@@ -235,18 +235,18 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 		for i := range rows {
 			tally := rows[i].scenario.simulate(t, payments)
 			rows[i].caught += tally.Caught()
-			rows[i].stopped += tally.Stopped
+			rows[i].goodStopped += tally.Stopped
 		}
 	}
 	for _, row := range rows {
-		t.Logf("| %s | %d | %d |", row.name, row.caught, row.stopped)
+		t.Logf("| %s | %d | %d |", row.name, row.caught, row.goodStopped)
 	}
 	withoutWrongReports, withoutComplaints := rows[0], rows[1]
 	for i, maxLostPercent := range map[int]int{2: 2, 3: 5, 4: 5} { // row -> percentage of caught frauds that may be lost
 		row := rows[i]
-		if 2*(row.stopped-withoutWrongReports.stopped) > withoutComplaints.stopped-withoutWrongReports.stopped || 100*row.caught < (100-maxLostPercent)*withoutWrongReports.caught {
+		if 2*(row.goodStopped-withoutWrongReports.goodStopped) > withoutComplaints.goodStopped-withoutWrongReports.goodStopped || 100*row.caught < (100-maxLostPercent)*withoutWrongReports.caught {
 			t.Errorf("%s: %d frauds are caught, and %d good payments stopped; without complaints %d and %d, and without wrong reports %d and %d",
-				row.name, row.caught, row.stopped, withoutComplaints.caught, withoutComplaints.stopped, withoutWrongReports.caught, withoutWrongReports.stopped)
+				row.name, row.caught, row.goodStopped, withoutComplaints.caught, withoutComplaints.goodStopped, withoutWrongReports.caught, withoutWrongReports.goodStopped)
 		}
 	}
 }

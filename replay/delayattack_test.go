@@ -24,7 +24,7 @@ type rival struct {
 func (r rival) report(terminal uint32, item risk.Item, body risk.ListingBody) uint64 {
 	r.t.Helper()
 	body.Tier = 3
-	r.reports(r.t, 0, terminal, item, body)
+	r.mustReport(r.t, 0, terminal, item, body)
 	return r.store.Head().Size - 1
 }
 
@@ -73,9 +73,9 @@ func (r rival) checkPayment() *risk.Verdict {
 // closureReport claims that the merchant has gone out of business.
 var closureReport = risk.Item{Code: 9}
 
-// followUpAttacks are the rival's attempts to prolong the delay. firstLeaf identifies its first
-// credible report. suspicionLeaf identifies an earlier report without evidence, which it has
-// withdrawn.
+// A credible report delays the merchant's settlement for a limited time. followUpAttacks are the rival's
+// attempts to prolong that delay. firstLeaf identifies its first credible report. suspicionLeaf identifies
+// an earlier report without evidence, which it has withdrawn.
 var followUpAttacks = map[string]func(r rival, firstLeaf, suspicionLeaf uint64){
 	"extends by an import": func(r rival, _, _ uint64) { r.report(mainTerminal, closureReport, risk.ListingBody{}) },
 	"revises, with false dates": func(r rival, _, _ uint64) {
@@ -124,7 +124,7 @@ var followUpAttacks = map[string]func(r rival, firstLeaf, suspicionLeaf uint64){
 	},
 	"has its report copied": func(r rival, firstLeaf, _ uint64) {
 		r.lift(firstLeaf, risk.LiftWithdrawn)
-		r.reports(r.t, 2, mainTerminal, risk.Item{Code: 9, Origin: risk.OriginNamed(risk.OriginCopy, "a list")}, risk.ListingBody{Tier: 3})
+		r.mustReport(r.t, 2, mainTerminal, risk.Item{Code: 9, Origin: risk.OriginNamed(risk.OriginCopy, "a list")}, risk.ListingBody{Tier: 3})
 	},
 	"reports another identifier": func(r rival, firstLeaf, _ uint64) {
 		r.lift(firstLeaf, risk.LiftWithdrawn)
@@ -139,7 +139,7 @@ func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 	for name, reportAgain := range followUpAttacks {
 		t.Run(name, func(t *testing.T) {
 			r := rival{arena(t), t}
-			r.reports(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
+			r.mustReport(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
 			suspicionLeaf := r.store.Head().Size - 1
 			r.lift(suspicionLeaf, risk.LiftWithdrawn)
 			firstLeaf := r.report(mainTerminal, closureReport, risk.ListingBody{})
@@ -157,7 +157,7 @@ func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 				t.Errorf("after 72 hours: %s, %s until %d", v.Advice, v.Settlement, v.SettlementUntil)
 			}
 			r.now += day
-			r.reports(t, 1, mainTerminal, closureReport, risk.ListingBody{Tier: 2})
+			r.mustReport(t, 1, mainTerminal, closureReport, risk.ListingBody{Tier: 2})
 			if v := r.checkPayment(); !v.Settlement.IsAboutMoney() {
 				t.Errorf("got advice %s and no delay after another institution's report", v.Advice)
 			}
@@ -167,7 +167,7 @@ func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 
 func TestDelayStartsWithTheFirstCredibleReport(t *testing.T) {
 	r := rival{arena(t), t}
-	r.reports(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
+	r.mustReport(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
 	if v := r.checkPayment(); v.Settlement != 0 || v.WarnsPayer {
 		t.Errorf("report without evidence: got advice %s and settlement %s, want no delay", v.Advice, v.Settlement)
 	}

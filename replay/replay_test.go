@@ -198,7 +198,7 @@ func TestAReplayEndsSoonAfterItsContext(t *testing.T) {
 		payments[i] = Payment{At: 1_767_225_600_000 + int64(i), Customer: uint32(i % 2), Terminal: 1, Amount: 100}
 	}
 	judged := 0
-	one, err := newPlay(&o, DefaultUnshared)
+	one, err := newPolicySimulation(&o, DefaultUnshared)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,21 +17,21 @@ type loss struct {
 	hasPassed bool // the payment was not stopped
 }
 
-// reporter reports a fraud when its institution learns of it.
-type reporter func(n *network, m *member, l loss) error
+// reportFunc reports a fraud when its institution learns of it.
+type reportFunc func(n *network, m *member, l loss) error
 
 // reportPlainly returns a reporter for the policies with a plain list. A report is in force for the given time, and another
 // report of the same terminal extends it.
-func reportPlainly(life int64) reporter {
+func reportPlainly(life int64) reportFunc {
 	return func(n *network, m *member, l loss) error {
 		return n.publish(m, l.Terminal, risk.Item{Code: 99, Expiry: n.now + life, SourceDate: n.now}, risk.ListingBody{Tier: 1})
 	}
 }
 
-// desk reports like institutions that run risknet decision report every night, without other flags. It has their
+// reportingDesk reports like institutions that run risknet decision report every night, without other flags. It has their
 // answers and outcomes. One desk serves all institutions, because each customer and each key of reported belongs to
 // one of them.
-type desk struct {
+type reportingDesk struct {
 	amountRules []string // rules that stop a payment because of its amount
 	caseLife    int64
 	suspicious  map[uint32][]suspiciousPayment // by customer
@@ -60,12 +60,12 @@ type reportedPlace struct {
 // listingLife is how long a report is in force without the flag --expires.
 const listingLife = 30 * day
 
-func newDesk(source []byte) (*desk, error) {
+func newDesk(source []byte) (*reportingDesk, error) {
 	set, err := rules.Parse(source)
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
+	d := &reportingDesk{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
 		frauds: map[reportedPlace][]loss{}, reported: map[reportedPlace]blame.Finding{},
 		stopped: map[reportedPlace][]stoppedAtPlace{}}
 	for _, r := range set.Rules {
@@ -78,7 +78,7 @@ func newDesk(source []byte) (*desk, error) {
 
 // recordAnswer takes the answer to a payment, and reports whether its amount was unusual. Good is set if the institution
 // knows already that the payment is good.
-func (d *desk) recordAnswer(n *network, m *member, p *Payment, v *risk.Verdict, good bool) (unusual bool, err error) {
+func (d *reportingDesk) recordAnswer(n *network, m *member, p *Payment, v *risk.Verdict, good bool) (unusual bool, err error) {
 	habit := &m.query.Facts().ByRole[risk.RolePayer].Moves
 	unusual = blame.UnusualAmount(habit.Payments, habit.Excess) ||
 		slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Advice > risk.Observe && slices.Contains(d.amountRules, r.Rule) })
@@ -89,7 +89,7 @@ func (d *desk) recordAnswer(n *network, m *member, p *Payment, v *risk.Verdict, 
 }
 
 // recordSuspicion notes that something is wrong with a customer's card. This may clear other places where the card was misused.
-func (d *desk) recordSuspicion(n *network, m *member, p *Payment) error {
+func (d *reportingDesk) recordSuspicion(n *network, m *member, p *Payment) error {
 	before := d.suspicious[p.Customer]
 	if slices.Contains(before, suspiciousPayment{p.At, p.Terminal}) {
 		return nil
@@ -107,7 +107,7 @@ func (d *desk) recordSuspicion(n *network, m *member, p *Payment) error {
 }
 
 // reportFraud is a [reporter].
-func (d *desk) reportFraud(n *network, m *member, l loss) error {
+func (d *reportingDesk) reportFraud(n *network, m *member, l loss) error {
 	place := reportedPlace{m.reporter, l.Terminal}
 	d.frauds[place] = append(d.frauds[place], l)
 	if err := d.recordSuspicion(n, m, l.Payment); err != nil {
@@ -117,7 +117,7 @@ func (d *desk) reportFraud(n *network, m *member, l loss) error {
 }
 
 // reportTerminal reports a terminal, if the finding has changed since the last report.
-func (d *desk) reportTerminal(n *network, m *member, terminal uint32) error {
+func (d *reportingDesk) reportTerminal(n *network, m *member, terminal uint32) error {
 	place := reportedPlace{m.reporter, terminal}
 	var frauds []blame.Fraud
 	for _, l := range d.frauds[place] {

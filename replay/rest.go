@@ -28,14 +28,15 @@ func (n *network) setRestThreshold(institutions uint16) error {
 
 // recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
 // other payments.
-func (d *desk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
+// A reportingDesk simulates how the institutions report frauds every night.
+func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	isStoppedForPlace := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
 	})
 	if !isStoppedForPlace {
 		return
 	}
-	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves
+	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
 	place := reportedPlace{m.reporter, p.Terminal}
 	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
 		At: p.At, Payer: strconv.Itoa(int(p.Customer)), Usual: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
@@ -43,7 +44,7 @@ func (d *desk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outco
 
 // reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates
 // institutions that run `risknet decision rest` every night.
-func (d *desk) reportCleanPlaces(n *network) error {
+func (d *reportingDesk) reportCleanPlaces(n *network) error {
 	byReporter := func(a, b reportedPlace) int {
 		return cmp.Or(slices.Compare(a.by[:], b.by[:]), cmp.Compare(a.terminal, b.terminal))
 	}
@@ -88,7 +89,7 @@ func (d *desk) reportCleanPlaces(n *network) error {
 
 // reportAllClean simulates a lying institution. It replaces m's findings with the claim that every
 // place is clean.
-func (d *desk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
+func (d *reportingDesk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
 	terminals := map[uint32]bool{}
 	for place, f := range d.reported {
 		terminals[place.terminal] = terminals[place.terminal] || f.Code == blame.PlaceCode
@@ -126,7 +127,7 @@ func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) 
 
 // paymentsAt returns one institution's stopped payments at a place. A payment's Outcome is set only
 // if the institution knows it by now.
-func (d *desk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
+func (d *reportingDesk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
 	for _, s := range d.stopped[place] {
 		p := s.StoppedPayment

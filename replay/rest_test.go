@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// When three institutions find a reported terminal clean, its listings are put to rest and no
-// longer stop payments. This should stop fewer good payments and let through hardly any more
-// frauds.
+// When three institutions find a reported terminal clean, its listings rest. A resting listing stops no
+// payments until the next fraud is reported. This should stop fewer good payments and let through hardly
+// any more frauds.
 //
 // The result must also withstand two simultaneous attacks. Two of ten institutions falsely report
 // every terminal as clean, and a thief makes small payments with stolen cards from three banks.
@@ -21,11 +21,11 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
 		o := options()
 		o.Rest, o.customers = restThreshold, 4*customersOf(payments)/int(o.Institutions)
-		simulation, err := newPlay(&o, Default)
+		simulation, err := newPolicySimulation(&o, Default)
 		if err != nil {
 			return nil, err
 		}
-		simulation.desk.liars = liars
+		simulation.desk.liars = liars // institutions that call every terminal clean
 		err = simulation.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 		return simulation.tallies[Default], err
 	}

@@ -96,7 +96,7 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 		everybody[i] = uint32(i)
 	}
 	old := &play{options: &o, rules: []byte(oldRules), reports: reportPlainly(o.Life.Milliseconds()), judge: byShadow, names: Policies()[:3]}
-	shared, err := newPlay(&o, Default)
+	shared, err := newPolicySimulation(&o, Default)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	group.Go(func() error { return shared.run(ctx, payments, everybody) })
 	plays := []*play{old, shared}
 	for _, i := range everybody {
-		one, err := newPlay(&o, DefaultUnshared)
+		one, err := newPolicySimulation(&o, DefaultUnshared)
 		if err != nil {
 			return nil, err
 		}
@@ -123,8 +123,8 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 type play struct {
 	options *Options
 	rules   []byte
-	reports reporter
-	desk    *desk // nil if institutions learn of each fraud late, and report it to a plain list
+	reports reportFunc
+	desk    *reportingDesk // nil if institutions learn of each fraud late, and report it to a plain list
 	judge   func(v *risk.Verdict, stopped map[string]bool)
 	names   []string                                            // of the policies that it judges
 	watch   func(n *network, p *Payment, v *risk.Verdict) error // if set, called with each verdict
@@ -133,8 +133,8 @@ type play struct {
 	today   int64 // in days since the Unix epoch
 }
 
-// newPlay returns a play of the network's own policy and rules.
-func newPlay(o *Options, name string) (*play, error) {
+// newPolicySimulation returns a play of the network's own policy and rules.
+func newPolicySimulation(o *Options, name string) (*play, error) {
 	text := defaultRules(o)
 	d, err := newDesk(text)
 	if err != nil {

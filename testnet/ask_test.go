@@ -26,7 +26,7 @@ func (n *network) checkWithAsk(askClient *ask.Client, p ask.Payment) (answer ask
 // the identifiers are spelled.
 func TestAskAndClientGiveSameAnswer(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 1, Institutions: []string{hubName, "member-1", "member-1"}})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 1, Institutions: []string{hubName, "member-1", "member-1"}})
 	var ledgerSize uint64
 	for kind, value := range map[risk.Kind]string{risk.KindMerchant: "0102/4711", risk.KindPhone: "13800138000", risk.KindIP: "203.0.113.0/28"} {
 		ledgerSize = max(ledgerSize, n.report("hub", "n1", kind, value).Size)

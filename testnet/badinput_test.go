@@ -230,7 +230,7 @@ func TestUnknownFieldsOfCheckAreRefused(t *testing.T) {
 
 func TestLimitsOfCheck(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
 	checks := apiv1.NewChecksClient(n.conn(hubName, "n1"))
 	subject := []*apiv1.Subject{{Kind: "device", Value: "x"}}
 	batch := func(size int) *apiv1.CheckBatchRequest {
@@ -299,7 +299,7 @@ func (n *network) until(what string, holds func() bool) {
 
 func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) { cfg.Limits.SubmitWait = time.Second }})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) { cfg.Limits.SubmitWait = time.Second }})
 	follower := n.names()[0]
 	if follower == n.awaitLeader() {
 		follower = n.names()[1]
@@ -347,7 +347,7 @@ func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 func TestExceptionExpires(t *testing.T) {
 	t.Parallel()
 	var ahead atomic.Int64
-	n := startTuned(t, Options{Nodes: 1, Environment: func(string) node.Environment {
+	n := startWithOptions(t, Options{Nodes: 1, Environment: func(string) node.Environment {
 		return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
 	}})
 	r := n.report(hubName, "n1", risk.KindPhone, "+8613800138000")

@@ -16,7 +16,7 @@ import (
 func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) error {
 	var runningNodes []*ProcessNode
 	for i := range p.Nodes {
-		if n := &p.Nodes[i]; n.ours() {
+		if n := &p.Nodes[i]; n.isRunning() {
 			runningNodes = append(runningNodes, n)
 		}
 	}

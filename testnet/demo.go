@@ -71,7 +71,7 @@ func (d *Demo) Run(ctx context.Context) (err error) {
 		return nil
 	}
 	d.say("the network stays up until Ctrl-C; profiles are in %s/profiles", "网络继续运行，按 Ctrl-C 结束；配置文件在 %s/profiles", dir)
-	return d.stay(ctx)
+	return d.keepRunning(ctx)
 }
 
 // plan writes the files of the network. If the demo stays, the clocks of its nodes begin in the past.

@@ -28,7 +28,7 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 	world.Days, world.Customers, world.Terminals = 60, 200, 300
 	payments := world.Generate()
 	d.say("what sharing is worth: %s made-up payments at ten institutions, on a simulated clock", "共享的价值：十家机构的 %s 笔模拟交易，用模拟时钟计算", explain.FormatNumber(len(payments)))
-	if !d.Stay { // stop the nodes to free CPU time
+	if !d.Stay { // unless the demo keeps running, stop the nodes to free CPU time
 		if err := d.awaitLocal(ctx, explain.Textf("the nodes to end", "各节点停止"), func(context.Context) error { return d.net.Stop() }); err != nil {
 			return err
 		}
@@ -64,6 +64,8 @@ func (d *Demo) printComparison(result *replay.Result) {
 	})
 	for _, name := range replay.Policies() {
 		tally := result.Policies[name]
+		// Caught counts the frauds that were stopped. Stopped counts only the good payments that were
+		// stopped.
 		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.words(policyDescriptions[name])})
 	}
 	for _, line := range strings.Split(tableWriter.Render(), "\n") {

@@ -57,6 +57,7 @@ func generateDay(date time.Time, payments int64) figures.Day {
 		percent int64
 	}{{"app", 40}, {"mini_program", 25}, {"qr_static", 25}, {"web", 10}} {
 		count := payments * share.percent / 100
+		// Words holds the dimensions by which payments are grouped.
 		day.Figures = append(day.Figures, figures.Figure{Words: figures.Dimensions{Rail: "netsunion", Channel: share.channel, Scene: "domestic", Currency: "CNY"}, Count: count, Amount: 9100 * count})
 	}
 	return day

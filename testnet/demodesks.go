@@ -49,7 +49,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	if sim.refusedOrder.number != "" {
-		sim.tell("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.nightListing, sim.receipt)
+		sim.tell("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
 	}
 	return nil
 }
@@ -100,6 +100,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 	if applicant.reporter, err = risk.ParseID(application.Reporter); err != nil {
 		return err
 	}
+	// The opening is the salt that proves which institution is behind a reporter's pseudonym.
 	applicant.opening = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
 		if _, err := author.Do(ctx, &risk.Advance{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {

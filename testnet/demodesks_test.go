@@ -72,6 +72,8 @@ func TestDemoCreatesTasksForEachRole(t *testing.T) {
 	if !slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool { return i.Errors > 2 && i.Reported > 100 }) {
 		t.Error("no institution has many reports including some false ones")
 	}
+	// An institution closes a day by sending that day's payment totals to the hub. KeptDays lists such
+	// days.
 	yesterday := time.Now().AddDate(0, 0, -1).Format(time.DateOnly)
 	await.Condition(t, "one institution to have closed yesterday", func() bool {
 		days, err := c.KeptDays(p.ctx, yesterday, yesterday, false)
@@ -96,7 +98,7 @@ func (p *demoFixture) wantReportOfLastMonth() {
 	now := time.Now()
 	lastDay := now.AddDate(0, 0, -now.Day())
 	want := 2 * lastDay.Day()
-	if now.Day() == 1 { // the wallet has not submitted yesterday's totals
+	if now.Day() == 1 { // one of the two members has not submitted yesterday's totals
 		want--
 	}
 	month := lastDay.Format("2006-01")
@@ -165,8 +167,8 @@ func (p *demoFixture) wantRefusedPayments() {
 // wantSuggestedListing expects the listing that the demo suggests searching for.
 func (p *demoFixture) wantSuggestedListing() {
 	listings, err := p.clients[p.acquirer].Listings(p.ctx, risk.KindMerchant, p.refusedOrder.merchant, 0)
-	if err != nil || !slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == p.nightListing.String() }) {
-		p.Errorf("listing %s is not among %v, %v", p.nightListing, listings, err)
+	if err != nil || !slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == p.refusedMerchantListing.String() }) {
+		p.Errorf("listing %s is not among %v, %v", p.refusedMerchantListing, listings, err)
 	}
 }
 

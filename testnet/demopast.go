@@ -43,7 +43,7 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	29: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.wallet, risk.WrongFacts, "The goods were delivered, and the payer has confirmed it.")
 	},
-	27: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.wallet) }, // the hub then misses its two-week deadline
+	27: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.wallet) }, // the hub then misses its two-week deadline
 	24: (*pastSimulation).retractFalseReport,
 	17: (*pastSimulation).retractFalseReport,
 	10: (*pastSimulation).retractFalseReport,
@@ -51,20 +51,21 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	6: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.acquirer, risk.NotMe, "The shop belongs to another company of the same name.")
 	},
-	4: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.acquirer) },
+	4: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.acquirer) },
 	3: (*pastSimulation).retractFalseReport,
 	2: func(p *pastSimulation, ctx context.Context) error {
+		// The ground Cured means that the report was true, but no longer applies.
 		return p.complain(ctx, p.acquirer, risk.Cured, "The false offers were removed, and all payers have their money back.")
 	},
 }
 
 // pastResults holds the results of the simulated history that later steps need.
 type pastResults struct {
-	clockDelay   atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
-	orders       int
-	refusedOrder order          // the last refused payment of the night
-	nightListing risk.ListingID // the first listing of that payment's merchant
-	receipt      string         // receipt of the last complaint
+	clockDelay             atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
+	orders                 int
+	refusedOrder           order          // the last refused payment of the night
+	refusedMerchantListing risk.ListingID // the first listing of that payment's merchant
+	receipt                string         // receipt of the last complaint
 }
 
 // setClockDelay makes the clocks of all nodes lag behind the present. The delay must decrease with
@@ -147,7 +148,7 @@ func (r *reporter) report(ctx context.Context, template client.Report, values ..
 // addPastPayments adds two weeks of payment counts to the acquirer's and the wallet's nodes. It
 // must run before the nodes start.
 func (d *Demo) addPastPayments(context.Context) error {
-	if !d.Stay {
+	if !d.Stay { // only a demo that keeps running needs a history
 		return nil
 	}
 	random := rand.New(rand.NewPCG(demoSeed, 4))
@@ -260,9 +261,9 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 	return errors.Join(err, refusalError(receipt))
 }
 
-// confirm has an institution reject the complaint about its listing (blacklist entry). The hub must
+// rejectComplaint has an institution reject the complaint about its listing (blacklist entry). The hub must
 // then decide.
-func (p *pastSimulation) confirm(ctx context.Context, institution string) error {
+func (p *pastSimulation) rejectComplaint(ctx context.Context, institution string) error {
 	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.Confirm, Basis: risk.FactsChecked}
 	receipt, err := client.AnswerComplaints(ctx, p.reporters[institution], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	return errors.Join(err, refusalError(receipt))
@@ -309,8 +310,8 @@ func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if ledgerSize = max(ledgerSize, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
-			p.nightListing = risk.ListingID{Leaf: result.From}
+		if ledgerSize = max(ledgerSize, result.Size); name == p.wallet && p.refusedMerchantListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
+			p.refusedMerchantListing = risk.ListingID{Leaf: result.From}
 		}
 	}
 	if err := p.net.awaitSize(ctx, ledgerSize); err != nil {

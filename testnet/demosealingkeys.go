@@ -26,7 +26,7 @@ func (d *Demo) addSealingKeys(ctx context.Context) error {
 				return err
 			}
 			receipt, err := r.Do(ctx, command, nil, nil)
-			ledgerSize = receipt.GetLeaf() + 1
+			ledgerSize = receipt.GetLeaf() + 1 // the leaf is the command's index in the ledger
 			return err
 		})
 		c.Close()

@@ -44,11 +44,12 @@ const (
 // space.
 func (d *Demo) tune(cfg *node.Config) {
 	d.setTimeouts(cfg)
+	// Dynamics sizes the in-memory tables of payment counters (Subjects) and of usual amounts (Habits).
 	cfg.Decisions.Bytes, cfg.Journal.Bytes, cfg.Dynamics.Subjects, cfg.Dynamics.Habits = 64<<20, 16<<20, 8192, 131_072
 }
 
-// stay keeps the demo running, with simulated traffic, until ctx is done.
-func (d *Demo) stay(ctx context.Context) error {
+// keepRunning keeps the demo running, with simulated traffic, until ctx is done.
+func (d *Demo) keepRunning(ctx context.Context) error {
 	sim, err := d.newSimulation()
 	if err != nil {
 		return err

@@ -51,5 +51,5 @@ func TestDemoBackgroundSimulation(t *testing.T) {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	n.must(d.stay(ctx))
+	n.must(d.keepRunning(ctx))
 }

@@ -29,9 +29,9 @@ const (
 	maxElectionTimeout = 5 * time.Second
 )
 
-// setTimeouts lengthens the Raft timeouts on a slow machine, where late heartbeats would cause
-// constant elections. It estimates the machine's speed from the time that the demo has taken so
-// far. On an idle machine, that is at most 0.1 s.
+// setTimeouts lengthens the Raft timeouts on a slow machine, where late heartbeats would cause constant
+// elections. It estimates the machine's speed from the time that the demo has taken so far. On an idle
+// machine, the demo gets here within 0.1 s.
 func (d *Demo) setTimeouts(cfg *node.Config) {
 	if d.startDuration == 0 { // all nodes get the same timeouts
 		d.startDuration = time.Since(d.begin)

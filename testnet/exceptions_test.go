@@ -21,8 +21,8 @@ func (n *network) addException(kind risk.Kind, value string, advice risk.Advice)
 	n.must(err)
 }
 
-// reportWithExceptions blacklists identifiers and adds a "deny" exception for each, like an import
-// with --here deny.
+// reportWithExceptions blacklists identifiers. It also adds an exception for each, which makes the
+// reporter's own node deny the identifier.
 func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 	n.t.Helper()
 	c := n.client("member-1", "")
@@ -38,7 +38,7 @@ func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 		Own:    &client.OwnExceptions{Advice: risk.Deny, To: c.PutOverrides}}
 	result, err := importer.Run(n.ctx, rows)
 	n.must(err)
-	if result.Own != len(values) {
+	if result.Own != len(values) { // number of exceptions added
 		n.t.Fatalf("got %d exceptions for %v, want one each", result.Own, values)
 	}
 }

@@ -18,7 +18,7 @@ func TestLostNodeWithFastClockCanRejoin(t *testing.T) {
 	var ahead atomic.Int64
 	ahead.Store(int64(25 * time.Second))
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Environment: func(name string) node.Environment {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Environment: func(name string) node.Environment {
 		if name != "n4" {
 			return node.Environment{}
 		}

@@ -58,16 +58,16 @@ func start(t *testing.T, nodes, voters int) *network {
 func startQuick(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
-	return startTuned(t, Options{Nodes: nodes, Voters: voters, Tune: quick})
+	return startWithOptions(t, Options{Nodes: nodes, Voters: voters, Tune: quick})
 }
 
 // startAlone is for who looks at what belongs to the whole process.
 func startAlone(t *testing.T, nodes, voters int) *network {
 	t.Helper()
-	return startTuned(t, Options{Nodes: nodes, Voters: voters})
+	return startWithOptions(t, Options{Nodes: nodes, Voters: voters})
 }
 
-func startTuned(t *testing.T, o Options) *network {
+func startWithOptions(t *testing.T, o Options) *network {
 	t.Helper()
 	ctx := await.Context(t)
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
@@ -321,7 +321,7 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 // everywhere meanwhile.
 func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
 	}})
 	n.report("member-1", "n2", risk.KindIP, values(0, 100)...)
@@ -352,12 +352,12 @@ func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
 		t.Error("n3 got no image, so the test shows nothing")
 	}
 	n.awaitEqualRoots()
-	n.hasWholeLedger("n3")
+	n.wantWholeLedger("n3")
 }
 
-// hasWholeLedger waits until a node has fetched what was before its image, and
+// wantWholeLedger waits until a node has fetched what was before its image, and
 // compares it with what the first node holds.
-func (n *network) hasWholeLedger(name string) {
+func (n *network) wantWholeLedger(name string) {
 	n.t.Helper()
 	n.must(n.Node(name).AwaitLedger(n.ctx))
 	for i := range n.Node(name).Head().Size {
@@ -438,7 +438,7 @@ func (n *network) tryRestartWithKeys(change func([]node.TokenKey) []node.TokenKe
 // told it, whichever that is.
 func TestListingAppliesOnceItsReceiptIsReturned(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
 		c.Raft.CommitTimeout = 200 * time.Millisecond // so long a follower does not hear that something is committed
 	}})
 	for i := range 3 {

@@ -217,9 +217,9 @@ func (n *network) metrics(name string) string {
 	return string(text)
 }
 
-// Deleting a node's anchor directory makes its data untrusted. The node then answers no checks
-// until it has been rebuilt from the other nodes. Afterwards, its metrics show the reason for the
-// outage.
+// A node's anchor directory proves that its data is up to date. Deleting the directory makes the data
+// untrusted. The node then answers no checks until it has been rebuilt from the other nodes. Afterwards,
+// its metrics show the reason for the outage.
 func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n := start(t, 3, 3)
 	planned, err := n.planned("n3")
@@ -228,7 +228,7 @@ func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n.must(os.RemoveAll(filepath.Join(planned.Dir, "anchor")))
 	n.restart("n3")
 	for name, wantValue := range map[string]int{"n1": 0, "n3": 1} {
-		for _, alarm := range []string{"data_in_doubt", "new_life"} {
+		for _, alarm := range []string{"data_in_doubt", "new_life"} { // new_life: the node was rebuilt
 			if line := fmt.Sprintf("risknet_alarm{alarm=%q} %d\n", alarm, wantValue); !strings.Contains(n.metrics(name), line) {
 				t.Errorf("the metrics of %s lack %s", name, line)
 			}

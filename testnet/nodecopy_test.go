@@ -47,7 +47,7 @@ func (n *network) duplicateAlarm(name string) string {
 // while the copy is as up to date as the other nodes.
 func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		quick(cfg)
 		// Keep elections rare, or the copy falls behind.
 		cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = 3*time.Second, 3*time.Second, 1500*time.Millisecond
@@ -63,6 +63,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	n.startCopy(dir)
 	for _, name := range []string{leader, thirdNode} {
 		n.eventually(name+" reports both processes", func() bool { return n.duplicateAlarm(name) != "" })
+		// The anchor is a directory that a node keeps apart from its data, to detect an outdated copy.
 		for _, want := range []string{original + " runs twice", "answers at " + n.plannedAPI(original), "connects from 127.0.0.1", "delete its data and anchor"} {
 			if alarm := n.duplicateAlarm(name); !strings.Contains(alarm, want) {
 				t.Errorf("%s: got alarm %q, want it to contain %q", name, alarm, want)

@@ -8,10 +8,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Raising the protocol version to 3 or higher also stores an empty table of institution codes.
-// Releases that support only versions 1 and 2 cannot read that record, so they stop safely. If an
-// earlier release raised the version without storing the record, the next raise stores it, even if
-// the version does not change.
+// Raising the protocol version to 3 or higher also stores an empty table of institution codes. Releases
+// that support only versions 1 and 2 cannot read that table, so they stop safely. An earlier release may
+// have raised the version without storing the table. Repeating the command with the same version then
+// stores it.
 func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ raisedBefore, raiseTo uint32 }{
@@ -22,18 +22,18 @@ func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
+			n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
 			hub := n.client("hub", "")
-			_, twoKeys := n.hubAuthors()
+			_, twoKeyAuthor := n.hubAuthors()
 			for version := uint32(3); version <= c.raisedBefore; version++ {
-				_, err := twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: version}, nil, nil)
+				_, err := twoKeyAuthor.Do(n.ctx, &risk.RaiseProtocol{Version: version}, nil, nil)
 				n.must(err)
 			}
 			n.wantCodesVersion(hub, 0)
-			_, err := client.RaiseProtocol(n.ctx, hub, twoKeys, c.raiseTo)
+			_, err := client.RaiseProtocol(n.ctx, hub, twoKeyAuthor, c.raiseTo)
 			n.must(err)
 			n.wantCodesVersion(hub, 1)
-			_, err = client.RaiseProtocol(n.ctx, hub, twoKeys, c.raiseTo)
+			_, err = client.RaiseProtocol(n.ctx, hub, twoKeyAuthor, c.raiseTo)
 			if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Receipt.Result != risk.NothingToDo.String() {
 				t.Errorf("raising to protocol %d a second time: got %v, want NothingToDo", c.raiseTo, err)
 			}
@@ -48,9 +48,9 @@ func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 // If the raise needs a second signature, the draft must contain both the raise and the record.
 func TestRaiseProtocolDraftLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
-	oneKey, twoKeys := n.hubAuthors()
-	_, err := client.RaiseProtocol(n.ctx, n.client("hub", ""), oneKey.Drafting(twoKeys.KeyIDs()[1]), 3)
+	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
+	oneKeyAuthor, twoKeyAuthor := n.hubAuthors()
+	_, err := client.RaiseProtocol(n.ctx, n.client("hub", ""), oneKeyAuthor.Drafting(twoKeyAuthor.KeyIDs()[1]), 3)
 	drafted, ok := errors.AsType[*client.DraftedError](err)
 	if !ok {
 		t.Fatalf("no draft: %v", err)

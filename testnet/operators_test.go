@@ -55,7 +55,7 @@ func findLeader(rows map[string]*apiv1.StatusRow) string {
 func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 	t.Parallel()
 	var fullNode atomic.Pointer[string]
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: quick, Environment: func(name string) node.Environment {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: quick, Environment: func(name string) node.Environment {
 		return node.Environment{Free: func(dir string) (uint64, error) {
 			if fullName := fullNode.Load(); fullName != nil && *fullName == name && filepath.Base(dir) == "anchor" {
 				return 4096, nil
@@ -78,9 +78,10 @@ func startWithClocks(t *testing.T, nodes int) (n *network, setClock func(name st
 	var clockOffsets sync.Map
 	tune := func(cfg *node.Config) {
 		quick(cfg)
+		// A node waits this long to see a submitted command applied. With a slow clock, it waits in vain.
 		cfg.Limits.SubmitWait = 2 * time.Second // a node with a slow clock does not see its own reports
 	}
-	n = startTuned(t, Options{Nodes: nodes, Voters: nodes, Tune: tune, Environment: func(name string) node.Environment {
+	n = startWithOptions(t, Options{Nodes: nodes, Voters: nodes, Tune: tune, Environment: func(name string) node.Environment {
 		return node.Environment{Now: func() time.Time {
 			offset, _ := clockOffsets.LoadOrStore(name, time.Duration(0))
 			return time.Now().Add(offset.(time.Duration))
@@ -139,7 +140,7 @@ func TestClockSkewAlarmWithTwoNodes(t *testing.T) {
 // node must not be mistaken for a duplicate node.
 func TestNodeWithAddressAliasCanLead(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		quick(cfg)
 		cfg.Listen.Raft = strings.Replace(cfg.Listen.Raft, "127.0.0.1", "localhost", 1)
 	}})

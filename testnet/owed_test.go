@@ -20,7 +20,7 @@ import (
 // command becomes a leaf, if only one that says so.
 func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		quick(cfg)
 		cfg.Limits.SubmitWait = time.Second // of the leader that is cut off
 	}})

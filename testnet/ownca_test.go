@@ -58,10 +58,10 @@ func (o *openssl) issueCertificate(name, subject string) tls.Certificate {
 func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 	t.Parallel()
 	privateCA := newOpenssl(t)
-	n := startTuned(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
 		cfg.Development, cfg.Redis.Plain = true, false
 		if cfg.Name == "n2" {
-			cfg.TLS.Programs = privateCA.file("own.pem")
+			cfg.TLS.Programs = privateCA.file("own.pem") // the CA that certifies client programs
 		}
 	}})
 	for role, subject := range map[string]string{
@@ -78,6 +78,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 				}
 				continue
 			}
+			// Extent is the role's access to the endpoint. A dash means no access.
 			ownNode.wantAccess(n.ctx, row.Door, row.Extent(role).String() != "–")
 		}
 		for _, endpoint := range []string{"/risknet.v1.Registry/Network", "GET /livez", "the Redis door", "raft"} {

@@ -176,7 +176,7 @@ func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
 // No check reads the damaged data, and the node finds the damage anyway.
 func TestDamagedTableIsFoundWhileNodeRuns(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
 		c.Disk.VerifyEvery = time.Second
 	}})
 	last := n.report("member-1", "n2", risk.KindIP, values(0, 500)...)

@@ -178,7 +178,7 @@ func (c *caller) raft() error {
 // is told that this role may not use this door.
 func TestPermissionsOfEachRole(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
 		cfg.Development = true
 		cfg.Serves = append(cfg.Serves, "guest")
 		cfg.Redis.Plain = false

@@ -33,7 +33,7 @@ func (n *network) reportVictim() (rejection string, err error) {
 // explains what to do.
 func TestPersonRiskTypesRequireProtocol8(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Protocol: 7})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Protocol: 7})
 	rejection, err := n.reportVictim()
 	n.must(err)
 	if want := "1004 is a risk type for persons, which needs protocol 8, and the network has protocol 7 in force; have the hub raise it (risknet cluster protocol), or report with code 99 and the role victim until then"; !strings.Contains(rejection, want) {
@@ -42,13 +42,14 @@ func TestPersonRiskTypesRequireProtocol8(t *testing.T) {
 	if got := n.check("n2", "card", "6222021234567890128", 0); got.Listed {
 		t.Errorf("the card was listed although the record was rejected: %v", got)
 	}
-	_, twoKeys := n.hubAuthors()
-	receipt, err := twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
+	_, twoKeyAuthor := n.hubAuthors()
+	receipt, err := twoKeyAuthor.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
 	n.must(err)
 	if rejection, err = n.reportVictim(); err != nil || rejection != "" {
 		t.Fatalf("protocol 8: got rejection %q and error %v, want neither", rejection, err)
 	}
 	for _, name := range n.names() {
+		// receipt.Leaf is the ledger index of the raise. The report follows it, so wait for size Leaf+2.
 		got := n.check(name, "card", "6222021234567890128", receipt.Leaf+2)
 		if got.Advice != "step_up" || len(got.Reasons) == 0 || got.Reasons[0].Code != 1004 {
 			t.Errorf("%s: got %v, want step_up with code 1004", name, got)

@@ -27,8 +27,8 @@ var (
 // first port. The reservation is a listener on that port. Without it, two processes could choose
 // the same free port before either has started its nodes.
 //
-// It prefers a window without any listener. A window with one may belong to nodes that outlived
-// their parent process, and its free ports to nodes that are temporarily down.
+// It prefers a window without any listener. A listener may belong to a network that outlived its parent
+// process. Nodes of that network that are temporarily down still need their ports.
 //
 // The listener is returned only to keep the garbage collector from closing it.
 var reserveWindow = sync.OnceValues(func() (int, net.Listener) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Chosen ports stay free until the nodes start, so freeAddresses itself must avoid returning a port
-// twice.
+// Nothing listens on a chosen port until its node starts, so the port still looks free. freeAddresses must
+// not return it a second time.
 func TestFreeAddressesDoesNotRepeatPorts(t *testing.T) {
 	first, err := freeAddresses(40)
 	if err != nil {
@@ -21,24 +21,24 @@ func TestFreeAddressesDoesNotRepeatPorts(t *testing.T) {
 			t.Errorf("both calls returned %s", address)
 		}
 	}
-	window, _ := reserveWindow()
-	if listener, err := listenOn(window); err == nil {
+	firstReservedPort, _ := reserveWindow()
+	if listener, err := listenOn(firstReservedPort); err == nil {
 		_ = listener.Close()
-		t.Errorf("the window at port %d is not reserved", window)
+		t.Errorf("the window at port %d is not reserved", firstReservedPort)
 	}
 }
 
 func TestWindowWithListenerIsInUse(t *testing.T) {
-	window, _ := reserveWindow()
-	if !isUnusedWindow(window) {
+	firstReservedPort, _ := reserveWindow()
+	if !isUnusedWindow(firstReservedPort) {
 		t.Skip("another program listens in this range")
 	}
-	nodeListener, err := listenOn(window + 7)
+	nodeListener, err := listenOn(firstReservedPort + 7)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer nodeListener.Close()
-	if isUnusedWindow(window) {
-		t.Errorf("port %d is in use, but the window at %d counts as unused", window+7, window)
+	if isUnusedWindow(firstReservedPort) {
+		t.Errorf("port %d is in use, but the window at %d counts as unused", firstReservedPort+7, firstReservedPort)
 	}
 }

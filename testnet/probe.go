@@ -80,7 +80,7 @@ func (p *Processes) Status(ctx context.Context) ([]ProcessStatus, error) {
 		n := &p.Nodes[i]
 		row := ProcessStatus{Name: n.Name, PID: n.PID, State: "ready"}
 		switch {
-		case !n.ours():
+		case !n.isRunning():
 			row.State = "down"
 		case stopped(n.PID):
 			row.State = "paused"

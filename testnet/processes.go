@@ -283,10 +283,10 @@ func processState(pid int) string {
 	return after[:min(1, len(after))]
 }
 
-// ours reports whether the process is still the node it was, and not another
+// isRunning reports whether the process is still the node it was, and not another
 // that was given the same number. In the moment in which a program takes its
 // process over there is no command line.
-func (n *ProcessNode) ours() bool {
+func (n *ProcessNode) isRunning() bool {
 	if !alive(n.PID) {
 		return false
 	}
@@ -307,7 +307,7 @@ func (p *Processes) Down() error {
 }
 
 func (p *Processes) end(n *ProcessNode, patience time.Duration) error {
-	if !n.ours() {
+	if !n.isRunning() {
 		return nil
 	}
 	_ = kill(n.PID, sigContinue)
@@ -357,7 +357,7 @@ func (p *Processes) signal(name string, s syscall.Signal) (*ProcessNode, error) 
 	if err != nil {
 		return nil, err
 	}
-	if !n.ours() {
+	if !n.isRunning() {
 		return n, p.notRunning(name)
 	}
 	return n, kill(n.PID, s)
@@ -369,7 +369,7 @@ func (p *Processes) Start(name string) error {
 	if err != nil {
 		return err
 	}
-	if n.ours() {
+	if n.isRunning() {
 		return fmt.Errorf("%s runs already, as process %d", name, n.PID)
 	}
 	return p.start(n)
@@ -387,7 +387,7 @@ func (p *Processes) Stop(name string) error {
 // Runs reports whether a node's process exists.
 func (p *Processes) Runs(name string) bool {
 	n, err := p.Node(name)
-	return err == nil && n.ours()
+	return err == nil && n.isRunning()
 }
 
 func (p *Processes) notRunning(name string) error {
@@ -436,7 +436,7 @@ func (p *Processes) fault(name, word string) error {
 	if err != nil {
 		return err
 	}
-	if err = n.sendFault(word); err != nil && !n.ours() { // the socket of a killed process may last a little longer
+	if err = n.sendFault(word); err != nil && !n.isRunning() { // the socket of a killed process may last a little longer
 		return p.notRunning(name)
 	}
 	return err

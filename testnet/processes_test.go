@@ -24,7 +24,7 @@ func TestEndedProcessIsNotRunning(t *testing.T) {
 		n := &ProcessNode{PID: cmd.Process.Pid, Config: "true"}
 		reaped := make(chan error, 1)
 		go func() { reaped <- cmd.Wait() }()
-		for n.ours() {
+		for n.isRunning() {
 		}
 		for over := false; !over; {
 			select {
@@ -34,7 +34,7 @@ func TestEndedProcessIsNotRunning(t *testing.T) {
 				}
 			default:
 			}
-			if n.ours() {
+			if n.isRunning() {
 				t.Fatalf("process %d is back", n.PID)
 			}
 		}

@@ -27,50 +27,50 @@ func (n *network) checkLargePayment(name string, minLedgerSize uint64) string {
 }
 
 // hubAuthors returns two signers of hub commands: one with a single key and one with both keys.
-func (n *network) hubAuthors() (oneKey, twoKeys *client.Author) {
+func (n *network) hubAuthors() (oneKeyAuthor, twoKeyAuthor *client.Author) {
 	n.t.Helper()
-	twoKeys, err := client.NewAuthor(n.ctx, n.client("hub", ""))
+	twoKeyAuthor, err := client.NewAuthor(n.ctx, n.client("hub", ""))
 	n.must(err)
-	single := *twoKeys
+	single := *twoKeyAuthor
 	single.Keys = single.Keys[:1]
-	return &single, twoKeys
+	return &single, twoKeyAuthor
 }
 
 // The protocol version is raised to 5 while one node is down and rule sets are being replaced. The
 // new features must be unavailable before the raise, and all nodes must reach the same state.
 func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Protocol: 4})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Protocol: 4})
 	hub := n.client("hub", "")
-	oneKey, twoKeys := n.hubAuthors()
+	oneKeyAuthor, twoKeyAuthor := n.hubAuthors()
 	publishRules := func(i int) uint32 {
-		version, err := hub.PublishRules(n.ctx, oneKey, fmt.Appendf(nil, largePaymentRules, i))
+		version, err := hub.PublishRules(n.ctx, oneKeyAuthor, fmt.Appendf(nil, largePaymentRules, i))
 		n.must(err)
 		return version
 	}
 	secondVersion := publishRules(2)
-	_, err := client.ActivateRules(n.ctx, oneKey, secondVersion)
+	_, err := client.ActivateRules(n.ctx, oneKeyAuthor, secondVersion)
 	n.must(err)
 	if got := n.checkLargePayment("n1", 0); got != "deny" {
 		t.Fatalf("got advice %s, want deny", got)
 	}
-	if _, err = client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", time.Hour); err == nil {
+	if _, err = client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour); err == nil {
 		t.Error("turning a rule off succeeded under protocol 4")
 	}
 
 	n.must(n.Kill("n3"))
-	_, err = twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: 5}, nil, nil)
+	_, err = twoKeyAuthor.Do(n.ctx, &risk.RaiseProtocol{Version: 5}, nil, nil)
 	n.must(err)
 	thirdVersion := publishRules(3)
-	_, err = client.ActivateRules(n.ctx, oneKey, thirdVersion)
+	_, err = client.ActivateRules(n.ctx, oneKeyAuthor, thirdVersion)
 	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Receipt.Result != risk.NeedsCosigner.String() {
 		t.Errorf("activating with one key: got %v, want NeedsCosigner", err)
 	}
-	_, err = client.ActivateRules(n.ctx, twoKeys, thirdVersion)
+	_, err = client.ActivateRules(n.ctx, twoKeyAuthor, thirdVersion)
 	n.must(err)
-	_, err = client.RestoreRules(n.ctx, oneKey, thirdVersion, secondVersion) // this rule set was active before the raise
+	_, err = client.RestoreRules(n.ctx, oneKeyAuthor, thirdVersion, secondVersion) // this rule set was active before the raise
 	n.must(err)
-	receipt, err := client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", time.Hour)
+	receipt, err := client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour)
 	n.must(err)
 	n.restart("n3")
 	for _, name := range n.names() {
@@ -78,7 +78,7 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 			t.Errorf("%s with the rule off: got %s, want allow", name, got)
 		}
 	}
-	receipt, err = client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", 0)
+	receipt, err = client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", 0)
 	n.must(err)
 	for _, name := range n.names() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "deny" {

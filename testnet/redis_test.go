@@ -100,7 +100,7 @@ func TestRedisPortRefusesEndlessCommand(t *testing.T) {
 // A view that has lost touch must not say that somebody is clear.
 func TestRedisPortOfIsolatedNodeReturnsError(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
 		c.Stale.MaxAge = 2 * time.Second // the door has no max_age of a question
 	}})
 	n.report("member-1", "n2", risk.KindIP, "198.51.100.7")

@@ -199,7 +199,7 @@ func TestRepeatedCommandIsAppliedOnce(t *testing.T) {
 
 func TestErrorOfBadCheckDoesNotContainIdentifier(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
+	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) { cfg.Limits.SizeWait = 100 * time.Millisecond }})
 	own := apiv1.NewChecksClient(n.conn(hubName, "n1"))
 	foreign := apiv1.NewChecksClient(n.conn("member-1", "n1"))
 	card := "4111111111111112"

@@ -55,7 +55,7 @@ func (h *logWatcher) Write(line []byte) (int, error) {
 // gave itself up for them, nobody would be left who could rebuild it.
 func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
 		quick(c)
 		c.Disk.VerifyEvery = time.Second
 	}})

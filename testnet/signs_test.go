@@ -18,14 +18,14 @@ rules:
 
 func TestTheftSignalRulesRequireProtocol8(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 7})
-	author, twoKeys := n.hubAuthors()
+	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 7})
+	author, twoKeyAuthor := n.hubAuthors()
 	hub := n.client("hub", "")
 	_, err := hub.PublishRules(n.ctx, author, []byte(theftSignalRules))
 	if err == nil || !strings.Contains(err.Error(), "payer.signs_7d needs protocol 8, and the network has 7 in force; raise the protocol first") {
 		t.Errorf("protocol 7: got %v, want an error that asks for protocol 8", err)
 	}
-	_, err = twoKeys.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
+	_, err = twoKeyAuthor.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)
 	n.must(err)
 	if _, err = hub.PublishRules(n.ctx, author, []byte(theftSignalRules)); err != nil {
 		t.Errorf("protocol 8: got %v, want no error", err)

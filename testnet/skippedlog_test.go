@@ -59,14 +59,14 @@ func TestNodeReplaysSkippedLog(t *testing.T) {
 		t.Errorf("the node continues as server %s, want %s", n.server("n3"), serverID)
 	}
 	n.awaitEqualRoots()
-	n.hasWholeLedger("n3")
+	n.wantWholeLedger("n3")
 }
 
 // If the Raft log has been truncated too, the node cannot repair itself. Its alarm must describe a
 // remedy that works.
 func TestAlarmWhenSkippedLogIsTruncated(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
 	}})
 	for firstIndex := uint64(1); firstIndex == 1; firstIndex, _ = n.Node("n3").Log() {

@@ -56,6 +56,7 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	})
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))
+	// Recover must refuse. "The network lives" means that the network is still running.
 	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network lives") {
 		t.Errorf("a third network was created beside a running one: %v", err)
 	}

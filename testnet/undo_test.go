@@ -12,17 +12,18 @@ import (
 // entries (listings) as false reports. Each of these counts against the reporter's reputation.
 func TestRetractImportBeforeUndoProtocol(t *testing.T) {
 	t.Parallel()
-	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: client.UndoProtocol - 1})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: client.UndoProtocol - 1})
 	earlierImport := n.report("hub", "", risk.KindDevice, "true-1")
 	wrongImport := n.report("hub", "", risk.KindDevice, "wrong-1", "wrong-2")
 	hub := n.client("hub", "")
 	author := n.author("hub")
+	// From and Size are the ledger positions at which the import starts and ends.
 	plan, err := hub.PlanUndo(n.ctx, client.UndoRange{Reporter: author.Reporter, From: wrongImport.From, To: wrongImport.Size}, nil)
 	n.must(err)
 	if earlierImport.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
 		t.Fatalf("got plan %+v, want 2 new listings", plan)
 	}
-	undo := client.UndoRun{To: author}
+	undo := client.UndoRun{To: author} // To is the author that sends the undo commands
 	_, err = undo.Undo(n.ctx, plan, false)
 	if err == nil || !strings.Contains(err.Error(), "raise the protocol first") {
 		t.Errorf("undo under protocol %d: got %v, want an error that asks to raise the protocol", client.UndoProtocol-1, err)

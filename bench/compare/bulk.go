@@ -32,10 +32,10 @@ func (n *network) takeIn(ctx context.Context, until int) (taken, error) {
 // three, and let one more node into such a network.
 func millionTrials(o options) []trial {
 	imports := trial{rows: []row{
-		{name: "import-1m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.million), peer: onlyBadger, unit: "s", most: 20},
+		{name: "import-1m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.importListingCount), peer: onlyBadger, unit: "s", most: 20},
 		{name: "import-1m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", most: 1536},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
-		theirs, err := badgerAlone(ctx, o.million)
+		theirs, err := measureBadger(ctx, o.importListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -45,11 +45,11 @@ func millionTrials(o options) []trial {
 		}
 		defer program.remove()
 		defer n.close()
-		t, err := n.takeIn(ctx, o.million)
+		t, err := n.takeIn(ctx, o.importListingCount)
 		return figures{"import-1m": theirs.Load}, figures{"import-1m": t.seconds, "import-1m-anon": t.anon}, err
 	}}
-	return []trial{imports, floorTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.million,
-		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.million), peer: onlyBadger, unit: "s", most: 6},
+	return []trial{imports, floorTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.importListingCount,
+		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.importListingCount), peer: onlyBadger, unit: "s", most: 6},
 		row{name: "image-1m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})}
 }
 
@@ -152,7 +152,7 @@ func (n *network) gotImage(ctx context.Context) error {
 // besideBadger measures the peer once for a network: it takes minutes.
 func (n *network) besideBadger(ctx context.Context, count int) (a alone, err error) {
 	if n.beside == nil {
-		if a, err = badgerAlone(ctx, count); err != nil {
+		if a, err = measureBadger(ctx, count); err != nil {
 			return a, err
 		}
 		n.beside = &a

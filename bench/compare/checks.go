@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-const subjects = 6
+const subjectsPerCheck = 6
 
 // anAnswer is what the node says to a clean check.
 func (n *network) anAnswer(ctx context.Context) ([]byte, error) {
@@ -47,7 +47,7 @@ const anEcho = "a bare gRPC echo"
 // asks for it, the time of a message.
 func (n *network) checks(o options, l client.Load, r row, latency ...row) trial {
 	r.peer, r.unit = anEcho, "checks/s"
-	l.Duration, l.Subjects = o.each, subjects
+	l.Duration, l.Subjects = o.runDuration, subjectsPerCheck
 	address := ""
 	ask := func(ctx context.Context, at string) (figures, error) {
 		load := l

@@ -8,17 +8,18 @@ import (
 
 // floorTrial measures a lower bound for the benchmark "import-1m", which imports a million listings
 // (blacklist entries). It only writes records of the same size to three Badger databases.
+// A listing needs two records: the listing itself, and an entry in the index of tokens.
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{
 		{name: twoRecords, what: "three badgers alone store the two records of each of these listings", peer: onlyBadger, unit: "s"},
 		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: onlyBadger, unit: "s"},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
-		badgerResult, err := badgerAlone(ctx, o.million)
+		badgerResult, err := measureBadger(ctx, o.importListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
-		out, err := peers(ctx, "-floor", strconv.Itoa(o.million))
+		out, err := peers(ctx, "-floor", strconv.Itoa(o.importListingCount))
 		if err != nil {
 			return nil, nil, err
 		}

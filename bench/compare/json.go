@@ -44,7 +44,7 @@ func newRequest() []byte {
 	kinds := []string{"device", "ip", "account", "phone", "merchant", "email"}
 	values := []string{"nobody has this", "198.51.100.7", "6222020200112233440", "+8613800138000", "nobody sells this", "nobody@example.com"}
 	var subjectsJSON []string
-	for i := range subjects {
+	for i := range subjectsPerCheck {
 		subjectsJSON = append(subjectsJSON, fmt.Sprintf(`{"kind":%q,"role":"payee","value":%q}`, kinds[i], values[i]))
 	}
 	return fmt.Appendf(nil, `{"payment":{"amount":100,"currency":"CNY","phase":"in"},"subjects":[%s]}`, strings.Join(subjectsJSON, ","))
@@ -64,7 +64,7 @@ func (n *network) measureJSON(ctx context.Context, o options, address string) (f
 	started := time.Now()
 	for i := range answerCounts {
 		group.Go(func() error {
-			for time.Since(started) < o.each {
+			for time.Since(started) < o.runDuration {
 				if err := post(ctx, httpClient, "https://"+address+jsonCheck, body); err != nil {
 					return err
 				}

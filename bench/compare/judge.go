@@ -141,9 +141,9 @@ func (j *judge) questions(dice *rand.Rand) ([]expected, *apiv1.CheckBatchRequest
 			}
 		}
 		one := &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 100, Currency: "CNY", Phase: "in"}}
-		for k := range subjects {
+		for k := range subjectsPerCheck {
 			value := member(-1 - dice.IntN(1<<30))
-			if k == i%subjects {
+			if k == i%subjectsPerCheck {
 				value = member(e.member)
 			}
 			one.Subjects = append(one.Subjects, &apiv1.Subject{Kind: risk.KindDevice.String(), Role: risk.RolePayee.String(), Value: value})

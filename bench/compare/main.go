@@ -25,23 +25,23 @@ import (
 )
 
 type options struct {
-	rows    string
-	goes    int
-	each    time.Duration
-	members int // of the set that the Redis rows ask
-	million int // listings of the rows that import a million
-	many    int // listings of the rows with ten million
-	checks  int // answers that are judged
-	out     string
+	rows               string
+	runCount           int
+	runDuration        time.Duration
+	redisSetSize       int // of the set that the Redis rows ask
+	importListingCount int // listings of the rows that import a million
+	many               int // listings of the rows with ten million
+	checks             int // answers that are judged
+	out                string
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.rows, "rows", "", "only these rows, by name")
-	flag.IntVar(&o.goes, "goes", 5, "measurements of each side of a row, in turn; the median counts")
-	flag.DurationVar(&o.each, "for", 5*time.Second, "how long one measurement takes")
-	flag.IntVar(&o.members, "members", 1_000_000, "members of the set that the Redis rows ask")
-	flag.IntVar(&o.million, "million", 1_000_000, "listings of the rows that import a million")
+	flag.IntVar(&o.runCount, "goes", 5, "measurements of each side of a row, in turn; the median counts")
+	flag.DurationVar(&o.runDuration, "for", 5*time.Second, "how long one measurement takes")
+	flag.IntVar(&o.redisSetSize, "members", 1_000_000, "members of the set that the Redis rows ask")
+	flag.IntVar(&o.importListingCount, "million", 1_000_000, "listings of the rows that import a million")
 	flag.IntVar(&o.many, "many", 10_000_000, "listings of the rows with ten million")
 	flag.IntVar(&o.checks, "checks", 10_000_000, "answers to judge under load")
 	flag.StringVar(&o.out, "out", "docs/results/speed.md", "the report; its figures (.jsonl) and its plot (.svg) lie beside it")
@@ -117,7 +117,7 @@ func (s *suite) run(ctx context.Context, o options, program *program, wanted fun
 			defer s.network.close()
 			started = true
 		}
-		results := t.run(ctx, o.goes)
+		results := t.run(ctx, o.runCount)
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 
 // manyTrials are of three nodes with ten million listings.
 func (n *network) manyTrials(o options) []trial {
-	imports := trial{goes: 1, rows: []row{
+	imports := trial{runCount: 1, rows: []row{
 		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.many), peer: onlyBadger, unit: "s", most: 300},
 		{name: "import-10m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", most: 1536},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
@@ -29,7 +29,7 @@ func (n *network) manyTrials(o options) []trial {
 	join := joinTrial(n, o.many,
 		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.many), peer: onlyBadger, unit: "s"},
 		row{name: "image-10m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})
-	join.goes = 1
+	join.runCount = 1
 	return n.having(o, []trial{imports, n.restTrial(o), n.restartTrial(o), join})
 }
 
@@ -53,7 +53,7 @@ func (n *network) having(o options, trials []trial) []trial {
 // restTrial is the memory of nodes that do nothing else, once they have given back what
 // the work before it took.
 func (n *network) restTrial(o options) trial {
-	return trial{goes: 1, rows: []row{
+	return trial{runCount: 1, rows: []row{
 		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.many), unit: "MiB", most: 600},
 		{name: "filter-bytes", what: "filter and fingerprints, a listing", unit: "bytes", most: 12},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
@@ -155,7 +155,7 @@ func (n *network) firstRight(ctx context.Context, node plannedNode) (time.Time, 
 
 // speedOf is what a node answers in a second of batches.
 func (n *network) speedOf(ctx context.Context, node plannedNode) (float64, error) {
-	result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: time.Second, Subjects: subjects, Address: node.API})
+	result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: time.Second, Subjects: subjectsPerCheck, Address: node.API})
 	if err == nil && result.Errors > 0 {
 		err = fmt.Errorf("%d checks failed", result.Errors)
 	}

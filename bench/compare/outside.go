@@ -21,7 +21,7 @@ type alone struct {
 	Copy float64 `json:"copy_s"`
 }
 
-func badgerAlone(ctx context.Context, entries int) (a alone, err error) {
+func measureBadger(ctx context.Context, entries int) (a alone, err error) {
 	out, err := peers(ctx, "-badger", strconv.Itoa(entries))
 	if err != nil {
 		return a, err
@@ -43,8 +43,8 @@ func insideTrial(o options) trial {
 		{name: "rules-1000-asked", what: "the same, 1,000 rules that are all evaluated; the peer is our own with 100 such rules", peer: "ours with 100 rules", unit: us},
 		{name: "listings", what: fmt.Sprintf("over %d listings; the peer is our own over 10,000", o.many), peer: "ours with 10,000 listings", unit: us, ratioMost: 1.5},
 	}
-	return trial{rows: rows, goes: 1, measure: func(ctx context.Context) (theirs, ours figures, err error) {
-		out, err := peers(ctx, "-goes", strconv.Itoa(o.goes), "-listings", strconv.Itoa(o.many))
+	return trial{rows: rows, runCount: 1, measure: func(ctx context.Context) (theirs, ours figures, err error) {
+		out, err := peers(ctx, "-goes", strconv.Itoa(o.runCount), "-listings", strconv.Itoa(o.many))
 		if err != nil {
 			return nil, nil, err
 		}

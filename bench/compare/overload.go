@@ -54,7 +54,7 @@ type loaded struct {
 
 // benchCheck asks from a process of its own, as fast as answers come if no rate is given.
 func (n *network) benchCheck(ctx context.Context, o options, mode string, more ...string) (out loaded, err error) {
-	args := []string{"bench", "check", "--mode", mode, "--hits", "0", "--subjects", strconv.Itoa(subjects), "--duration", o.each.String()}
+	args := []string{"bench", "check", "--mode", mode, "--hits", "0", "--subjects", strconv.Itoa(subjectsPerCheck), "--duration", o.runDuration.String()}
 	err = n.risknet(ctx, &out, append(args, more...)...)
 	if err == nil && out.Errors > 0 {
 		err = fmt.Errorf("%d checks failed", out.Errors)

@@ -23,7 +23,7 @@ func (n *network) protectionTrials(o options) []trial {
 			LiftP99         float64 `json:"lift_p99_ms"`
 			Nodes, Failures int
 		}
-		count := max(10, int(2*o.each/(100*time.Millisecond)))
+		count := max(10, int(2*o.runDuration/(100*time.Millisecond)))
 		err := n.risknet(ctx, &out, "bench", "publish", "--every", "100ms", "--count", strconv.Itoa(count))
 		if err == nil && (out.Failures > 0 || out.Nodes != n.size) { // the rest would look better than it is
 			err = fmt.Errorf("%d of %d reports and lifts were not seen on all of %d nodes", out.Failures, 2*count, out.Nodes)
@@ -33,7 +33,7 @@ func (n *network) protectionTrials(o options) []trial {
 	idle := trial{rows: []row{{name: "idle", what: "what a node of five uses while nobody asks or reports", unit: "% of a core", most: 15}},
 		prepare: func(ctx context.Context) (func(), error) { return func() {}, n.idle(ctx) },
 		measure: func(ctx context.Context) (figures, figures, error) {
-			used, err := n.share(ctx, 2*o.each)
+			used, err := n.share(ctx, 2*o.runDuration)
 			return nil, figures{"idle": 100 * used / float64(len(n.nodes))}, err
 		}}
 	return []trial{idle, reports}

@@ -19,21 +19,21 @@ import (
 func (n *network) redisTrials(o options) []trial {
 	var trials []trial
 	for _, depth := range []int{1, 16, 128} {
-		r := row{name: fmt.Sprintf("redis-%d", depth), what: fmt.Sprintf("SISMEMBER of a set of %d, pipeline %d", o.members, depth),
+		r := row{name: fmt.Sprintf("redis-%d", depth), what: fmt.Sprintf("SISMEMBER of a set of %d, pipeline %d", o.redisSetSize, depth),
 			peer: "Redis", unit: "answers/s", reach: 1}
 		if depth == 1 {
 			r.reach = 0.8
 		}
 		port := ""
-		t := inTurn(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.members, 1) },
+		t := inTurn(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.redisSetSize, 1) },
 			func(ctx context.Context) (float64, error) {
-				return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.members, 1)
+				return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
 			})
 		t.prepare = func(ctx context.Context) (stop func(), err error) {
-			if port, stop, err = startRedis(ctx, o.members); err != nil {
+			if port, stop, err = startRedis(ctx, o.redisSetSize); err != nil {
 				return nil, err
 			}
-			if err = n.learn(ctx, o.members); err != nil {
+			if err = n.cacheListedTokens(ctx, o.redisSetSize); err != nil {
 				stop()
 			}
 			return stop, err
@@ -48,16 +48,18 @@ func (n *network) redisTrials(o options) []trial {
 func (n *network) sixTrial(o options) trial {
 	r := row{name: "batch-redis", what: "64 checks a message, tokens given, beside SMISMEMBER of six members, pipeline 128", peer: "Redis", unit: "checks/s", reach: 1}
 	port := ""
-	t := inTurn(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, 128, o.members, subjects) },
+	t := inTurn(r, func(ctx context.Context) (float64, error) {
+		return redisBenchmark(ctx, port, 128, o.redisSetSize, subjectsPerCheck)
+	},
 		func(ctx context.Context) (float64, error) {
-			result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: o.each, Subjects: subjects})
+			result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: o.runDuration, Subjects: subjectsPerCheck})
 			if err == nil && result.Errors > 0 {
 				err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
 			}
 			return float64(result.Checks) / result.Seconds, err
 		})
 	t.prepare = func(ctx context.Context) (stop func(), err error) {
-		port, stop, err = startRedis(ctx, o.members)
+		port, stop, err = startRedis(ctx, o.redisSetSize)
 		return stop, err
 	}
 	return t
@@ -182,9 +184,9 @@ func fillRedis(ctx context.Context, port string, members int) error {
 	return ctx.Err()
 }
 
-// learn lists the members, and waits until the node has them by heart, which it begins
+// cacheListedTokens lists the members, and waits until the node has them by heart, which it begins
 // when somebody asks.
-func (n *network) learn(ctx context.Context, members int) error {
+func (n *network) cacheListedTokens(ctx context.Context, members int) error {
 	if err := n.list(ctx, members); err != nil || n.learnt {
 		return err
 	}

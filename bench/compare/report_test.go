@@ -56,7 +56,7 @@ func TestTheReportSaysWhatIsMissingAndWhatIsNotReached(t *testing.T) {
 	broken := trial{rows: []row{{name: "stream", reach: 1}},
 		prepare: func(context.Context) (func(), error) { return nil, errors.New("no") }}
 	slow := inTurn(row{name: "redis-1", reach: 0.8}, fixed(10), fixed(5))
-	o := options{goes: 1, out: filepath.Join(t.TempDir(), "r.md")}
+	o := options{runCount: 1, out: filepath.Join(t.TempDir(), "r.md")}
 	for _, one := range []trial{missing, broken, slow} {
 		if err := keep(o, one.run(t.Context(), 1)); err != nil {
 			t.Fatal(err)

@@ -24,10 +24,10 @@ type figures map[string]float64
 // trial measures rows in goes, each of which gives one figure of each side of each
 // row, or of some of them.
 type trial struct {
-	rows    []row
-	goes    int // 0 for what the options say
-	prepare func(ctx context.Context) (done func(), err error)
-	measure func(ctx context.Context) (theirs, ours figures, err error)
+	rows     []row
+	runCount int // 0 for what the options say
+	prepare  func(ctx context.Context) (done func(), err error)
+	measure  func(ctx context.Context) (theirs, ours figures, err error)
 }
 
 // inTurn is a trial of one row whose sides are measured one after the other, so that
@@ -57,12 +57,12 @@ func (e errMissing) Error() string { return e.text }
 
 // run measures the rows of a trial. What a machine lacks, and what fails, is said in
 // the place of figures: one row does not take the others with it.
-func (t *trial) run(ctx context.Context, goes int) []measured {
+func (t *trial) run(ctx context.Context, runCount int) []measured {
 	list := make([]measured, len(t.rows))
 	for i, r := range t.rows {
 		list[i].row = r
 	}
-	err := t.collect(ctx, goes, list)
+	err := t.collect(ctx, runCount, list)
 	if err == nil {
 		return list
 	}
@@ -76,7 +76,7 @@ func (t *trial) run(ctx context.Context, goes int) []measured {
 	return list
 }
 
-func (t *trial) collect(ctx context.Context, goes int, list []measured) error {
+func (t *trial) collect(ctx context.Context, runCount int, list []measured) error {
 	if t.prepare != nil {
 		done, err := t.prepare(ctx)
 		if err != nil {
@@ -84,10 +84,10 @@ func (t *trial) collect(ctx context.Context, goes int, list []measured) error {
 		}
 		defer done()
 	}
-	if t.goes > 0 {
-		goes = t.goes
+	if t.runCount > 0 {
+		runCount = t.runCount
 	}
-	for range goes {
+	for range runCount {
 		theirs, ours, err := t.measure(ctx)
 		if err != nil {
 			return err

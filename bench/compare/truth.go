@@ -16,9 +16,9 @@ import (
 // truthTrial judges every answer of three nodes while a million listings come in, the
 // leader is killed and comes back, and filters are built anew.
 func truthTrial(o options) trial {
-	r := row{name: "right", what: fmt.Sprintf("answers judged on three nodes during an import of %d, a leader's death and return, and filter builds: right ones", o.million),
+	r := row{name: "right", what: fmt.Sprintf("answers judged on three nodes during an import of %d, a leader's death and return, and filter builds: right ones", o.importListingCount),
 		unit: "answers", least: float64(o.checks)}
-	return trial{goes: 1, rows: []row{r}, measure: func(ctx context.Context) (figures, figures, error) {
+	return trial{runCount: 1, rows: []row{r}, measure: func(ctx context.Context) (figures, figures, error) {
 		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
 		if err != nil {
 			return nil, nil, err
@@ -32,7 +32,7 @@ func truthTrial(o options) trial {
 
 // judged gives the number of right answers, or an error for the first wrong one.
 func (n *network) judged(ctx context.Context, o options) (int64, error) {
-	before := o.million / 5
+	before := o.importListingCount / 5
 	if err := n.list(ctx, before); err != nil {
 		return 0, err
 	}
@@ -45,7 +45,7 @@ func (n *network) judged(ctx context.Context, o options) (int64, error) {
 	}
 	judge := newJudge(n, before)
 	asking := judge.ask(ctx, 0)
-	err = n.trouble(ctx, judge, o.million)
+	err = n.trouble(ctx, judge, o.importListingCount)
 	for err == nil && ctx.Err() == nil && judge.right.Load() < int64(o.checks) && judge.fault() == nil {
 		pause(ctx, 100*time.Millisecond)
 	}

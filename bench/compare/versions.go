@@ -46,7 +46,7 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 				}
 			}
 		}
-		for i := range 2 * o.goes { // o.goes is the number of runs per side
+		for i := range 2 * o.runCount {
 			side := sides[(i+i/2)%2] // alternate which side runs first
 			rate, err := bench.measure(ctx, side.network)
 			if err != nil {
@@ -71,14 +71,14 @@ func (o *options) benchmarks() ([]benchmark, error) {
 	available := []benchmark{}
 	for _, row := range []string{"unary", "stream", "batch", "raw"} {
 		available = append(available, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
-			return n.checksPerSecond(ctx, checkLoads[row], o.each)
+			return n.checksPerSecond(ctx, checkLoads[row], o.runDuration)
 		}})
 	}
 	for _, depth := range []int{1, 16, 128} {
 		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
-			return errors.Join(haveRedis(ctx), n.learn(ctx, o.members))
+			return errors.Join(haveRedis(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
 		}, measure: func(ctx context.Context, n *network) (float64, error) {
-			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.members, 1)
+			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
 		}})
 	}
 	if o.rows == "" {
@@ -101,7 +101,7 @@ func (o *options) benchmarks() ([]benchmark, error) {
 
 // checksPerSecond returns the throughput of the first node.
 func (n *network) checksPerSecond(ctx context.Context, load client.Load, duration time.Duration) (float64, error) {
-	load.Duration, load.Subjects = duration, subjects
+	load.Duration, load.Subjects = duration, subjectsPerCheck
 	result, err := n.client.Load(ctx, load)
 	if err == nil && result.Errors > 0 {
 		err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)

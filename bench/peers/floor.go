@@ -19,7 +19,8 @@ type importFloor struct {
 	OneRecord  float64 `json:"one_record_s"`  // token -> listing
 }
 
-// The two sizes are those of a listing that `risknet list import` creates with its default flags.
+// listingBytes and tokenIndexKeyBytes are the sizes for a listing that `risknet list import` creates with
+// its default flags.
 const (
 	listingBytes       = 465
 	tokenIndexKeyBytes = 37

@@ -33,10 +33,10 @@ func TestResponseCodeForEachAdvice(t *testing.T) {
 	}
 	h, terminal := startHost(t, n)
 	for _, tc := range []struct {
-		name, merchant string
-		fen            int64
-		code           string
-		wantWithheld   string
+		name, merchant       string
+		fen                  int64
+		code                 string
+		wantSettlementAdvice string
 	}{
 		{"allow", goodMerchant, 9900, approved, ""},
 		{"allow, but the card has no money", goodMerchant, 600_000, noFunds, ""},
@@ -53,8 +53,8 @@ func TestResponseCodeForEachAdvice(t *testing.T) {
 			if answer.Code != tc.code || (answer.Authorization != "") != (tc.code == approved) {
 				t.Errorf("got %+v, want %s", answer, tc.code)
 			}
-			if got := h.settlementAdvice(t, reference); got != tc.wantWithheld {
-				t.Errorf("got settlement advice %q, want %q", got, tc.wantWithheld)
+			if got := h.settlementAdvice(t, reference); got != tc.wantSettlementAdvice {
+				t.Errorf("got settlement advice %q, want %q", got, tc.wantSettlementAdvice)
 			}
 		})
 	}

@@ -51,6 +51,7 @@ type writer struct {
 func Write(out io.Writer, m *figures.Month, l figures.Language) error {
 	w := &writer{file: excelize.NewFile(), styles: map[cellStyle]int{}}
 	title := m.Title(l)
+	// A rail is a clearing network that carries payments, such as UnionPay.
 	if table := m.RailTable(l); table != nil {
 		w.addTable(title, table)
 		w.addComparison(table, m.RailComparison(l))
@@ -167,6 +168,7 @@ func (w *writer) addTable(reportTitle string, t *figures.Table) {
 	sheet := t.Title
 	w.addSheet(sheet)
 	w.setText(sheet, "A1", reportTitle+" · "+t.Title, cellStyle{isBold: true})
+	// The first t.Texts columns contain text, and the others contain numbers.
 	for column, head := range t.Head {
 		w.setText(sheet, cellName(column, headerRow), head, cellStyle{isBold: true, isShaded: true, alignRight: column >= t.Texts})
 		maxWidth := displayWidth(head)

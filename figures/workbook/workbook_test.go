@@ -16,6 +16,7 @@ import (
 func TestWriteCellsAndCharts(t *testing.T) {
 	const formula = `=HYPERLINK("x")`
 	newFigure := func(rail, scene, wallet string, amount int64) figures.Figure {
+		// Words holds the dimensions by which payments are grouped.
 		return figures.Figure{Words: figures.Dimensions{Rail: rail, Channel: "app", Scene: scene, Currency: "CNY", Wallet: wallet}, Count: 1500, Amount: amount}
 	}
 	var days []figures.Day
@@ -29,6 +30,7 @@ func TestWriteCellsAndCharts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Known holds the risk statistics. Least marks a count as a lower bound.
 	m.Known = []figures.RiskStatistic{{What: figures.Checked, Count: 7, Least: true}}
 	for _, l := range []figures.Language{figures.Chinese, figures.English} {
 		var buf bytes.Buffer

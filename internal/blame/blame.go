@@ -31,7 +31,8 @@ type Fraud struct {
 	// suspicious if it was fraudulent, or if it had an unusual amount and is not known to be
 	// legitimate.
 	OtherFrauds []int64
-	// LacksAnswers is set if some records of the payer's payments within [Window] have been deleted.
+	// LacksAnswers is set if the node has deleted its answers to some checks of the payer's payments
+	// within [Window].
 	LacksAnswers bool
 }
 
@@ -41,6 +42,7 @@ type Finding struct {
 	// Code is the risk code. It is zero if every fraud had an unusual amount, because such a fraud
 	// points to a stolen card and says nothing about the place.
 	Code uint16
+	// Tier is the strength of the evidence, from 0 for a suspicion to 3 for a judgment.
 	Tier risk.Tier
 	// From and To are the times of the first and the last fraud, in Unix milliseconds.
 	From, To int64
@@ -49,8 +51,8 @@ type Finding struct {
 // Find decides what to report about a place. frauds must not be empty. isReportedByOthers is set if
 // another institution has reported card misuse there; see [IsPlaceCode].
 //
-// Frauds at one place are grouped into a case, which ends caseLife milliseconds after its first
-// fraud. A later fraud starts a new case. If caseLife is zero, cases never end.
+// Frauds at one place are grouped into a case, which ends caseLifetime milliseconds after its first fraud.
+// A later fraud starts a new case. If caseLifetime is zero, cases never end.
 //
 // The result may change as more becomes known about the cards, so call Find again for places
 // already reported.

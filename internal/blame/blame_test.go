@@ -28,8 +28,8 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		frauds             []Fraud
 		isReportedByOthers bool
 		reason             Reason
-		code               uint16
-		tier               risk.Tier
+		code               uint16    // risk type to report; 44 is card misuse at a place
+		tier               risk.Tier // strength of the evidence; 0 is the weakest
 		from, to           int64
 	}{
 		"one fraud with an otherwise clean card":                      {[]Fraud{fraudOn(1)}, false, MisusedOnlyHere, 44, 2, 1, 1},
@@ -42,9 +42,10 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		"some records of the card are missing":                        {[]Fraud{incompleteFraudOn(1)}, false, AnswersMissing, 44, 1, 1, 1},
 		"records are missing for the first card only":                 {[]Fraud{incompleteFraudOn(1), fraudOn(2)}, false, MisusedOnlyHere, 44, 2, 1, 2},
 		"one fraud blames the card, and two blame the place":          {[]Fraud{fraudOn(1, 2), fraudOn(5), unusualFraudOn(6), fraudOn(8)}, false, MisusedOnlyHere, 44, 2, 5, 8},
-		"a fraud after the case has ended":                            {[]Fraud{fraudOn(1), fraudOn(5), fraudOn(31)}, false, MisusedOnlyHere, 44, 2, 31, 31},
-		"a stolen card after the case has ended":                      {[]Fraud{fraudOn(1), fraudOn(31, 30)}, false, MisusedElsewhere, 44, 0, 31, 31},
-		"an unusual amount after a card that was stolen":              {[]Fraud{fraudOn(1, 2), unusualFraudOn(5)}, false, MisusedElsewhere, 44, 0, 1, 1},
+		// Frauds at one place form a case. Here, a case ends 28 days after its first fraud.
+		"a fraud after the case has ended":               {[]Fraud{fraudOn(1), fraudOn(5), fraudOn(31)}, false, MisusedOnlyHere, 44, 2, 31, 31},
+		"a stolen card after the case has ended":         {[]Fraud{fraudOn(1), fraudOn(31, 30)}, false, MisusedElsewhere, 44, 0, 31, 31},
+		"an unusual amount after a card that was stolen": {[]Fraud{fraudOn(1, 2), unusualFraudOn(5)}, false, MisusedElsewhere, 44, 0, 1, 1},
 	} {
 		want := Finding{c.reason, c.code, c.tier, daysToMillis(c.from)[0], daysToMillis(c.to)[0]}
 		if got := Find(c.frauds, c.isReportedByOthers, 28*day); got != want {

@@ -55,11 +55,12 @@ func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 	return len(goodPayers)*frauds >= earlierPayments
 }
 
-// minFrauds is the minimum number of frauds for a reliable [DisputeTime].
+// minFrauds is the minimum number of frauds for a reliable percentile in [DisputeTime].
 const minFrauds = 10
 
-// DisputeTime returns the 90th percentile of delays. Each delay is the time from a fraud until the
-// institution learned of it. ok is false if there are too few delays.
+// DisputeTime estimates how long cardholders take to dispute a fraud. It returns the 90th percentile of
+// delays. Each delay is the time from a fraud until the institution learned of it. ok is false if there
+// are too few delays.
 func DisputeTime(delays []time.Duration) (percentile time.Duration, ok bool) {
 	if len(delays) < minFrauds {
 		return 0, false

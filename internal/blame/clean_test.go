@@ -15,11 +15,13 @@ func TestIsClean(t *testing.T) {
 		payments []StoppedPayment
 		want     bool
 	}{
-		"no payment since the last fraud":                  {nil, false},
-		"one good payment":                                 {[]StoppedPayment{newPayment(11, "a", OutcomeGood)}, true},
-		"a payment with an unknown outcome":                {[]StoppedPayment{newPayment(11, "a", OutcomeUnknown)}, false},
-		"an unusually small payment":                       {[]StoppedPayment{small}, false},
-		"only frauds, then one good payment":               {[]StoppedPayment{newPayment(8, "a", OutcomeFraud), newPayment(9, "b", OutcomeFraud), newPayment(11, "c", OutcomeGood)}, true},
+		"no payment since the last fraud":    {nil, false},
+		"one good payment":                   {[]StoppedPayment{newPayment(11, "a", OutcomeGood)}, true},
+		"a payment with an unknown outcome":  {[]StoppedPayment{newPayment(11, "a", OutcomeUnknown)}, false},
+		"an unusually small payment":         {[]StoppedPayment{small}, false},
+		"only frauds, then one good payment": {[]StoppedPayment{newPayment(8, "a", OutcomeFraud), newPayment(9, "b", OutcomeFraud), newPayment(11, "c", OutcomeGood)}, true},
+		// "Half frauds" describes the first three payments: one payer's is a fraud, the other payer's are
+		// good.
 		"half frauds, then one good payment":               {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood)}, false},
 		"half frauds, then two good payments":              {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood), newPayment(12, "d", OutcomeGood)}, true},
 		"half frauds, then two good payments by one payer": {[]StoppedPayment{newPayment(7, "a", OutcomeFraud), newPayment(8, "b", OutcomeGood), newPayment(9, "b", OutcomeGood), newPayment(11, "c", OutcomeGood), newPayment(12, "c", OutcomeGood)}, false},

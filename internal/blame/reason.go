@@ -11,8 +11,8 @@ const (
 	// MisusedElsewhere blames the card: it was also misused at another place, and no other
 	// institution has reported this place.
 	MisusedElsewhere
-	// AnswersMissing blames the place, with less certainty, because some records of the card's other
-	// payments have been deleted.
+	// AnswersMissing blames the place, with less certainty. The node has deleted its answers to some
+	// checks of the card's other payments.
 	AnswersMissing
 	// MisusedOnlyHere blames the place: the card had no fraudulent or unusual payment anywhere
 	// else.

@@ -27,7 +27,7 @@ type connRegistry struct {
 	mu       sync.Mutex
 	limit    int // inbound connections per certificate; 0 means no limit
 	revoked  map[Fingerprint]bool
-	programs *programCAs
+	programs *programCAs // CAs that certify the institution's own client programs
 	open     map[*trackedConn]bool
 	inbound  map[Fingerprint]int
 }

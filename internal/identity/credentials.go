@@ -68,6 +68,8 @@ func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 				ClientAuth:             tls.RequireAndVerifyClientCert,
 				ClientCAs:              cas,
 				VerifyConnection: func(state tls.ConnectionState) error {
+					// programChains is set if the caller is a client program certified by the
+					// institution's own CA.
 					peer, programChains, err := c.identifyCaller(bundle, state)
 					if err == nil {
 						err = validateRole(peer, listener, roles)

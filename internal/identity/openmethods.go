@@ -23,7 +23,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Tokens/Keyring":     {RoleHub, RoleAuditor},
 
 	"/risknet.v1.Commands/Submit": institutionRoles,
-	"/risknet.v1.Commands/Absent": institutionRoles,
+	"/risknet.v1.Commands/Absent": institutionRoles, // attests that a command is not in the ledger
 
 	"/risknet.v1.Registry/Network":          allRoles,
 	"/risknet.v1.Registry/Listings":         institutionRoles,
@@ -36,7 +36,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Registry/RuleSource":       institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Institutions":     institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Policy":           institutionAndOperatorRoles,
-	"/risknet.v1.Registry/Lives":            institutionAndOperatorRoles,
+	"/risknet.v1.Registry/Lives":            institutionAndOperatorRoles, // maximum lifetimes of blacklist entries
 	"/risknet.v1.Registry/InstitutionCodes": institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Revocations":      institutionAndOperatorRoles,
 

@@ -48,8 +48,7 @@ func New(t testing.TB) *Ledger {
 	return &Ledger{t: t, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
-// Found creates (founds) the network and admits the members. secret is the first key for hashing
-// identifiers.
+// Found founds a new network and admits its members. secret is the first key for hashing identifiers.
 func (l *Ledger) Found(secret [32]byte) {
 	l.t.Helper()
 	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,

@@ -9,10 +9,10 @@
 //
 // # Files
 //
-// A log is a directory of segments. Records are appended to the newest segment, which is sealed when
-// it is large or old enough. Only whole segments are removed, so records can stay on disk for up to an
-// eighth longer than [Options.Retention]. Reads leave out records that are past their retention. All numbers are
-// little-endian, and all checksums are CRC-32C.
+// A log is a directory of segments. Records are appended to the newest segment, which is sealed when it is
+// large or old enough. A segment spans at most an eighth of [Options.Retention]. Only whole segments are
+// removed, so a record can stay on disk that much longer than its retention. Reads leave out records that
+// are past their retention. All numbers are little-endian, and all checksums are CRC-32C.
 //
 // NUMBER.records is a segment: a header of 16 bytes, then the records.
 //

@@ -34,6 +34,7 @@ func (p Position) offset() int64   { return int64(uint32(p)) }
 func (p Position) seed() uint32 { return p.segment()*0x9e3779b1 + uint32(p) }
 
 // encodeFrame encodes a record except for its checksums, which depend on its position.
+// The keys are hashes by which the record can be looked up later.
 func encodeFrame(frame []byte, timestamp int64, keys [2]uint64, data []byte) {
 	header := frame[:headerBytes]
 	byteOrder.PutUint32(header[4:], uint32(len(data))|frameMark<<24)

@@ -15,8 +15,8 @@ const (
 	blockEntryBytes  = 24
 	entryBytes       = 12
 	pageBytes        = 4096
-	pageEntries      = (pageBytes - sumBytes) / entryBytes
-	sumBytes         = 4
+	pageEntries      = (pageBytes - checksumBytes) / entryBytes
+	checksumBytes    = 4
 )
 
 var (
@@ -31,7 +31,7 @@ func (x *index) bytes() int64 { return indexFileBytes(len(x.keys), len(x.blocks)
 
 func indexFileBytes(entries, blocks int) int64 {
 	pages := (entries + pageEntries - 1) / pageEntries
-	return int64(indexHeaderBytes + blocks*blockEntryBytes + sumBytes + entries*entryBytes + pages*sumBytes)
+	return int64(indexHeaderBytes + blocks*blockEntryBytes + checksumBytes + entries*entryBytes + pages*checksumBytes)
 }
 
 // encode returns the content of the index file for a segment of this size.
@@ -77,7 +77,7 @@ func readWithChecksum(r io.ReaderAt, offset int64, buf []byte) ([]byte, error) {
 	if _, err := r.ReadAt(buf, offset); err != nil {
 		return nil, fmt.Errorf("%w: %w", errBadIndex, err)
 	}
-	data := buf[:len(buf)-sumBytes]
+	data := buf[:len(buf)-checksumBytes]
 	if byteOrder.Uint32(buf[len(data):]) != crc32.Checksum(data, castagnoli) {
 		return nil, errBadIndex
 	}
@@ -112,7 +112,7 @@ func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 }
 
 func (f *indexFile) allBlocks() ([]block, error) {
-	b, err := readWithChecksum(f.from, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+sumBytes))
+	b, err := readWithChecksum(f.from, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+checksumBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +127,8 @@ func (f *indexFile) allBlocks() ([]block, error) {
 
 func (f *indexFile) read(page int) (entries, error) {
 	n := min(pageEntries, f.entries-page*pageEntries)
-	offset := int64(indexHeaderBytes+f.blocks*blockEntryBytes+sumBytes) + int64(page)*pageBytes
-	return readWithChecksum(f.from, offset, f.page[:n*entryBytes+sumBytes])
+	offset := int64(indexHeaderBytes+f.blocks*blockEntryBytes+checksumBytes) + int64(page)*pageBytes
+	return readWithChecksum(f.from, offset, f.page[:n*entryBytes+checksumBytes])
 }
 
 // entries are the encoded entries of a page.

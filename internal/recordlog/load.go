@@ -202,7 +202,7 @@ func readSegment(file io.ReaderAt, number uint32, size int64) segmentContent {
 	for {
 		rec, ok := r.next(s.end)
 		if !ok {
-			s.failed = r.skipBytes > 0
+			s.failed = r.unreadableBytes > 0
 			return s
 		}
 		s.add(rec.start, rec.end, rec.timeMillis, rec.keys)

@@ -76,9 +76,9 @@ func (m *model) flush(t *rapid.T) {
 	m.records, m.unflushed = append(m.records, m.unflushed...), nil
 }
 
-// dropRemovedRecords removes the records of deleted segments from the model. The test fails if a
-// segment was deleted too early.
-func (m *model) dropRemovedRecords(t *rapid.T) {
+// forgetDeletedSegments updates the model after the log has deleted segments. The test fails if a segment
+// was deleted too early.
+func (m *model) forgetDeletedSegments(t *rapid.T) {
 	bytes := m.log.Stats().Bytes
 	if bytes > m.options.MaxBytes {
 		t.Fatalf("the log uses %d bytes with a limit of %d", bytes, m.options.MaxBytes)
@@ -110,7 +110,7 @@ func (m *model) expected(matches func(modelRecord) bool) (matching []modelRecord
 
 func (m *model) find(t *rapid.T) {
 	m.flush(t)
-	m.dropRemovedRecords(t)
+	m.forgetDeletedSegments(t)
 	key := rapid.Uint64Range(1, 3).Draw(t, "key")
 	if len(m.records) > 0 && rapid.Bool().Draw(t, "by hash") {
 		key = rapid.SampledFrom(m.records).Draw(t, "record").keys[1]
@@ -124,7 +124,7 @@ func (m *model) find(t *rapid.T) {
 
 func (m *model) scan(t *rapid.T) {
 	m.flush(t)
-	m.dropRemovedRecords(t)
+	m.forgetDeletedSegments(t)
 	end := m.now.UnixMilli() + 1
 	from := rapid.Int64Range(end-4000, end).Draw(t, "from")
 	to := rapid.Int64Range(from, end).Draw(t, "to")
@@ -177,7 +177,7 @@ func (m *model) crash(t *rapid.T) {
 // isLost function reports whether the change destroys a record.
 func (m *model) damage(t *rapid.T, change func(path string, offset int64) error, isLost func(r modelRecord, offset int64) bool) {
 	m.flush(t)
-	m.dropRemovedRecords(t)
+	m.forgetDeletedSegments(t)
 	if err := m.log.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -13,13 +13,13 @@ const segmentHeaderBytes = 16
 // the next read.
 type reader struct {
 	from      io.ReaderAt
-	number    uint32
-	size      int64 // bytes after this offset are not read
-	readAhead int   // minimum size of a read, in bytes
+	number    uint32 // number of the segment being read
+	size      int64  // bytes after this offset are not read
+	readAhead int    // minimum size of a read, in bytes
 
-	data      []byte
-	begin     int64 // offset of data in the segment
-	skipBytes int   // bytes skipped after the last read error; 0 if there was none
+	data            []byte
+	begin           int64 // offset of data in the segment
+	unreadableBytes int   // bytes skipped after the last read error; 0 if there was none
 }
 
 // record is an intact record and its byte range in the segment.
@@ -82,10 +82,10 @@ func (r *reader) read(start int64, n int) {
 			return
 		}
 		if err != nil {
-			r.skipBytes = min(max(4096, 2*r.skipBytes), 1<<30)
-			skipBytes := min(r.skipBytes, len(rest))
-			clear(rest[:skipBytes])
-			rest = rest[skipBytes:]
+			r.unreadableBytes = min(max(4096, 2*r.unreadableBytes), 1<<30)
+			unreadableBytes := min(r.unreadableBytes, len(rest))
+			clear(rest[:unreadableBytes])
+			rest = rest[unreadableBytes:]
 		}
 	}
 }

@@ -117,9 +117,9 @@ func Open(dir string, o Options) (*Log, error) {
 	return l, nil
 }
 
-// Append queues a copy of a record and never blocks on the disk. If the queue is full, it returns
-// false and counts the record as lost. timeMillis is the record's Unix time, and need not increase
-// from record to record. A key of 0 means no key.
+// Append queues a copy of a record and never blocks on the disk. If the queue is full, it returns false
+// and counts the record as lost. timeMillis is the record's Unix time, and need not increase from record
+// to record. The record can later be looked up by either of its keys. A key of 0 means no key.
 func (l *Log) Append(timeMillis int64, keys [2]uint64, data []byte) bool {
 	return l.queue.add(timeMillis, keys, data)
 }

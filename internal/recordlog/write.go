@@ -41,6 +41,7 @@ func (l *Log) flush() error {
 }
 
 // write appends records to the open segment, starting new segments as needed.
+// A frame is one record, encoded with its header.
 func (l *Log) write(frames []byte) error {
 	for len(frames) > 0 {
 		n := l.bytesThatFit(frames)
@@ -89,7 +90,7 @@ func (l *Log) writeRecords(frames []byte) error {
 		setChecksums(frames[n:n+frameLength], newPosition(l.number, l.size+int64(n)))
 		records++
 	}
-	if err := l.freeSpace(int64(len(frames)) + indexFileBytes(2*records, 1+len(frames)/blockBytes)); err != nil {
+	if err := l.removeSegmentsToFit(int64(len(frames)) + indexFileBytes(2*records, 1+len(frames)/blockBytes)); err != nil {
 		return err
 	}
 	if l.index.records == 0 {
@@ -195,7 +196,7 @@ func (l *Log) maintain() {
 			}
 		}
 	}
-	l.report(l.freeSpace(0))
+	l.report(l.removeSegmentsToFit(0))
 }
 
 // isOld reports whether the open segment should be sealed because of its age. Segments are removed
@@ -222,8 +223,8 @@ func (l *Log) maxBytes() int64 {
 	return l.opts.MaxBytes + max(0, l.opts.ExtraBytes())
 }
 
-// freeSpace removes the oldest segments until n more bytes fit into the limit.
-func (l *Log) freeSpace(n int64) error {
+// removeSegmentsToFit removes the oldest segments until n more bytes fit into the limit.
+func (l *Log) removeSegmentsToFit(n int64) error {
 	limit := l.maxBytes()
 	if limit == 0 {
 		return nil

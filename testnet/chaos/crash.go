@@ -170,7 +170,7 @@ func crashLive(ctx context.Context, r *rig, point string) error {
 		}
 		name = leader
 	}
-	r.strike(name)
+	r.expectFailures(name)
 	if err := r.CrashAt(name, point, 1+r.dice.IntN(3)); err != nil {
 		return err
 	}
@@ -182,9 +182,9 @@ func crashLive(ctx context.Context, r *rig, point string) error {
 		if r.Runs(name) {
 			return nil
 		}
-		r.strike(name)
+		r.expectFailures(name)
 	}
-	return r.begin(ctx, name)
+	return r.startNodes(ctx, name)
 }
 
 // crashElecting arms a follower and kills the leader.
@@ -197,7 +197,7 @@ func crashElecting(ctx context.Context, r *rig, point string) error {
 	if err != nil {
 		return err
 	}
-	r.strike(name)
+	r.expectFailures(name)
 	if err := r.CrashAt(name, point, 1); err != nil {
 		return err
 	}
@@ -210,10 +210,10 @@ func crashElecting(ctx context.Context, r *rig, point string) error {
 		fell = !r.Runs(name)
 	}
 	if fell {
-		return r.begin(ctx, leader, name)
+		return r.startNodes(ctx, leader, name)
 	}
 	r.spare(name)
-	return r.begin(ctx, leader)
+	return r.startNodes(ctx, leader)
 }
 
 // armed starts a node with a point armed, waits until it ended there or is ready,
@@ -231,7 +231,7 @@ func (r *rig) armed(ctx context.Context, name, point string) error {
 		if !r.Runs(name) {
 			return nil
 		}
-		status, err := r.ask(limit, name)
+		status, err := r.nodeStatus(limit, name)
 		if err == nil && !status.Ready {
 			err = fmt.Errorf("%s is not ready", name)
 		}
@@ -245,7 +245,7 @@ func (r *rig) armed(ctx context.Context, name, point string) error {
 		_ = r.CrashAt(name, point, never) // it may have ended meanwhile
 	}
 	if !r.Runs(name) {
-		return r.begin(ctx, name)
+		return r.startNodes(ctx, name)
 	}
 	r.spare(name)
 	return nil
@@ -264,14 +264,14 @@ func crashAtStop(ctx context.Context, r *rig, point string) error {
 	if err != nil {
 		return err
 	}
-	r.strike(name)
+	r.expectFailures(name)
 	if err := r.CrashAt(name, point, 1); err != nil {
 		return err
 	}
 	if err := r.Stop(name); err != nil {
 		return err
 	}
-	return r.begin(ctx, name)
+	return r.startNodes(ctx, name)
 }
 
 // leaveBehind kills a follower and writes until the log no longer reaches back
@@ -310,7 +310,7 @@ func crashSender(ctx context.Context, r *rig, point string) error {
 	if err != nil {
 		return err
 	}
-	r.strike(leader)
+	r.expectFailures(leader)
 	if err := r.CrashAt(leader, point, 1); err != nil {
 		return err
 	}
@@ -318,7 +318,7 @@ func crashSender(ctx context.Context, r *rig, point string) error {
 		return err
 	}
 	if r.gone(ctx, leader, 5*time.Second) {
-		if err := r.begin(ctx, leader); err != nil {
+		if err := r.startNodes(ctx, leader); err != nil {
 			return err
 		}
 	} else {

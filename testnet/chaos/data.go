@@ -56,7 +56,7 @@ func crashDamaged(ctx context.Context, r *rig, point string) error {
 // it as if it were fresh. The anchor stays where it is.
 func oldBackup(ctx context.Context, r *rig) error {
 	name := r.any()
-	r.strike(name)
+	r.expectFailures(name)
 	data, backup := r.data(name), filepath.Join(r.dir, "backup")
 	if err := r.Stop(name); err != nil {
 		return err
@@ -64,13 +64,13 @@ func oldBackup(ctx context.Context, r *rig) error {
 	if err := copyTree(data, backup); err != nil {
 		return err
 	}
-	if err := r.begin(ctx, name); err != nil {
+	if err := r.startNodes(ctx, name); err != nil {
 		return err
 	}
 	if err := r.load.publishMany(1000, 20); err != nil {
 		return err
 	}
-	r.strike(name)
+	r.expectFailures(name)
 	if err := r.Kill(name); err != nil {
 		return err
 	}

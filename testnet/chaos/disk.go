@@ -88,7 +88,7 @@ func lastByte(ctx context.Context, r *rig) error {
 	if err := r.leadInTurn(ctx); err != nil {
 		return err
 	}
-	r.strike(smallDiskNode)
+	r.expectFailures(smallDiskNode)
 	r.tolerate("fatal error: fault")
 	if err := r.fill(ctx, 0); err != nil {
 		return err
@@ -132,7 +132,7 @@ func (r *rig) fill(ctx context.Context, leave int64) error {
 		size += piece
 		wait(ctx, 250*time.Millisecond)
 	}
-	wait(ctx, r.breath(2*time.Second, 6*time.Second))
+	wait(ctx, r.randomDuration(2*time.Second, 6*time.Second))
 	return nil
 }
 
@@ -143,11 +143,11 @@ func (r *rig) lead(ctx context.Context, want string) error {
 		if err != nil || leader == want {
 			return err
 		}
-		r.strike(leader)
+		r.expectFailures(leader)
 		if err := r.Stop(leader); err != nil {
 			return err
 		}
-		if err := r.begin(ctx, leader); err != nil {
+		if err := r.startNodes(ctx, leader); err != nil {
 			return err
 		}
 	}
@@ -177,13 +177,13 @@ func badDisk(ctx context.Context, r *rig) error {
 	calls := []string{"pwrite64", "fsync,fdatasync", "pwrite64,fsync,fdatasync,openat,renameat,ftruncate"}[r.dice.IntN(3)]
 	failure := []string{"EIO", "ENOSPC"}[r.dice.IntN(2)]
 	when := []string{"1+", "3+7", "10+"}[r.dice.IntN(3)]
-	r.strike(name)
+	r.expectFailures(name)
 	trace := exec.Command("strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace="+calls,
 		"-e", fmt.Sprintf("inject=%s:error=%s:when=%s", calls, failure, when), "-p", strconv.Itoa(r.pid(name)))
 	if err := trace.Start(); err != nil {
 		return err
 	}
-	r.gone(ctx, name, r.breath(2*time.Second, 5*time.Second))
+	r.gone(ctx, name, r.randomDuration(2*time.Second, 5*time.Second))
 	_ = trace.Process.Signal(syscall.SIGTERM) // lets the process go
 	late := time.AfterFunc(2*time.Second, func() { _ = trace.Process.Kill() })
 	defer late.Stop()

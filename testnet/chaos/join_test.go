@@ -93,7 +93,7 @@ func fill(ctx context.Context, t *testing.T, n *network, count int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys, err := n.asks["n1"].Keyring(ctx)
+	keys, err := n.clientsByNode["n1"].Keyring(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func (n *network) connTo(t *testing.T, name string) grpc.ClientConnInterface {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, known := n.asks[name]
+	c, known := n.clientsByNode[name]
 	if !known {
 		hub, err := client.LoadProfile(n.Profiles["hub"])
 		if err != nil {
@@ -120,7 +120,7 @@ func (n *network) connTo(t *testing.T, name string) grpc.ClientConnInterface {
 		if c, err = client.Dial(hub, p.API); err != nil {
 			t.Fatal(err)
 		}
-		n.asks[name] = c
+		n.clientsByNode[name] = c
 	}
 	conn, err := c.Conn(p.API)
 	if err != nil {
@@ -151,12 +151,12 @@ func askUntil(ctx context.Context, t *testing.T, checks apiv1.ChecksClient, name
 
 // sameRoot compares a node with the others at the same size.
 func (n *network) sameRoot(ctx context.Context, name string) error {
-	mine, err := n.ask(ctx, name)
+	mine, err := n.nodeStatus(ctx, name)
 	if err != nil {
 		return err
 	}
 	for _, other := range n.names() {
-		theirs, err := n.ask(ctx, other)
+		theirs, err := n.nodeStatus(ctx, other)
 		if err != nil {
 			return err
 		}

@@ -33,7 +33,7 @@ func (n *network) healthy(ctx context.Context, l *load) error {
 func (n *network) agreed(ctx context.Context) error {
 	leader, newest, voters := "", n.witness.Newest(), 0
 	for i, name := range n.names() {
-		status, err := n.ask(ctx, name)
+		status, err := n.nodeStatus(ctx, name)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s: %w", name, err)
@@ -89,7 +89,7 @@ func (n *network) equal(ctx context.Context) error {
 	err := until(ctx, 50*time.Millisecond, func() error {
 		rows = nil
 		for _, name := range n.names() {
-			row, err := n.ask(ctx, name)
+			row, err := n.nodeStatus(ctx, name)
 			if err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}
@@ -163,7 +163,7 @@ func (n *network) sendAgain(ctx context.Context, l *load) error {
 		if err != nil {
 			return err
 		}
-		conn, err := n.asks[name].Conn(p.API)
+		conn, err := n.clientsByNode[name].Conn(p.API)
 		if err != nil {
 			return err
 		}

@@ -302,7 +302,7 @@ func (n *network) check(ctx context.Context, me int, name, subject string, newes
 	if err != nil {
 		return
 	}
-	conn, err := n.asks[name].Conn(p.API)
+	conn, err := n.clientsByNode[name].Conn(p.API)
 	if err != nil {
 		return
 	}

@@ -134,7 +134,7 @@ func cutReal(ctx context.Context, r *rig) error {
 			}
 		}
 	}
-	return silence(ctx, edges, r.breath(time.Second, 8*time.Second))
+	return silence(ctx, edges, r.randomDuration(time.Second, 8*time.Second))
 }
 
 // cutOneWay cuts single directions: a node hears another that does not hear it.
@@ -169,7 +169,7 @@ func cutOneWay(ctx context.Context, r *rig) error {
 			}
 		}
 	}
-	return silence(ctx, edges, r.breath(time.Second, 8*time.Second))
+	return silence(ctx, edges, r.randomDuration(time.Second, 8*time.Second))
 }
 
 // slowImage leaves a node behind until the log no longer reaches back to it, and

@@ -36,18 +36,18 @@ const staleAfter = 3 * time.Second
 // the load read beside it.
 type network struct {
 	*testnet.Processes
-	dir      string
-	pause    time.Duration
-	voters   int // as planned
-	witness  *Witness
-	history  *History // of the run under way
-	ring     *token.Keyring
-	asks     map[string]*client.Client // by node, as the hub
-	armed    map[string]string         // by node: the crash point of its next start
-	programs map[string]string         // by node: the program of its next start, if it is another
-	authors  []*client.Author
-	web      *http.Client
-	runs     int
+	dir           string
+	pause         time.Duration
+	voters        int // as planned
+	witness       *Witness
+	history       *History // of the run under way
+	ring          *token.Keyring
+	clientsByNode map[string]*client.Client // by node, as the hub
+	armed         map[string]string         // by node: the crash point of its next start
+	programs      map[string]string         // by node: the program of its next start, if it is another
+	authors       []*client.Author
+	web           *http.Client
+	runs          int
 
 	mu     sync.Mutex
 	struck map[string]int  // how often a node was struck
@@ -95,7 +95,7 @@ func start(ctx context.Context, program, dir string, s setting) (*network, error
 	if err != nil {
 		return nil, err
 	}
-	n := &network{Processes: p, dir: dir, pause: cmp.Or(s.pause, writerPause), voters: s.voters, armed: armed, programs: programs, witness: NewWitness(staleAfter), history: NewHistory(), asks: map[string]*client.Client{},
+	n := &network{Processes: p, dir: dir, pause: cmp.Or(s.pause, writerPause), voters: s.voters, armed: armed, programs: programs, witness: NewWitness(staleAfter), history: NewHistory(), clientsByNode: map[string]*client.Client{},
 		struck: map[string]int{}, down: map[string]bool{}, pids: map[string]int{}, logs: map[string]*nodeLog{}}
 	if err := n.connect(ctx); err != nil {
 		return nil, errors.Join(err, n.end())
@@ -117,11 +117,11 @@ func (n *network) connect(ctx context.Context) error {
 	for _, p := range n.Nodes {
 		n.pids[p.Name] = p.PID
 		n.logs[p.Name] = &nodeLog{path: filepath.Join(filepath.Dir(p.Config), "node.log")}
-		if n.asks[p.Name], err = client.Dial(hub, p.API); err != nil {
+		if n.clientsByNode[p.Name], err = client.Dial(hub, p.API); err != nil {
 			return err
 		}
 	}
-	n.web = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: n.asks["n1"].TLSConfig(), DisableKeepAlives: true}}
+	n.web = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: n.clientsByNode["n1"].TLSConfig(), DisableKeepAlives: true}}
 	if err := n.fetchKeys(ctx); err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (h *hasty) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Rec
 // fetchKeys takes over the token keys of the network.
 func (n *network) fetchKeys(ctx context.Context) error {
 	p := n.Nodes[0]
-	conn, err := n.asks[p.Name].Conn(p.API)
+	conn, err := n.clientsByNode[p.Name].Conn(p.API)
 	if err != nil {
 		return err
 	}
@@ -190,15 +190,15 @@ func (n *network) end() error {
 		n.stop()
 	}
 	n.pollers.Wait()
-	for _, c := range n.asks {
+	for _, c := range n.clientsByNode {
 		c.Close()
 	}
 	return n.Down()
 }
 
-// strike says that nodes are about to be struck: what they fail to answer from
+// expectFailures says that nodes are about to be struck: what they fail to answer from
 // now on is no violation.
-func (n *network) strike(names ...string) {
+func (n *network) expectFailures(names ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, name := range names {
@@ -239,7 +239,7 @@ func (n *network) spell(name string) (count int, down bool) {
 
 // kill ends nodes with SIGKILL, all at once.
 func (n *network) kill(names ...string) error {
-	n.strike(names...)
+	n.expectFailures(names...)
 	errs := make([]error, len(names))
 	var group sync.WaitGroup
 	for i, name := range names {
@@ -249,8 +249,8 @@ func (n *network) kill(names ...string) error {
 	return errors.Join(errs...)
 }
 
-// begin starts nodes that do not run, and spares them when they are ready.
-func (n *network) begin(ctx context.Context, names ...string) error {
+// startNodes starts nodes that do not run, and spares them when they are ready.
+func (n *network) startNodes(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if err := n.run(name); err != nil {
 			return err
@@ -299,7 +299,7 @@ func (n *network) await(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 60*time.Second)
 	defer cancel()
 	err := until(ctx, 50*time.Millisecond, func() error {
-		status, err := n.ask(ctx, name)
+		status, err := n.nodeStatus(ctx, name)
 		switch {
 		case err != nil && !n.Runs(name):
 			return fmt.Errorf("ended: %s", n.logs[name].last())
@@ -317,13 +317,13 @@ func (n *network) await(ctx context.Context, name string) error {
 	return nil
 }
 
-// ask gives a node's own row.
-func (n *network) ask(ctx context.Context, name string) (*apiv1.NodeStatusResponse, error) {
+// nodeStatus gives a node's own row.
+func (n *network) nodeStatus(ctx context.Context, name string) (*apiv1.NodeStatusResponse, error) {
 	p, err := n.Node(name)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := n.asks[name].Conn(p.API)
+	conn, err := n.clientsByNode[name].Conn(p.API)
 	if err != nil {
 		return nil, err
 	}
@@ -339,7 +339,7 @@ func (n *network) leader(ctx context.Context) (string, error) {
 	defer cancel()
 	err := until(ctx, 50*time.Millisecond, func() error {
 		for _, name := range n.names() {
-			if status, err := n.ask(ctx, name); err == nil && status.Role == "leader" {
+			if status, err := n.nodeStatus(ctx, name); err == nil && status.Role == "leader" {
 				leader = name
 				return nil
 			}

@@ -36,16 +36,16 @@ func checkReleasesAvailable() error {
 // buildReleases builds the earlier releases from the git history, unless RISKNET_CHAOS_RELEASES
 // points to prebuilt binaries.
 func buildReleases(ctx context.Context, r *rig, _ *setting) (func(), error) {
-	r.released = os.Getenv("RISKNET_CHAOS_RELEASES")
-	if r.released != "" {
+	r.releasesDir = os.Getenv("RISKNET_CHAOS_RELEASES")
+	if r.releasesDir != "" {
 		return nil, nil
 	}
-	r.released = filepath.Join(r.dir, "releases")
-	cleanup := func() { _ = os.RemoveAll(r.released) }
+	r.releasesDir = filepath.Join(r.dir, "releases")
+	cleanup := func() { _ = os.RemoveAll(r.releasesDir) }
 	for commit := range releases {
 		build := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
 			`mkdir -p "$1/src-$2" && git -C "$(git rev-parse --show-toplevel)" archive "$2" | tar -x -C "$1/src-$2"
-			go build -C "$1/src-$2" -buildvcs=false -o "$1/$2" ./cmd/risknet`, "build", r.released, commit)
+			go build -C "$1/src-$2" -buildvcs=false -o "$1/$2" ./cmd/risknet`, "build", r.releasesDir, commit)
 		if text, err := build.CombinedOutput(); err != nil {
 			return cleanup, fmt.Errorf("build %s: %w: %s", commit, err, text)
 		}
@@ -62,18 +62,19 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	}
 	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
 	release, name := olderReleases[r.dice.IntN(len(olderReleases))], r.any()
-	r.strike(name) // the node is expected to be unavailable
+	r.expectFailures(name)
 	if err := r.Stop(name); err != nil {
 		return err
 	}
-	r.programs[name] = filepath.Join(r.released, release)
+	r.programs[name] = filepath.Join(r.releasesDir, release)
 	err = r.network.run(name)
 	delete(r.programs, name)
 	if err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(r.breath(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
-		if status, err := r.ask(ctx, name); err == nil && status.Ready {
+	for deadline := time.Now().Add(r.randomDuration(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
+		if status, err := r.nodeStatus(ctx, name); err == nil && status.Ready {
+			// Honest is the invariant that a node's answers are truthful about the state of its data.
 			r.witness.Violate(Honest, name, "the program of %s is ready on data of protocol %d", release, protocol)
 			break
 		}
@@ -81,14 +82,14 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	if err := r.Stop(name); err != nil {
 		return err
 	}
-	return r.begin(ctx, name)
+	return r.startNodes(ctx, name)
 }
 
 // raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
 // the new version. The version cannot be lowered, so at version 8 it sometimes sets r.renew to get
 // a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
-	hub := r.asks["n1"]
+	hub := r.clientsByNode["n1"]
 	network, err := hub.Network(ctx)
 	if err != nil {
 		return 0, err

@@ -33,7 +33,7 @@ func (n *network) poll(ctx context.Context, name string) {
 		}
 		pid := n.pid(name)
 		life := n.readLog(name, pid)
-		if status, err := n.ask(ctx, name); err == nil && n.pid(name) == pid && n.readLog(name, pid) == life {
+		if status, err := n.nodeStatus(ctx, name); err == nil && n.pid(name) == pid && n.readLog(name, pid) == life {
 			n.witness.Status(Status{Node: name, Life: life, Applied: status.Applied, Size: status.Size, Root: status.Root})
 			n.witness.Grew(name, life, status.Size)
 		}
@@ -69,7 +69,7 @@ func (n *network) checkAlive(name string, pid int, log *nodeLog) {
 	}
 	if again, down := n.spell(name); again == count && !down && n.pid(name) == pid {
 		n.witness.Violate(StaysUp, name, "process %d ended by itself: %s", pid, log.last())
-		n.strike(name)
+		n.expectFailures(name)
 	}
 }
 

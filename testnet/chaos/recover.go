@@ -60,7 +60,7 @@ func crashRestoring(ctx context.Context, r *rig, point string) error {
 	if err := r.twice(point, "node", "restore", "--config", p.Config, file); err != nil {
 		return err
 	}
-	return r.begin(ctx, name)
+	return r.startNodes(ctx, name)
 }
 
 // twice runs a command of the program with a point armed, and again if it ended
@@ -82,7 +82,7 @@ func (r *rig) twice(point string, args ...string) error {
 }
 
 func (r *rig) afterRecovery(ctx context.Context, leader string) error {
-	if err := r.begin(ctx, leader); err != nil {
+	if err := r.startNodes(ctx, leader); err != nil {
 		return err
 	}
 	rest := others(r.names(), leader)
@@ -90,7 +90,7 @@ func (r *rig) afterRecovery(ctx context.Context, leader string) error {
 	for _, name := range rest {
 		errs = append(errs, os.RemoveAll(r.data(name)))
 	}
-	return errors.Join(append(errs, r.begin(ctx, rest...))...)
+	return errors.Join(append(errs, r.startNodes(ctx, rest...))...)
 }
 
 // hitsOf counts how often a point was hit, by nodes and by tools.

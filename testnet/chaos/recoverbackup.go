@@ -49,10 +49,10 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	if err := r.twice(crashPoint, "cluster", "recover", "--config", firstNode.Config, "--yes", "--fetch-from", source); err != nil {
 		return err
 	}
-	if err := r.begin(ctx, firstNode.Name); err != nil {
+	if err := r.startNodes(ctx, firstNode.Name); err != nil {
 		return err
 	}
-	return r.begin(ctx, r.names()[1:r.voters]...)
+	return r.startNodes(ctx, r.names()[1:r.voters]...)
 }
 
 // loseVoters kills all voters and deletes their data. It kills the leader last, after the
@@ -63,19 +63,19 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		return err
 	}
 	voters, nonVoters := r.names()[:r.voters], r.names()[r.voters:]
-	r.strike(r.names()...) // expect failures on all nodes: without a leader, they become stale
+	r.expectFailures(r.names()...) // without a leader, all nodes become stale
 	if err := r.kill(others(voters, leader)...); err != nil {
 		return err
 	}
 	catchUpCtx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	err = until(catchUpCtx, 20*time.Millisecond, func() error {
-		leaderStatus, err := r.ask(catchUpCtx, leader)
+		leaderStatus, err := r.nodeStatus(catchUpCtx, leader)
 		if err != nil {
 			return err
 		}
 		for _, name := range nonVoters {
-			if status, err := r.ask(catchUpCtx, name); err != nil || status.Size < leaderStatus.Size {
+			if status, err := r.nodeStatus(catchUpCtx, name); err != nil || status.Size < leaderStatus.Size {
 				return errors.Join(err, fmt.Errorf("%s has not caught up with %s", name, leader))
 			}
 		}

@@ -46,8 +46,8 @@ func cutsItsLog(c *node.Config) {
 	c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 64, 64, 500*time.Millisecond
 }
 
-// breath is how long a network goes on with the fault before it ends.
-func (r *rig) breath(low, high time.Duration) time.Duration {
+// randomDuration is how long a network goes on with the fault before it ends.
+func (r *rig) randomDuration(low, high time.Duration) time.Duration {
 	return low + time.Duration(r.dice.Int64N(int64(high-low)))
 }
 
@@ -58,8 +58,8 @@ func killOne(ctx context.Context, r *rig) error {
 	if err := r.kill(name); err != nil {
 		return err
 	}
-	wait(ctx, r.breath(0, 3*time.Second))
-	return r.begin(ctx, name)
+	wait(ctx, r.randomDuration(0, 3*time.Second))
+	return r.startNodes(ctx, name)
 }
 
 // killLeader also measures how long no write went through.
@@ -77,14 +77,14 @@ func killLeader(ctx context.Context, r *rig) error {
 		return err
 	}
 	r.result.Failover = append(r.result.Failover, back.Sub(killed).Milliseconds())
-	return r.begin(ctx, name)
+	return r.startNodes(ctx, name)
 }
 
 func killAll(ctx context.Context, r *rig) error {
 	if err := r.kill(r.names()...); err != nil {
 		return err
 	}
-	return r.begin(ctx, r.names()...)
+	return r.startNodes(ctx, r.names()...)
 }
 
 // pause stops a process: mostly for a second or a few, now and then for up to a
@@ -95,11 +95,11 @@ func pause(ctx context.Context, r *rig) error {
 	if r.run%10 == 0 {
 		longest = 60 * time.Second
 	}
-	r.strike(name)
+	r.expectFailures(name)
 	if err := r.Pause(name); err != nil {
 		return err
 	}
-	wait(ctx, r.breath(time.Second, longest))
+	wait(ctx, r.randomDuration(time.Second, longest))
 	if err := r.Resume(name); err != nil {
 		return err
 	}
@@ -108,11 +108,11 @@ func pause(ctx context.Context, r *rig) error {
 
 func rolling(ctx context.Context, r *rig) error {
 	for _, name := range r.names() {
-		r.strike(name)
+		r.expectFailures(name)
 		if err := r.Stop(name); err != nil {
 			return err
 		}
-		if err := r.begin(ctx, name); err != nil {
+		if err := r.startNodes(ctx, name); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func cut(ctx context.Context, r *rig) error {
 			return err
 		}
 	}
-	wait(ctx, r.breath(time.Second, 8*time.Second))
+	wait(ctx, r.randomDuration(time.Second, 8*time.Second))
 	for _, name := range names {
 		if err := r.Heal(name); err != nil {
 			return fmt.Errorf("heal: %w", err)

@@ -43,17 +43,17 @@ type rig struct {
 	dir    string // of the row's networks
 	run    int
 
-	program   string
-	released  string         // directory with the programs of earlier releases, named by their commits
-	abandoned bool           // the network of this run waits for a person, and is given up
-	renew     bool           // the next run begins with another network
-	points    []string       // crash points of the source
-	hitGoal   int            // hits that each of them should have
-	tried     map[string]int // by crash point
-	counted   map[string]int // by crash point: hits, also of earlier goes
-	way       map[string]int // by crash point: which of the ways reached it
-	toolHits  map[string]int // by crash point, in programs that are no nodes
-	flips     []string       // bits that were turned
+	program     string
+	releasesDir string         // directory with the programs of earlier releases, named by their commits
+	abandoned   bool           // the network of this run waits for a person, and is given up
+	renew       bool           // the next run begins with another network
+	points      []string       // crash points of the source
+	hitGoal     int            // hits that each of them should have
+	tried       map[string]int // by crash point
+	counted     map[string]int // by crash point: hits, also of earlier goes
+	way         map[string]int // by crash point: which of the ways reached it
+	toolHits    map[string]int // by crash point, in programs that are no nodes
+	flips       []string       // bits that were turned
 }
 
 // matrix measures rows.

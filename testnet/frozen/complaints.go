@@ -6,7 +6,8 @@ import (
 )
 
 // addSealingKey creates an encryption (sealing) key for an institution and adds it to the profile.
-func (s *releaseScript) addSealingKey(profile string) {
+// A fixtureBuilder runs commands of a released program to create test data.
+func (s *fixtureBuilder) addSealingKey(profile string) {
 	s.run(profile, "", "key", "seal", "--out", s.networkPath("profiles", profile+".seal"))
 	file := s.networkPath("profiles", profile+".yaml")
 	s.editYAML(file, file, func(fields map[string]any) { fields["sealing_keys"] = []string{profile + ".seal"} })
@@ -14,7 +15,7 @@ func (s *releaseScript) addSealingKey(profile string) {
 
 // fileComplaints files complaints about blacklist entries (listings) and leaves them in different
 // states.
-func (s *releaseScript) fileComplaints() {
+func (s *fixtureBuilder) fileComplaints() {
 	attachment := s.writeFile("paper.txt", "fixture")
 	openComplaint := func(ground string) string {
 		listing := s.reportDevice("fixture-disputed-" + ground)

@@ -5,9 +5,10 @@
 //	go build -o /tmp/risknet ./cmd/risknet        # in the tree of the release
 //	go run ./testnet/frozen -program /tmp/risknet -release NAME
 //
-// The released program runs a one-node network and exercises as many features as possible. For a
-// while, a second institution's node takes part too. Then the program checks each identifier in
-// spellings.tsv against the blacklist. The result is in testdata/NAME:
+// The released program runs a one-node network and exercises as many features as possible. For a while, a
+// second institution's node takes part too. The file spellings.tsv lists identifiers in various spellings.
+// At the end, the released program checks each of them against the blacklist. The result is in
+// testdata/NAME:
 //
 //	release.json       the time of the recording, the last alert, and the last acknowledged reports
 //	asked.ndjson       each identifier as it was typed, with the answers

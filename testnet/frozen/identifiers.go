@@ -67,12 +67,12 @@ func distinctKinds(subjects []subject) []string {
 }
 
 // checkAll checks every spelling, and the device ids that the script reported or queried.
-func (s *releaseScript) checkAll() []CheckedIdentifier {
+func (s *fixtureBuilder) checkAll() []CheckedIdentifier {
 	subjects, err := readSubjects()
 	if err != nil && s.err == nil {
 		s.err = err
 	}
-	subjects = append(subjects, subject{"device", slices.Concat(stateDevices, alertedDevices, []string{"fixture-excepted", "fixture-by-a-quarantined-one", "fixture-unknown"})})
+	subjects = append(subjects, subject{"device", slices.Concat(devicesInEachListingState, alertedDevices, []string{"fixture-excepted", "fixture-by-a-quarantined-one", "fixture-unknown"})})
 	var results []CheckedIdentifier
 	for _, subject := range subjects {
 		for _, text := range subject.Spellings {
@@ -85,9 +85,9 @@ func (s *releaseScript) checkAll() []CheckedIdentifier {
 	return results
 }
 
-func (s *releaseScript) checkIdentifier(kind, text, transactionID string) CheckedIdentifier {
+func (s *fixtureBuilder) checkIdentifier(kind, text, transactionID string) CheckedIdentifier {
 	result := CheckedIdentifier{Kind: kind, Text: text, TransactionID: transactionID}
-	output, err := s.runUnchecked(localClientName, "", "check", "--transaction-id", transactionID, "--subject", kind+"="+text)
+	output, err := s.tryRun(hubTellerProfile, "", "check", "--transaction-id", transactionID, "--subject", kind+"="+text)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitUsage {
 		result.IsRefused = true
 		return result
@@ -96,7 +96,7 @@ func (s *releaseScript) checkIdentifier(kind, text, transactionID string) Checke
 		return result
 	}
 	answer := s.parseReply(output)
-	lookup := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", kind, "--", text))
+	lookup := s.parseReply(s.run(hubTellerProfile, "", "list", "get", "--kind", kind, "--", text))
 	result.Advice, result.Listed = answer.Advice, answer.Listed
 	for _, reason := range answer.Reasons {
 		if reason.Listing != "" { // otherwise the reason is a rule

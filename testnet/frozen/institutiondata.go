@@ -7,13 +7,13 @@ import (
 // neighbourCode is the acquirer code of the second institution.
 const neighbourCode = "0188"
 
-func (s *releaseScript) addInstitutionCodes() {
+func (s *fixtureBuilder) addInstitutionCodes() {
 	s.run("hub", "", "institution", "code", "add", neighbourCode, neighbourName, "示例", "--kind", "merchant,terminal")
 	s.run("hub", "", "institution", "code", "add", "0189", "--kind", "merchant")
 }
 
 // makePermits grants, refuses and revokes acquirers' permits to use payment products.
-func (s *releaseScript) makePermits() {
+func (s *fixtureBuilder) makePermits() {
 	until := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
 	s.run("hub", "", "permit", "product", "fixture", "--name", "Fixture", "--name-zh", "示例")
 	s.run("hub", "", "permit", "grant", "--product", "app,fixture", "--acquirer", neighbourCode, "--until", until)
@@ -24,7 +24,7 @@ func (s *releaseScript) makePermits() {
 
 // reportCases reports two records with several identifiers each. Both records contain the same
 // person.
-func (s *releaseScript) reportCases() {
+func (s *fixtureBuilder) reportCases() {
 	s.run("member-1", `merchant,company,person,phone,note
 0188/4711,91350100M000100Y43,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
 0188/4712,,CN-ID/11010519491231002X,+86 139 0013 9000,示例
@@ -32,42 +32,43 @@ func (s *releaseScript) reportCases() {
 		"--column", "person=person", "--column", "phone=phone", "--column", "note=note", "-")
 }
 
-// identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedAddress is
-// blacklisted, so that only verified payers can pay from it without a challenge.
+// identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedIP is
+// blacklisted. A payment from it is challenged, unless the payer is verified.
 const (
 	identifiedPhone  = "+86 137 0013 7000"
 	identifiedDevice = "fixture-identified"
-	listedAddress    = "192.0.2.7"
+	listedIP         = "192.0.2.7"
 )
 
 // recordFindings records an identity verification, merchant inspections and payment outcomes.
-func (s *releaseScript) recordFindings() {
-	s.run("member-1", listedAddress+"\n", "list", "import", "--kind", "ip", "-")
-	s.run(localClientName, "", "attest", "add", "--identity", "passed", "--hours", "24", "--subject", "payer.phone="+identifiedPhone, "--subject", "device="+identifiedDevice)
+func (s *fixtureBuilder) recordFindings() {
+	s.run("member-1", listedIP+"\n", "list", "import", "--kind", "ip", "-")
+	s.run(hubTellerProfile, "", "attest", "add", "--identity", "passed", "--hours", "24", "--subject", "payer.phone="+identifiedPhone, "--subject", "device="+identifiedDevice)
 	nextInspection := time.Now().AddDate(0, 2, 0).Format(time.DateOnly)
 	for _, merchant := range []string{"0188/4713", "0188/4714"} {
 		s.run("member-1", "", "attest", "add", "--inspection", "failed", "--subject", "merchant="+merchant, "--next", nextInspection, "--note", "fixture")
 	}
 	s.run("member-1", "", "attest", "add", "--inspection", "passed", "--subject", "merchant=0188/4714")
-	s.run(localClientName, "", "decision", "outcome", "charged_back", "--transaction", alertedTransaction(0), "--note", "fixture 示例")
-	s.run(localClientName, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
+	// These two payments were checked earlier, in the step that provokes alerts. Record how they ended.
+	s.run(hubTellerProfile, "", "decision", "outcome", "charged_back", "--transaction", alertedTransaction(0), "--note", "fixture 示例")
+	s.run(hubTellerProfile, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
 }
 
 // fillInbox creates inbox entries for the hub: two about blacklisted merchants, and two that a
 // person has handled.
-func (s *releaseScript) fillInbox() {
-	s.run(localClientName, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
+func (s *fixtureBuilder) fillInbox() {
+	s.run(hubTellerProfile, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
 	s.run("member-1", "0188/4715\n0188/4716\n", "list", "import", "--kind", "merchant", "--code", "12", "-")
-	s.awaitOutput("subject_listed", localClientName, "inbox", "tail")
-	s.run(localClientName, "", "inbox", "take", "complaints_passed", "--by", "示例")
-	s.run(localClientName, "", "inbox", "done", "products_asked", "--by", "fixture")
+	s.awaitOutput("subject_listed", hubTellerProfile, "inbox", "tail")
+	s.run(hubTellerProfile, "", "inbox", "take", "complaints_passed", "--by", "示例")
+	s.run(hubTellerProfile, "", "inbox", "done", "products_asked", "--by", "fixture")
 }
 
 // closedDay returns a date that has ended in every time zone.
 func closedDay() string { return time.Now().AddDate(0, 0, -2).Format(time.DateOnly) }
 
 // closeDay submits an institution's payment totals for a day, and then corrects them.
-func (s *releaseScript) closeDay(profile string) {
+func (s *fixtureBuilder) closeDay(profile string) {
 	const header = "transaction_id,time,amount,currency,rail,channel,payer_country,result\n"
 	day := closedDay()
 	payment := "S-1," + day + " 09:30:00,1250,CNY,unionpay,mini_program,,success\n"
@@ -76,7 +77,7 @@ func (s *releaseScript) closeDay(profile string) {
 }
 
 // leaveOpenTasks turns a rule off for a day, and leaves a draft command that lacks a signature.
-func (s *releaseScript) leaveOpenTasks() {
+func (s *fixtureBuilder) leaveOpenTasks() {
 	s.run("hub", "", "rules", "off", "night-large", "--hours", "24", "--yes")
 	s.copyProfile("hub", "one", map[string]string{"cosigning_keys": ""})
 	s.run("one", "", "list", "lives", "--set", "21=300d", "--draft", "node:", "--why", "fixture", "--yes")

@@ -13,21 +13,21 @@ const (
 
 // killDuringReports restarts the node and kills it while several clients are reporting devices. It
 // returns the devices whose reports were acknowledged.
-func (s *releaseScript) killDuringReports() []string {
+func (s *fixtureBuilder) killDuringReports() []string {
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 	if s.err != nil {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
-	reporter := &releaseScript{ctx: ctx, program: s.program, dir: s.dir}
+	reporter := &fixtureBuilder{ctx: ctx, program: s.program, dir: s.dir}
 	acknowledged := make(chan string)
 	var group sync.WaitGroup
 	for worker := range concurrentReporters {
 		group.Go(func() {
 			for i := 0; ; i++ {
 				device := fmt.Sprintf("fixture-before-the-kill-%d-%d", worker, i)
-				if _, err := reporter.runUnchecked("hub", device+"\n", "list", "import", "--kind", "device", "-"); err != nil {
+				if _, err := reporter.tryRun("hub", device+"\n", "list", "import", "--kind", "device", "-"); err != nil {
 					return // the node is gone
 				}
 				acknowledged <- device

@@ -56,7 +56,7 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	s := &releaseScript{ctx: ctx, program: program, dir: dir}
+	s := &fixtureBuilder{ctx: ctx, program: program, dir: dir}
 	s.run("", "", "testnet", "up", "--dir", s.networkPath(), "--nodes", "1")
 	if s.err != nil {
 		return s.err
@@ -82,14 +82,14 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 
 // save records the node's state, and saves its data three times: as a backup, after a clean
 // shutdown, and after a kill.
-func (s *releaseScript) save(outDir string) error {
+func (s *fixtureBuilder) save(outDir string) error {
 	var release Release
-	facts, err := surveyProfiles(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", localClientName+".yaml"))
+	facts, err := readStateAsFacts(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubTellerProfile+".yaml"))
 	if err != nil {
 		return err
 	}
 	release.Now, release.LastAlert = time.Now().UnixMilli(), lastAlert(facts)
-	if err := writeLines(filepath.Join(outDir, surveyFile), facts); err != nil {
+	if err := writeLines(filepath.Join(outDir, factsFile), facts); err != nil {
 		return err
 	}
 	s.run("hub", "", "node", "backup", s.networkPath("backup"))

@@ -12,10 +12,10 @@ import (
 // runs its own node.
 const neighbourName = "example"
 
-// addNeighbour admits the second institution and has it exchange requests with the hub. It then
+// addSecondInstitution admits the second institution and has it exchange requests with the hub. It then
 // stops that institution's node and registers it again with unreachable ports, so that tests can
 // later run the hub's node on its own.
-func (s *releaseScript) addNeighbour() {
+func (s *fixtureBuilder) addSecondInstitution() {
 	dir := s.networkPath("nodes", neighbourName)
 	addresses := s.freeAddresses(3)
 	key := s.networkPath("profiles", neighbourName+".key")
@@ -46,7 +46,7 @@ func (s *releaseScript) addNeighbour() {
 	s.copyProfile("member-1", neighbourName, map[string]string{"certificate": neighbourName + "/tls.pem", "key": neighbourName + "/tls.key",
 		"endpoint": addresses[1], "http": addresses[2], "institution": neighbourName, "signing_key": neighbourName + ".key", "reporter": application.Reporter, "outbox": ""})
 	s.addSealingKey(neighbourName)
-	s.exchangeHolds()
+	s.exchangeHoldRequests() // requests to withhold the money of an order
 	s.sendRequestsToHub()
 	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
 	_ = nodeCmd.Wait() // its exit status does not matter
@@ -56,7 +56,7 @@ func (s *releaseScript) addNeighbour() {
 }
 
 // joinNode creates a node's files and registers it in the network.
-func (s *releaseScript) joinNode(dir string, addresses []string, reporter string, args ...string) {
+func (s *fixtureBuilder) joinNode(dir string, addresses []string, reporter string, args ...string) {
 	if s.err != nil {
 		return
 	}
@@ -81,7 +81,7 @@ func (s *releaseScript) joinNode(dir string, addresses []string, reporter string
 	}
 }
 
-func (s *releaseScript) freeAddresses(n int) []string {
+func (s *fixtureBuilder) freeAddresses(n int) []string {
 	addresses := make([]string, n)
 	for i := range addresses {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -96,7 +96,7 @@ func (s *releaseScript) freeAddresses(n int) []string {
 }
 
 // addQuarantinedInstitution admits an institution, has it report a device, and then quarantines it.
-func (s *releaseScript) addQuarantinedInstitution() {
+func (s *fixtureBuilder) addQuarantinedInstitution() {
 	key := s.networkPath("profiles", "fourth.key")
 	s.run("", "", "key", "new", "--out", key)
 	institution := s.parseReply(s.run("hub", "", "institution", "admit", "--name", "示例清算", "--reporter-key", key+".pub"))

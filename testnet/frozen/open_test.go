@@ -108,10 +108,10 @@ func verifySavedProof(t *testing.T, profiles string) {
 	}
 }
 
-// missingInBackups lists the types of facts (pieces of a node's state) that a backup does not
-// restore. This is intended for factPartner too: operators must set the limits for automatic
-// approvals again.
-var missingInBackups = []string{factAlert, factInbox, factPassed, factDraft, factPayer, factPartner}
+// missingInBackups lists the types of facts (pieces of a node's state) that a backup does not restore.
+// factPartner holds the limits up to which another institution's requests are approved automatically.
+// Operators must set these limits again after a restore.
+var missingInBackups = []string{factAlert, factInbox, factForwardedRequest, factDraft, factVerifiedPayerAdvice, factPartner}
 
 // filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
 var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "messages", "figures/", "decisions/"}

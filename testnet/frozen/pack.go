@@ -19,7 +19,7 @@ import (
 const (
 	releaseFile = "release.json"
 	answersFile = "asked.ndjson"
-	surveyFile  = "survey.ndjson.gz"
+	factsFile   = "survey.ndjson.gz" // the node's readable state, one fact a line
 	networkFile = "network.tar.gz"
 	stoppedFile = "stopped.tar.gz"
 	killedFile  = "killed.tar.gz"
@@ -31,7 +31,7 @@ const (
 const fileSizeRecord = "RISKNET.size"
 
 // pack archives the network's files and directories that match the patterns.
-func (s *releaseScript) pack(file string, patterns ...string) {
+func (s *fixtureBuilder) pack(file string, patterns ...string) {
 	if s.err != nil {
 		return
 	}
@@ -80,7 +80,7 @@ func packTree(archive *tar.Writer, base, root string) error {
 }
 
 // compress writes a compressed copy of a file.
-func (s *releaseScript) compress(file, source string) {
+func (s *fixtureBuilder) compress(file, source string) {
 	if s.err != nil {
 		return
 	}

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// exchangeHolds has the hub and the second institution send each other warnings about purchase
+// exchangeHoldRequests has the hub and the second institution send each other warnings about purchase
 // orders, and requests to withhold (hold) their payment. Some requests stay unanswered. The second
 // institution's node must be running.
-func (s *releaseScript) exchangeHolds() {
-	s.run(localClientName, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
+func (s *fixtureBuilder) exchangeHoldRequests() {
+	s.run(hubTellerProfile, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
 	for _, order := range heldOrders {
-		asker, partner := localClientName, neighbourName
+		asker, partner := hubTellerProfile, neighbourName
 		if order == "H-asked-here" || order == "H-held-here" {
 			asker, partner = neighbourName, "hub"
 		}
@@ -25,20 +25,20 @@ func (s *releaseScript) exchangeHolds() {
 	}
 	s.retry(neighbourName, "hold", "return", "H-returned")
 	s.retry(neighbourName, "hold", "refuse", "H-refused", "--reason", "already_settled")
-	s.run(localClientName, "", "hold", "withdraw", "H-withdrawn")
-	s.retry(localClientName, "hold", "allow", "H-held-here")
-	s.retry(localClientName, "hold", "place", "H-held-here", "--amount", "40000", "--paid-by", neighbourName, "--order-amount", "50000")
+	s.run(hubTellerProfile, "", "hold", "withdraw", "H-withdrawn")
+	s.retry(hubTellerProfile, "hold", "allow", "H-held-here")
+	s.retry(hubTellerProfile, "hold", "place", "H-held-here", "--amount", "40000", "--paid-by", neighbourName, "--order-amount", "50000")
 
-	s.run(localClientName, "", "warning", "send", "W-1", "W-2", "--partner", neighbourName, "--code", "12", "--note", "fixture 示例")
+	s.run(hubTellerProfile, "", "warning", "send", "W-1", "W-2", "--partner", neighbourName, "--code", "12", "--note", "fixture 示例")
 	s.run(neighbourName, "", "warning", "send", "W-3", "--partner", "hub", "--code", "21", "--note", "fixture")
 	s.retry(neighbourName, "warning", "seen", "W-1")
 	s.retry(neighbourName, "warning", "done", "W-1", "--result", "3")
-	s.awaitOutput("W-3", localClientName, "warning", "list")
+	s.awaitOutput("W-3", hubTellerProfile, "warning", "list")
 	for order, state := range map[string]string{"H-held": "held", "H-returned": "returned", "H-refused": "refused", "H-withdrawn": "lapsed",
 		"H-asked": "asked", "H-asked-here": "asked", "H-held-here": "partly_held"} {
-		s.awaitOutput(`"`+state+`"`, localClientName, "hold", "list", order)
+		s.awaitOutput(`"`+state+`"`, hubTellerProfile, "hold", "list", order)
 	}
-	s.awaitOutput(`"done"`, localClientName, "warning", "list", "--sent")
+	s.awaitOutput(`"done"`, hubTellerProfile, "warning", "list", "--sent")
 }
 
 // heldOrders lists order numbers. Each is named after the final state of its hold request. The
@@ -47,7 +47,7 @@ var heldOrders = []string{"H-asked", "H-held", "H-returned", "H-refused", "H-wit
 
 // sendRequestsToHub has the second institution send a product request, a complaint and a day's
 // totals. The hub leaves them unanswered.
-func (s *releaseScript) sendRequestsToHub() {
+func (s *fixtureBuilder) sendRequestsToHub() {
 	s.run(neighbourName, "", "permit", "ask", "--product", "palm", "--acquirer", neighbourCode)
 	listing := s.reportDevice("fixture-objected-elsewhere")
 	s.run(neighbourName, "", "complaint", "open", "--listing", listing, "--ground", "not_me", "--note", "fixture")
@@ -57,17 +57,17 @@ func (s *releaseScript) sendRequestsToHub() {
 
 // retry repeats a command until it succeeds, because it may depend on data that has not arrived
 // from another node yet.
-func (s *releaseScript) retry(profile string, args ...string) {
+func (s *fixtureBuilder) retry(profile string, args ...string) {
 	s.repeat(func() error {
-		_, err := s.runUnchecked(profile, "", args...)
+		_, err := s.tryRun(profile, "", args...)
 		return err
 	})
 }
 
 // awaitOutput repeats a command until its output contains want.
-func (s *releaseScript) awaitOutput(want, profile string, args ...string) {
+func (s *fixtureBuilder) awaitOutput(want, profile string, args ...string) {
 	s.repeat(func() error {
-		output, err := s.runUnchecked(profile, "", args...)
+		output, err := s.tryRun(profile, "", args...)
 		if err == nil && !bytes.Contains(output, []byte(want)) {
 			err = errors.New(args[0] + " " + args[1] + " does not say " + want + ": " + string(output))
 		}
@@ -75,7 +75,7 @@ func (s *releaseScript) awaitOutput(want, profile string, args ...string) {
 	})
 }
 
-func (s *releaseScript) repeat(attempt func() error) {
+func (s *fixtureBuilder) repeat(attempt func() error) {
 	for deadline := time.Now().Add(time.Minute); s.err == nil; s.pause(200 * time.Millisecond) {
 		err := attempt()
 		if err == nil {

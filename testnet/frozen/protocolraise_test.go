@@ -30,8 +30,8 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	if protocol < 5 {
 		profile = "one"
 	}
-	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeRules(2), "--activate", "--yes")
-	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeRules(3), "--activate", "--yes")
+	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(2), "--activate", "--yes")
+	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(3), "--activate", "--yes")
 	if protocol < 5 {
 		n.wantResult(newProgram, "one", fmt.Sprintf("this needs protocol 5, and the network has %d in force; publish a rule set without the rule", protocol), "rules", "off", "stop-large", "--yes")
 		n.wantResult(newProgram, "one", "use risknet rules activate 2", "rules", "rollback", "2", "--yes")
@@ -51,17 +51,17 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	for protocol++; protocol <= latestProtocol; protocol++ {
 		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
 	}
-	n.wantResult(newProgram, "one", "a new rule set needs 2 keys of the hub, and you sign with 1", "rules", "publish", n.writeRules(4), "--activate", "--yes")
+	n.wantResult(newProgram, "one", "a new rule set needs 2 keys of the hub, and you sign with 1", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "rollback", "2", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "off", "stop-large", "--yes")
-	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeRules(4), "--activate", "--yes")
+	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
 	n.wantEqualRoots(newProgram)
 	n.wantBrake(newProgram, "watching")
 	n.wantResult(newProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// wantBrake checks the state of the brake on the first upgraded node. The brake reverts rules that
-// stop too many payments.
+// wantBrake checks the state of the brake at the node of member-1. The brake reverts rules that stop too
+// many payments.
 func (n *mixedNetwork) wantBrake(program, want string) {
 	n.t.Helper()
 	if got := n.awaitMatch(`"state":"(\w+)"`, program, "member-1", "rules", "brake", "-o", "json"); got != want {
@@ -92,7 +92,7 @@ func (n *mixedNetwork) makeOneKeyProfile() {
 	}
 }
 
-func (n *mixedNetwork) writeRules(i int) string {
+func (n *mixedNetwork) writeRuleSetNumber(i int) string {
 	n.t.Helper()
 	file := filepath.Join(n.dir, fmt.Sprintf("rules%d.yaml", i))
 	text := fmt.Sprintf(`name: set %d

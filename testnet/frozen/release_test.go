@@ -37,7 +37,7 @@ type release struct {
 	Release
 	dir     string
 	answers []CheckedIdentifier
-	facts   []Fact
+	facts   []Fact // the node's recorded state, one item per fact
 }
 
 func (r *release) file(name string) string { return filepath.Join(r.dir, name) }
@@ -56,7 +56,7 @@ func loadRelease(t *testing.T, dir string) *release {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.answers, r.facts = decodeLines[CheckedIdentifier](t, answersText), decodeLines[Fact](t, gunzip(t, r.file(surveyFile)))
+	r.answers, r.facts = decodeLines[CheckedIdentifier](t, answersText), decodeLines[Fact](t, gunzip(t, r.file(factsFile)))
 	if len(r.answers) < 100 || len(r.facts) < 100 {
 		t.Fatalf("%s is incomplete: it has %d answers and %d facts", dir, len(r.answers), len(r.facts))
 	}
@@ -155,7 +155,7 @@ func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *op
 	start := time.Now()
 	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: func() time.Time { return time.UnixMilli(r.Now).Add(time.Since(start)) }}
 	n.serve(t, cfg)
-	n.hub, n.localClient = n.client(t, "hub"), n.client(t, localClientName)
+	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubTellerProfile)
 	return n
 }
 

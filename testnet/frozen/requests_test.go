@@ -20,6 +20,7 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {
+		// A permit allows an acquirer to use a payment product.
 		t.Skipf("the released program creates a network with protocol %d, which supports neither complaints nor permits", protocol)
 	}
 	for profile, program := range map[string]string{"hub": oldProgram, "member-1": newProgram, "member-2": oldProgram} {
@@ -44,9 +45,8 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	n.wantResult(oldProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// exchangeHold has asker request that the payment for a purchase order be withheld. answerer
-// withholds the money and then returns it to the payer. It also exchanges a warning about another
-// order.
+// exchangeHold has asker request that the payment for a purchase order be withheld. answerer withholds the
+// money and then returns it to the payer. The two also exchange a warning about another order.
 func (n *mixedNetwork) exchangeHold(askerProgram, asker, answererProgram, answerer string) {
 	n.t.Helper()
 	order, warnedOrder := "H-"+asker, "W-"+asker

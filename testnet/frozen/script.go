@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// releaseScript runs commands of the released program in sequence. After the first error, it skips
+// fixtureBuilder runs commands of the released program in sequence. After the first error, it skips
 // all further commands.
-type releaseScript struct {
+type fixtureBuilder struct {
 	ctx     context.Context
 	program string
 	dir     string // working directory
@@ -35,7 +35,7 @@ type reply struct {
 	Listings []struct {
 		ID string `json:"id"`
 	} `json:"listings"`
-	Around []struct {
+	Around []struct { // listings of enclosing IP ranges or domains
 		ID string `json:"id"`
 	} `json:"around"`
 	Complaints []struct {
@@ -43,22 +43,22 @@ type reply struct {
 	} `json:"complaints"`
 }
 
-func (s *releaseScript) networkPath(parts ...string) string {
+func (s *fixtureBuilder) networkPath(parts ...string) string {
 	return filepath.Join(append([]string{s.dir, "net"}, parts...)...)
 }
 
 // run runs a command with a client profile and returns its output. It records any error in s.err.
-func (s *releaseScript) run(profile, input string, args ...string) []byte {
+func (s *fixtureBuilder) run(profile, input string, args ...string) []byte {
 	if s.err != nil {
 		return nil
 	}
-	output, err := s.runUnchecked(profile, input, args...)
+	output, err := s.tryRun(profile, input, args...)
 	s.err = err
 	return output
 }
 
-// runUnchecked is like run, but returns the error instead of recording it.
-func (s *releaseScript) runUnchecked(profile, input string, args ...string) ([]byte, error) {
+// tryRun is like run, but returns the error instead of recording it.
+func (s *fixtureBuilder) tryRun(profile, input string, args ...string) ([]byte, error) {
 	cmd := s.command(profile, args...)
 	var stderr bytes.Buffer
 	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &stderr
@@ -69,14 +69,14 @@ func (s *releaseScript) runUnchecked(profile, input string, args ...string) ([]b
 	return output, nil
 }
 
-func (s *releaseScript) parseReply(output []byte) (r reply) {
+func (s *fixtureBuilder) parseReply(output []byte) (r reply) {
 	if s.err == nil {
 		s.err = json.Unmarshal(output, &r)
 	}
 	return r
 }
 
-func (s *releaseScript) command(profile string, args ...string) *exec.Cmd {
+func (s *fixtureBuilder) command(profile string, args ...string) *exec.Cmd {
 	if profile != "" {
 		args = append([]string{"--profile", s.networkPath("profiles", profile+".yaml"), "-o", "json"}, args...)
 	}
@@ -86,14 +86,14 @@ func (s *releaseScript) command(profile string, args ...string) *exec.Cmd {
 }
 
 // stopNetwork stops all nodes, even after an interrupt.
-func (s *releaseScript) stopNetwork() error {
+func (s *fixtureBuilder) stopNetwork() error {
 	s.ctx = context.WithoutCancel(s.ctx)
-	_, err := s.runUnchecked("", "", "testnet", "down", "--dir", s.networkPath())
+	_, err := s.tryRun("", "", "testnet", "down", "--dir", s.networkPath())
 	return err
 }
 
 // writeFile creates a file in the working directory and returns its path.
-func (s *releaseScript) writeFile(name, text string) string {
+func (s *fixtureBuilder) writeFile(name, text string) string {
 	path := filepath.Join(s.dir, name)
 	if s.err == nil {
 		s.err = os.WriteFile(path, []byte(text), 0o600)
@@ -102,7 +102,7 @@ func (s *releaseScript) writeFile(name, text string) string {
 }
 
 // pause sleeps. The script cannot fake time, because the released program uses the real clock.
-func (s *releaseScript) pause(d time.Duration) {
+func (s *fixtureBuilder) pause(d time.Duration) {
 	select {
 	case <-s.ctx.Done():
 	case <-time.After(d):

@@ -13,9 +13,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// localClientName is the profile of a client program of the node's own institution. The node
+// hubTellerProfile is the profile of a client program of the node's own institution. The node
 // records payment checks and sends alerts only for such clients.
-const localClientName = "teller"
+const hubTellerProfile = "teller"
 
 const rules = `name: fixture
 utc_offset: "+08:00"
@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings sets the keys that a test network would leave at their defaults. This way, tests of
-// later versions verify that every key is still accepted.
+// settings contains the configuration options that a test network would leave at their defaults. This way,
+// tests of later versions verify that every option is still accepted.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -49,7 +49,7 @@ dynamics: {subjects: 30000}
 `
 
 // runAll runs the whole script, which exercises as many features as possible.
-func (s *releaseScript) runAll() {
+func (s *fixtureBuilder) runAll() {
 	s.configure()
 	s.admitInstitutions()
 	s.run("hub", "", "list", "lives", "--set", "12=1800d", "--yes")
@@ -57,7 +57,7 @@ func (s *releaseScript) runAll() {
 	for _, name := range []string{"hub", "member-1", "third"} {
 		s.addSealingKey(name)
 	}
-	s.addNeighbour() // must come before the listings below exist
+	s.addSecondInstitution() // the listings below must not exist yet
 	s.addQuarantinedInstitution()
 	s.reportAll("hub", "own", 1)
 	s.newEpoch()
@@ -87,7 +87,7 @@ const (
 )
 
 // configure adds settings and the institution's reporter id to the node's configuration.
-func (s *releaseScript) configure() {
+func (s *fixtureBuilder) configure() {
 	changes := map[string]any{}
 	if err := yaml.Unmarshal([]byte(settings), &changes); err != nil {
 		s.err = errors.Join(s.err, err)
@@ -100,7 +100,7 @@ func (s *releaseScript) configure() {
 
 // editYAML reads a YAML file, calls change on its fields, and writes the result to dst, unless dst
 // is empty.
-func (s *releaseScript) editYAML(src, dst string, change func(fields map[string]any)) {
+func (s *fixtureBuilder) editYAML(src, dst string, change func(fields map[string]any)) {
 	if s.err != nil {
 		return
 	}
@@ -120,10 +120,10 @@ func (s *releaseScript) editYAML(src, dst string, change func(fields map[string]
 
 // admitInstitutions creates the hub's client program, admits an institution with a Chinese name,
 // and leaves four applicants in different admission stages.
-func (s *releaseScript) admitInstitutions() {
+func (s *fixtureBuilder) admitInstitutions() {
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
-		"--institution", "hub", "--name", localClientName, "--out", s.networkPath("profiles", localClientName))
-	s.copyProfile("hub", localClientName, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
+		"--institution", "hub", "--name", hubTellerProfile, "--out", s.networkPath("profiles", hubTellerProfile))
+	s.copyProfile("hub", hubTellerProfile, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
 		"signing_key": "", "cosigning_keys": "", "reporter": "", "outbox": ""})
 
 	key := s.networkPath("profiles", "third.key")
@@ -144,7 +144,7 @@ func (s *releaseScript) admitInstitutions() {
 }
 
 // copyProfile writes a copy of a profile with some changes. An empty value removes the key.
-func (s *releaseScript) copyProfile(from, to string, changes map[string]string) {
+func (s *fixtureBuilder) copyProfile(from, to string, changes map[string]string) {
 	s.editYAML(s.networkPath("profiles", from+".yaml"), s.networkPath("profiles", to+".yaml"), func(fields map[string]any) {
 		for key, value := range changes {
 			if fields[key] = value; value == "" {
@@ -156,7 +156,7 @@ func (s *releaseScript) copyProfile(from, to string, changes map[string]string) 
 
 // reportAll blacklists every n-th identifier of spellings.tsv in all its spellings. Spellings that
 // the program considers distinct get separate listings (blacklist entries).
-func (s *releaseScript) reportAll(profile, origin string, n int) {
+func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
 		s.err = err
@@ -187,14 +187,14 @@ func (s *releaseScript) reportAll(profile, origin string, n int) {
 }
 
 // newEpoch adds a second key for hashing identifiers, so that two are in use.
-func (s *releaseScript) newEpoch() {
+func (s *fixtureBuilder) newEpoch() {
 	keys := s.networkPath("nodes", "n1", "token.keys")
 	s.run("", "", "epoch", "new", "--number", "2", "--append", keys)
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 	s.run("hub", "", "epoch", "open", "--number", "2", "--token-keys", keys, "--yes")
 }
 
-func (s *releaseScript) changePolicy() {
+func (s *fixtureBuilder) changePolicy() {
 	if s.err != nil {
 		return
 	}
@@ -206,32 +206,32 @@ func (s *releaseScript) changePolicy() {
 }
 
 // makeListingsInEachState creates a device listing in each reachable state.
-func (s *releaseScript) makeListingsInEachState() {
+func (s *fixtureBuilder) makeListingsInEachState() {
 	report := s.reportDevice
 	inTwoSeconds := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
-	report(stateDevices[0], "--expires", "3s")
-	report(stateDevices[1], "--effective", time.Now().AddDate(0, 0, 90).UTC().Format(time.DateOnly), "--expires", "300d")
-	report(stateDevices[2], "--review", inTwoSeconds, "--source-date", "2026-01-01")
-	report(stateDevices[3], "--review", inTwoSeconds, "--source-date", "2026-01-01")
-	s.run("member-1", "", "list", "lift", report(stateDevices[4]), "--note", "fixture")
-	s.run("hub", "", "list", "lift", report(stateDevices[5]), "--reason", "error", "--note", "fixture")
-	s.run("hub", "", "list", "suspend", report(stateDevices[6]), "--note", "fixture")
-	resumed := report(stateDevices[7], "--role", "victim")
+	report(devicesInEachListingState[0], "--expires", "3s")
+	report(devicesInEachListingState[1], "--effective", time.Now().AddDate(0, 0, 90).UTC().Format(time.DateOnly), "--expires", "300d")
+	report(devicesInEachListingState[2], "--review", inTwoSeconds, "--source-date", "2026-01-01")
+	report(devicesInEachListingState[3], "--review", inTwoSeconds, "--source-date", "2026-01-01")
+	s.run("member-1", "", "list", "lift", report(devicesInEachListingState[4]), "--note", "fixture")
+	s.run("hub", "", "list", "lift", report(devicesInEachListingState[5]), "--reason", "error", "--note", "fixture")
+	s.run("hub", "", "list", "suspend", report(devicesInEachListingState[6]), "--note", "fixture")
+	resumed := report(devicesInEachListingState[7], "--role", "victim")
 	s.run("hub", "", "list", "suspend", resumed, "--note", "fixture")
 	s.run("hub", "", "list", "resume", resumed, "--note", "fixture")
-	report(stateDevices[8])
-	report(stateDevices[8], "--note", "something else", "--tier", "3", "--expires", "60d")
-	listing := report(stateDevices[9], "--level", "1")
+	report(devicesInEachListingState[8])
+	report(devicesInEachListingState[8], "--note", "something else", "--tier", "3", "--expires", "60d")
+	listing := report(devicesInEachListingState[9], "--level", "1")
 	s.run("hub", "", "feedback", "--listing", listing, "--action", "hold_funds", "--result", "confirmed")
 	s.run("third", "", "feedback", "--listing", listing, "--action", "step_up")
 	s.pause(3 * time.Second)
-	report(stateDevices[3], "--note", "new evidence", "--expires", "90d", "--source-date", "2026-02-01")
+	report(devicesInEachListingState[3], "--note", "new evidence", "--expires", "90d", "--source-date", "2026-02-01")
 }
 
 // reportDevice reports a device as member-1, and returns the id of the listing.
-func (s *releaseScript) reportDevice(name string, args ...string) string {
+func (s *fixtureBuilder) reportDevice(name string, args ...string) string {
 	s.run("member-1", name+"\n", append([]string{"list", "import", "--kind", "device", "-"}, args...)...)
-	result := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", "device", name))
+	result := s.parseReply(s.run(hubTellerProfile, "", "list", "get", "--kind", "device", name))
 	if s.err == nil && len(result.Listings) == 0 {
 		s.err = fmt.Errorf("%s is not listed", name)
 	}
@@ -241,13 +241,13 @@ func (s *releaseScript) reportDevice(name string, args ...string) string {
 	return result.Listings[0].ID
 }
 
-// stateDevices are device ids, each named after the state of its listing.
-var stateDevices = []string{"fixture-ended", "fixture-effective-later", "fixture-review-due", "fixture-renewed", "fixture-withdrawn",
+// devicesInEachListingState are device ids, each named after the state of its listing.
+var devicesInEachListingState = []string{"fixture-ended", "fixture-effective-later", "fixture-review-due", "fixture-renewed", "fixture-withdrawn",
 	"fixture-error", "fixture-suspended", "fixture-resumed", "fixture-revised", "fixture-feedback"}
 
 // makeExceptions creates network-wide protections and local exceptions. Both override the effect of
 // listings.
-func (s *releaseScript) makeExceptions() {
+func (s *fixtureBuilder) makeExceptions() {
 	s.run("hub", "", "protect", "add", "--kind", "merchant", "--expires", "360d", "--covers", "示例", "--comment", "fixture", "0102/899000000009901")
 	s.run("hub", "", "protect", "add", "--kind", "device", "--expires", "300d", "--covers", "fixture", "--comment", "fixture", "6F1E2D3C-4B5A-4978-8A6B-5C4D3E2F1A0B")
 	ended := s.parseReply(s.run("hub", "", "protect", "add", "--kind", "domain", "--expires", "90d", "--covers", "fixture", "--comment", "fixture", "protected-fixture.example"))
@@ -260,16 +260,16 @@ func (s *releaseScript) makeExceptions() {
 
 // makeAlerts checks payments to two payees, and then blacklists and clears the first. The second is
 // blacklisted later, by the test that opens the saved data.
-func (s *releaseScript) makeAlerts() {
+func (s *fixtureBuilder) makeAlerts() {
 	for i, device := range alertedDevices {
-		s.run(localClientName, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
+		s.run(hubTellerProfile, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
 			"--amount", "9900", "--currency", "CNY")
 	}
 	s.pause(time.Second) // the node writes its journal asynchronously
 	s.run("member-1", alertedDevices[0]+"\n", "list", "import", "--kind", "device", "-")
-	s.run(localClientName, "", "alerts", "tail", "--follow", "--count", "1")
+	s.run(hubTellerProfile, "", "alerts", "tail", "--follow", "--count", "1")
 	s.run("member-1", "", "list", "lift", "--kind", "device", alertedDevices[0])
-	s.run(localClientName, "", "alerts", "tail", "--follow", "--count", "2")
+	s.run(hubTellerProfile, "", "alerts", "tail", "--follow", "--count", "2")
 }
 
 // alertedDevices are the two payees of makeAlerts.

@@ -28,8 +28,8 @@ const (
 	factAlert = "alert"
 )
 
-// surveyProfiles calls survey with the clients of two profiles.
-func surveyProfiles(ctx context.Context, hub, localClient string) ([]Fact, error) {
+// readStateAsFacts calls survey with the clients of two profiles.
+func readStateAsFacts(ctx context.Context, hub, localClient string) ([]Fact, error) {
 	var clients []*client.Client
 	for _, file := range []string{hub, localClient} {
 		profile, err := client.LoadProfile(file)
@@ -58,7 +58,7 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	if s.addError(err); err == nil {
 		s.addFact("policy", client.WritePolicy(policy))
 	}
-	lifetimes, defaultDays, err := hub.Lives(ctx)
+	lifetimes, defaultDays, err := hub.Lives(ctx) // maximum lifetimes of listings, by risk type
 	s.addError(err)
 	codes := []map[string]any{}
 	for _, lifetime := range lifetimes {
@@ -81,7 +81,7 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	}))
 	s.readComplaints()
 	s.readPermits()
-	s.readClosedDays(now)
+	s.readDailyTotals(now)
 	s.readInstitutionData(localClient)
 	s.readDrafts(now)
 	return s.facts, s.err

@@ -14,15 +14,15 @@ import (
 // Types of facts that are local to the node. They are not replicated, so backups do not contain
 // them.
 const (
-	factHold    = "hold"
-	factWarning = "warning"
-	factPartner = "partner"
-	factInbox   = "inbox"
-	factOutcome = "outcome"
-	factDay     = "day"
-	factPassed  = "passed"
-	factDraft   = "draft"
-	factPayer   = "identified"
+	factHold                = "hold"
+	factWarning             = "warning"
+	factPartner             = "partner"
+	factInbox               = "inbox"
+	factOutcome             = "outcome"
+	factDay                 = "day"
+	factForwardedRequest    = "passed"
+	factDraft               = "draft"
+	factVerifiedPayerAdvice = "identified"
 )
 
 // readComplaints records the complaints, their decrypted texts, and the holidays that extend their
@@ -34,7 +34,7 @@ func (s *surveyor) readComplaints() {
 		for _, c := range page.Complaints {
 			ids = append(ids, c.Id)
 		}
-		for i, period := range page.Closed {
+		for i, period := range page.Closed { // holidays, which do not count towards deadlines
 			s.addMessage(fmt.Sprintf("closed %d", i), period)
 		}
 		return nil
@@ -68,18 +68,18 @@ func (s *surveyor) readPermits() {
 	s.addError(err)
 	for _, w := range pendingPermits {
 		s.addError(w.Err)
-		s.addFact(factPassed+" "+w.ID, map[string]any{"by": w.Institution, "product": w.Product, "acquirer": w.Acquirer})
+		s.addFact(factForwardedRequest+" "+w.ID, map[string]any{"by": w.Institution, "product": w.Product, "acquirer": w.Acquirer})
 	}
 	forwarded, err := s.hub.PassedToHub(s.ctx)
 	s.addError(err)
 	for _, p := range forwarded {
 		s.addError(p.Err)
-		s.addFact(factPassed+" "+p.ID, map[string]any{"by": p.Institution, "text": string(p.Text)})
+		s.addFact(factForwardedRequest+" "+p.ID, map[string]any{"by": p.Institution, "text": string(p.Text)})
 	}
 }
 
-// readClosedDays records the submitted daily totals, and whether the ledger contains their hashes.
-func (s *surveyor) readClosedDays(now time.Time) {
+// readDailyTotals records the submitted daily totals, and whether the ledger contains their hashes.
+func (s *surveyor) readDailyTotals(now time.Time) {
 	from, to := now.AddDate(-1, 0, 0).Format(time.DateOnly), now.Format(time.DateOnly)
 	days, err := s.hub.KeptDays(s.ctx, from, to, false)
 	s.addError(err)
@@ -118,12 +118,12 @@ func (s *surveyor) readInstitutionData(localClient *client.Client) {
 		s.addError(err)
 	}
 	var q client.Question
-	for field, value := range map[string]string{"payer.phone": identifiedPhone, "device": identifiedDevice, "payer.ip": listedAddress} {
+	for field, value := range map[string]string{"payer.phone": identifiedPhone, "device": identifiedDevice, "payer.ip": listedIP} {
 		s.addError(q.Set(field, value))
 	}
 	answer, err := localClient.Check(s.ctx, &q)
 	if s.addError(err); err == nil {
-		s.addFact(factPayer, map[string]any{"advice": answer.Advice, "listed": answer.Listed})
+		s.addFact(factVerifiedPayerAdvice, map[string]any{"advice": answer.Advice, "listed": answer.Listed})
 	}
 }
 
@@ -144,6 +144,7 @@ func (s *surveyor) readDrafts(now time.Time) {
 	if s.addError(err); err != nil {
 		return
 	}
+	// KeepDrafts also returns all stored drafts.
 	response, err := apiv1.NewDraftsClient(conn).KeepDrafts(s.ctx, req)
 	s.addError(err)
 	for _, stored := range response.GetDrafts() {

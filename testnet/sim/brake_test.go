@@ -28,8 +28,8 @@ rules:
 `
 )
 
-// activateRules publishes a rule set, and activates it with both keys of the hub.
-func (network *holdNetwork) activateRules(source string) {
+// activateRules publishes a rule set as the hub, and activates it.
+func (network *paymentNetwork) activateRules(source string) {
 	network.Helper()
 	network.runAs("hub", func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		version, err := c.PublishRules(ctx, a, []byte(source))
@@ -41,7 +41,7 @@ func (network *holdNetwork) activateRules(source string) {
 }
 
 // sendPayments sends payment checks to each node at 50 per second, and returns the answers by node.
-func (network *holdNetwork) sendPayments(nodes []*machine, payments int) map[string][]*apiv1.CheckResponse {
+func (network *paymentNetwork) sendPayments(nodes []*machine, payments int) map[string][]*apiv1.CheckResponse {
 	network.Helper()
 	answers := make([][]*apiv1.CheckResponse, len(nodes))
 	errs := make([]error, len(nodes))
@@ -87,7 +87,7 @@ func countStopped(answers []*apiv1.CheckResponse) (n int) {
 
 // wantInboxEntry waits for an inbox entry of the given type. want has the form "state [rules]
 // count".
-func (network *holdNetwork) wantInboxEntry(m *machine, entryType, want string) {
+func (network *paymentNetwork) wantInboxEntry(m *machine, entryType, want string) {
 	network.Helper()
 	if err := network.await(3*time.Minute, func() error {
 		got := "nothing"
@@ -108,7 +108,7 @@ func (network *holdNetwork) wantInboxEntry(m *machine, entryType, want string) {
 	}
 }
 
-func (network *holdNetwork) switchBrake(m *machine, off bool) {
+func (network *paymentNetwork) setBrakeOff(m *machine, off bool) {
 	network.Helper()
 	if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 		brake, err := c.Brake(ctx)
@@ -154,7 +154,7 @@ func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 				t.Errorf("%s stops %d payments after a restart", name, n)
 			}
 		}
-		network.switchBrake(network.machines[1], true)
+		network.setBrakeOff(network.machines[1], true)
 		time.Sleep(5 * time.Second) // let the change reach the institution's other node
 		for name, answers := range network.sendPayments(network.machines, 5) {
 			want := 0

@@ -104,7 +104,7 @@ func (w *longRun) advanceToDay(day int) {
 func (w *longRun) advanceClock(target time.Duration) {
 	w.Helper()
 	for _, m := range w.machines {
-		if m.life != nil {
+		if m.life != nil { // the node is running
 			if err := m.halt(); err != nil {
 				w.Fatal(err)
 			}
@@ -126,7 +126,7 @@ func (w *longRun) startNode(m *machine) {
 	}
 }
 
-// awaitReady waits until all running nodes are ready, and voters can vote.
+// awaitReady waits until all running nodes are ready, and Raft's voters can take part in elections.
 func (w *longRun) awaitReady() {
 	w.Helper()
 	if err := w.await(time.Minute, func() error {
@@ -225,8 +225,10 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 			if m.listing != 0 && m.listing != i+1 {
 				continue
 			}
+			// Discard the complainant's secret receipt, and keep only the complaint id derived from it.
 			_, complaint := client.NewReceipt()
 			w.complaints[m.name] = append(w.complaints[m.name], complaint)
+			// Words is the text of the complaint, which is empty here.
 			complaints = append(complaints, client.PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
 		}
 	}

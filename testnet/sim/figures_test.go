@@ -149,7 +149,7 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		}
 		w.wantTextInFiles(hub.data(), true, ciphertextPieces...)
 		w.wantTextInFiles(memberNode.data(), true, ciphertextPieces...)
-		w.wantTextInFiles(uninvolved.data(), false, ciphertextPieces...) // this directory holds the state, the ledger and the log
+		w.wantTextInFiles(uninvolved.data(), false, ciphertextPieces...) // no other node may store the ciphertext
 		w.wantTextInFiles(w.backup(uninvolved, "backup"), false, ciphertextPieces...)
 	})
 }

@@ -18,7 +18,7 @@ import (
 
 // askHoldGroup asks the acquirer to withhold (hold) the payments for several purchase orders of a
 // merchant.
-func (network *holdNetwork) askHoldGroup(node *machine, merchant string, orders ...string) (holds []*apiv1.Hold) {
+func (network *paymentNetwork) askHoldGroup(node *machine, merchant string, orders ...string) (holds []*apiv1.Hold) {
 	network.Helper()
 	var requests []*apiv1.AskHoldRequest
 	for _, order := range orders {
@@ -38,7 +38,7 @@ func (network *holdNetwork) askHoldGroup(node *machine, merchant string, orders 
 
 // concede files a complaint about a blacklisted merchant, and has the wallet provider admit that
 // its report was wrong. It uses the hub's node, because the provider's own nodes may be down.
-func (network *holdNetwork) concede(merchant string) {
+func (network *paymentNetwork) concede(merchant string) {
 	network.Helper()
 	network.complain(disputedMerchant{name: merchant})
 	c, err := network.dial("desk", "member-1", network.machines[0])
@@ -50,13 +50,14 @@ func (network *holdNetwork) concede(merchant string) {
 	if err != nil {
 		network.Fatal(err)
 	}
+	// Words is the text of the answer, which is empty here.
 	answer := client.PreparedAct{ComplaintAnswer: risk.ComplaintAnswer{Complaint: network.complaints[merchant][0], Act: risk.Concede}, Words: risk.NewBody(nil)}
 	if _, err := client.AnswerComplaints(context.Background(), author, []client.PreparedAct{answer}); err != nil {
 		network.Fatal(err)
 	}
 }
 
-func (network *holdNetwork) wantEntry(node *machine, want string) {
+func (network *paymentNetwork) wantEntry(node *machine, want string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
 		if got := network.inbox(node); !slices.Contains(got, want) {
@@ -103,6 +104,7 @@ func TestConcessionWithdrawsHoldsOnceAtAnyNode(t *testing.T) {
 			network.wantHoldState(network.acquirer, holds[i][1].Id, "lapsed")
 		}
 		network.wantEntry(wallets[0], "holds_conceded  2")
+		// The third institution has holds on this merchant too, so it is asked to review them.
 		network.wantEntry(network.third, "holds_doubted  2")
 		time.Sleep(time.Minute) // give every node time to send its withdrawals
 		network.wantHoldState(network.acquirer, thirdPartyHolds[0].Id, "asked")

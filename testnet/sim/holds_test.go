@@ -15,11 +15,11 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// holdNetwork is a network for testing holds. In a hold, a wallet provider (member-1) asks an
-// acquirer (member-2) to withhold the payment for a purchase order. The orders field simulates the
+// paymentNetwork is a network for tests of payments and holds. In a hold, a wallet provider (member-1) asks
+// an acquirer (member-2) to withhold the payment for a purchase order. The orders field simulates the
 // acquirer's settlement system.
-type holdNetwork struct {
-	*longRun
+type paymentNetwork struct {
+	*longRun                // the underlying simulated network
 	wallet, acquirer, third *machine
 	orders                  map[string]order
 }
@@ -30,7 +30,7 @@ type order struct {
 	settled bool
 }
 
-func (network *holdNetwork) runAt(m *machine, run func(ctx context.Context, c *client.Client) error) error {
+func (network *paymentNetwork) runAt(m *machine, run func(ctx context.Context, c *client.Client) error) error {
 	network.Helper()
 	c, err := network.dial("desk", m.Institution, m)
 	if err != nil {
@@ -40,7 +40,7 @@ func (network *holdNetwork) runAt(m *machine, run func(ctx context.Context, c *c
 	return run(context.Background(), c)
 }
 
-func (network *holdNetwork) askHold(orderNumber string, amount int64) (id string) {
+func (network *paymentNetwork) askHold(orderNumber string, amount int64) (id string) {
 	network.Helper()
 	if err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {
 		h, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: orderNumber, Amount: amount, Currency: "CNY", Code: 12, Words: "the payer of " + orderNumber + " was deceived"})
@@ -53,7 +53,7 @@ func (network *holdNetwork) askHold(orderNumber string, amount int64) (id string
 }
 
 // answerTasks plays the acquirer's settlement system and answers all pending requests.
-func (network *holdNetwork) answerTasks() {
+func (network *paymentNetwork) answerTasks() {
 	network.Helper()
 	if err := network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 		return c.Holds(ctx, &apiv1.ListHoldsRequest{ToDo: true}, func(h *apiv1.Hold) error {
@@ -81,7 +81,7 @@ func (network *holdNetwork) answerTasks() {
 	}
 }
 
-func (network *holdNetwork) answer(req *apiv1.AnswerHoldRequest) error {
+func (network *paymentNetwork) answer(req *apiv1.AnswerHoldRequest) error {
 	network.Helper()
 	return network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 		_, err := c.AnswerHold(ctx, req)
@@ -90,7 +90,7 @@ func (network *holdNetwork) answer(req *apiv1.AnswerHoldRequest) error {
 }
 
 // wantHoldState waits until a hold request has this state at a node.
-func (network *holdNetwork) wantHoldState(m *machine, id, want string) {
+func (network *paymentNetwork) wantHoldState(m *machine, id, want string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
 		return network.runAt(m, func(ctx context.Context, c *client.Client) error {
@@ -109,14 +109,14 @@ func (network *holdNetwork) wantHoldState(m *machine, id, want string) {
 	}
 }
 
-func (network *holdNetwork) wantHoldStateAtBoth(id, want string) {
+func (network *paymentNetwork) wantHoldStateAtBoth(id, want string) {
 	network.Helper()
 	network.wantHoldState(network.wallet, id, want)
 	network.wantHoldState(network.acquirer, id, want)
 }
 
 // inbox returns a node's new inbox entries in the form "type order count".
-func (network *holdNetwork) inbox(m *machine) (entries []string) {
+func (network *paymentNetwork) inbox(m *machine) (entries []string) {
 	network.Helper()
 	if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 		return c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error {
@@ -129,9 +129,9 @@ func (network *holdNetwork) inbox(m *machine) (entries []string) {
 	return entries
 }
 
-func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*holdNetwork, func()) {
+func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*paymentNetwork, func()) {
 	w, cleanup := newLongRun(t, dir, institutions...)
-	return &holdNetwork{longRun: w, wallet: w.machines[1], acquirer: w.machines[2], third: w.machines[3], orders: map[string]order{
+	return &paymentNetwork{longRun: w, wallet: w.machines[1], acquirer: w.machines[2], third: w.machines[3], orders: map[string]order{
 		"A-1": {"member-1", 500_00, false}, "A-2": {"member-1", 500_00, false}, "A-3": {"member-1", 80_00, false},
 		"A-4": {"member-1", 500_00, true}, "A-5": {"member-3", 500_00, false}, "A-6": {"member-1", 500_00, false}}}, cleanup
 }

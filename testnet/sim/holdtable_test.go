@@ -20,9 +20,10 @@ func TestHoldBatchResentThroughOtherNode(t *testing.T) {
 		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		network.acquirer = network.machines[3]
-		wallets := network.machines[1:3]
+		memberOneNodes := network.machines[1:3]
 		const orders = 700 // spans several replication batches of 100
 		if err := network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
+			// Accept member-1's hold requests up to these limits automatically.
 			_, err := c.SetAcceptance(ctx, &apiv1.SetAcceptanceRequest{Partner: "member-1", Currency: "CNY", Amount: 100_00, Hours: 72})
 			return err
 		}); err != nil {
@@ -43,11 +44,11 @@ func TestHoldBatchResentThroughOtherNode(t *testing.T) {
 			}
 		}
 		var reconnects []func()
-		for _, other := range []*machine{network.machines[0], wallets[0], network.acquirer} {
-			reconnects = append(reconnects, network.disconnect(wallets[1], other))
+		for _, other := range []*machine{network.machines[0], memberOneNodes[0], network.acquirer} {
+			reconnects = append(reconnects, network.disconnect(memberOneNodes[1], other))
 		}
-		sendBatch(wallets[1])
-		sendBatch(wallets[0])
+		sendBatch(memberOneNodes[1])
+		sendBatch(memberOneNodes[0])
 		time.Sleep(10 * time.Second)
 		network.answerTasks()
 		time.Sleep(10 * time.Second)
@@ -56,7 +57,7 @@ func TestHoldBatchResentThroughOtherNode(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		activeRequests, requestCounts := map[string]int{}, map[string]int{}
-		if err := network.runAt(wallets[0], func(ctx context.Context, c *client.Client) error {
+		if err := network.runAt(memberOneNodes[0], func(ctx context.Context, c *client.Client) error {
 			return c.Holds(ctx, &apiv1.ListHoldsRequest{}, func(h *apiv1.Hold) error {
 				requestCounts[fmt.Sprint(h.State, ", withdrawn ", h.Withdrawn)]++
 				if !h.Withdrawn {

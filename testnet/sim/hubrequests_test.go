@@ -13,7 +13,7 @@ import (
 )
 
 // sendToHub sends an opaque request to the hub through a node.
-func (network *holdNetwork) sendToHub(node *machine, payload string) {
+func (network *paymentNetwork) sendToHub(node *machine, payload string) {
 	network.Helper()
 	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		conn, err := c.Conn(c.Endpoint())
@@ -27,10 +27,10 @@ func (network *holdNetwork) sendToHub(node *machine, payload string) {
 	}
 }
 
-// wantRequests deletes the requests with removedIDs at one of the hub's nodes. It then waits until
+// deleteAndAwaitRequests deletes the requests with removedIDs at one of the hub's nodes. It then waits until
 // the payloads of the remaining requests, joined by spaces, equal want. It returns the ids of those
 // requests.
-func (network *holdNetwork) wantRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
+func (network *paymentNetwork) deleteAndAwaitRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
 		return network.runAt(node, func(ctx context.Context, c *client.Client) error {
@@ -79,17 +79,17 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 		stopNode(second)
 		network.sendToHub(members[0], "one")
 		startNode(second)
-		network.wantRequests(second, "one")
+		network.deleteAndAwaitRequests(second, "one")
 		stopNode(first)
 		network.sendToHub(members[1], "two")
-		gotIDs := network.wantRequests(second, "one two")
-		network.wantRequests(second, "two", gotIDs[0])
+		gotIDs := network.deleteAndAwaitRequests(second, "one two")
+		network.deleteAndAwaitRequests(second, "two", gotIDs[0])
 		startNode(first)
-		network.wantRequests(first, "two")
+		network.deleteAndAwaitRequests(first, "two")
 		stopNode(second)
-		network.wantRequests(first, "", gotIDs[1])
+		network.deleteAndAwaitRequests(first, "", gotIDs[1])
 		startNode(second)
-		network.wantRequests(second, "")
+		network.deleteAndAwaitRequests(second, "")
 
 		// A hanging node of an uninvolved institution must cause no delay.
 		network.Switch.Dark(network.machines[4].Name, true)
@@ -98,7 +98,7 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 			t.Errorf("the request took %s", time.Since(start))
 		}
 		network.Switch.Dark(network.machines[4].Name, false)
-		network.wantRequests(first, "three")
-		network.wantRequests(second, "three")
+		network.deleteAndAwaitRequests(first, "three")
+		network.deleteAndAwaitRequests(second, "three")
 	})
 }

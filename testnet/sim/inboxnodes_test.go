@@ -17,14 +17,14 @@ import (
 // inboxNetwork is a network in which member-1 has two nodes. The test follows each node's inbox
 // with a cursor.
 type inboxNetwork struct {
-	*holdNetwork
+	*paymentNetwork
 	nodes   []*machine
 	cursors map[*machine]uint64
 }
 
 func newInboxNetwork(t *testing.T, dir string) (*inboxNetwork, func()) {
 	base, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
-	return &inboxNetwork{holdNetwork: base, nodes: base.machines[1:3], cursors: map[*machine]uint64{}}, cleanup
+	return &inboxNetwork{paymentNetwork: base, nodes: base.machines[1:3], cursors: map[*machine]uint64{}}, cleanup
 }
 
 // awaitEntryText waits until each node's inbox yields a new or changed entry that matches want, in
@@ -58,9 +58,9 @@ func (network *inboxNetwork) awaitEntryText(want string, nodes ...*machine) (ent
 	return entry
 }
 
-// wantUnchangedEntry waits until the nodes have processed all events, and then compares an entry
+// wantEntryAfterAllEvents waits until the nodes have processed all events, and then compares an entry
 // with want at both nodes.
-func (network *inboxNetwork) wantUnchangedEntry(id, want string) {
+func (network *inboxNetwork) wantEntryAfterAllEvents(id, want string) {
 	network.Helper()
 	time.Sleep(3 * time.Minute)
 	for _, m := range network.nodes {
@@ -101,6 +101,7 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 		defer cleanup()
 		firstNode, secondNode := network.nodes[0], network.nodes[1]
 		network.must(network.runAt(firstNode, func(ctx context.Context, node *client.Client) error {
+			// NameSubjects hashes the merchant numbers into tokens.
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall"})), func(_ int, err error) { t.Error(err) })
 			if err == nil {
 				_, err = node.WatchSubjects(ctx, risk.KindMerchant, tokens)
@@ -115,7 +116,7 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 		network.startNode(firstNode)
 		network.awaitReady()
 		network.awaitEntryText("subject_listed taken Li", network.nodes...)
-		network.wantUnchangedEntry(id, "subject_listed taken Li")
+		network.wantEntryAfterAllEvents(id, "subject_listed taken Li")
 		if err := network.handleEntry(firstNode, id, "taken", "Wang", ""); err == nil || !strings.Contains(err.Error(), "Li has taken the entry") {
 			t.Errorf("taking an entry that Li has taken: got %v, want an error", err)
 		}
@@ -132,7 +133,7 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 		network.awaitEntryText("subject_listed new", network.nodes...)
 		network.must(network.handleEntry(firstNode, id, "taken", "Wang", ""))
 		network.awaitEntryText("subject_listed taken Wang", network.nodes...)
-		network.wantUnchangedEntry(id, "subject_listed taken Wang")
+		network.wantEntryAfterAllEvents(id, "subject_listed taken Wang")
 	})
 }
 
@@ -156,7 +157,7 @@ func TestReminderKeepsAssignee(t *testing.T) {
 		}
 		network.advanceToDay(dueDay + 1)
 		network.awaitEntryText("complaint_late taken Li", network.nodes...)
-		network.wantUnchangedEntry(e.Id, "complaint_late taken Li")
+		network.wantEntryAfterAllEvents(e.Id, "complaint_late taken Li")
 	})
 }
 
@@ -211,7 +212,7 @@ func TestLateRequestKeepsAssignee(t *testing.T) {
 		network.startNode(network.nodes[1])
 		network.awaitReady()
 		network.awaitEntryText("hold_asked taken Li", network.nodes...)
-		network.wantUnchangedEntry(id, "hold_asked taken Li")
+		network.wantEntryAfterAllEvents(id, "hold_asked taken Li")
 		network.advanceClock(network.now() + time.Hour) // one hour before the deadline
 		if e := network.awaitEntryText("hold_asked taken Li", network.nodes...); e.HoursLeft != 1 {
 			t.Errorf("%d hours are left, want 1", e.HoursLeft)

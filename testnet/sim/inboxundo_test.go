@@ -23,6 +23,7 @@ func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 		network, cleanup := newInboxNetwork(t, dir)
 		defer cleanup()
 		network.must(network.runAt(network.nodes[0], func(ctx context.Context, node *client.Client) error {
+			// NameSubjects hashes the merchant numbers into tokens.
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall", "barber"})), func(_ int, err error) { t.Error(err) })
 			if err == nil {
 				_, err = node.WatchSubjects(ctx, risk.KindMerchant, tokens)
@@ -46,9 +47,9 @@ func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 		network.awaitEntryText("subject_cleared new", network.nodes[0])
 		network.startNode(network.nodes[1])
 		network.awaitReady()
-		network.wantUnchangedEntry(takenEntry, "subject_cleared new ")
-		network.wantUnchangedEntry(entries[stall.String()], "subject_cleared new ")
-		network.wantUnchangedEntry(entries[barber.String()], "subject_cleared done ")
+		network.wantEntryAfterAllEvents(takenEntry, "subject_cleared new ")
+		network.wantEntryAfterAllEvents(entries[stall.String()], "subject_cleared new ")
+		network.wantEntryAfterAllEvents(entries[barber.String()], "subject_cleared done ")
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // payMerchants checks one payment to each of the merchants, at a node of the paying institution.
-func (network *holdNetwork) payMerchants(node *machine, shops []string) {
+func (network *paymentNetwork) payMerchants(node *machine, shops []string) {
 	network.Helper()
 	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		for _, shop := range shops {
@@ -36,7 +36,7 @@ func (network *holdNetwork) payMerchants(node *machine, shops []string) {
 }
 
 // awaitEntry waits until the inbox of a node has an entry of the given type.
-func (network *holdNetwork) awaitEntry(node *machine, entryType string) {
+func (network *paymentNetwork) awaitEntry(node *machine, entryType string) {
 	network.Helper()
 	if err := network.await(5*time.Minute, func() error {
 		found := false
@@ -57,7 +57,7 @@ func (network *holdNetwork) awaitEntry(node *machine, entryType string) {
 
 // readEverything returns the inbox, alerts and node status that an institution can read at its
 // node. To make runs comparable, it omits times and replaces the random reporter ids with names.
-func (network *holdNetwork) readEverything(node *machine) string {
+func (network *paymentNetwork) readEverything(node *machine) string {
 	network.Helper()
 	var lines []string
 	add := func(message proto.Message) error {

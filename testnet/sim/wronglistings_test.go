@@ -23,7 +23,7 @@ func shops(from, to int) (names []string) {
 
 // countAllowed checks one payment to each merchant, spread across the nodes, and returns how many
 // were allowed.
-func (network *holdNetwork) countAllowed(nodes []*machine, names []string) (allowed int) {
+func (network *paymentNetwork) countAllowed(nodes []*machine, names []string) (allowed int) {
 	network.Helper()
 	for i, m := range nodes {
 		if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
@@ -50,8 +50,9 @@ func (network *holdNetwork) countAllowed(nodes []*machine, names []string) (allo
 	return allowed
 }
 
-// wantDoubtEntries waits until a node's inbox entries about suspect blacklist entries equal want.
-func (network *holdNetwork) wantDoubtEntries(m *machine, want string) {
+// wantWrongListingWarnings waits until the warnings in a node's inbox equal want. It considers only warnings about
+// listings that may be wrong.
+func (network *paymentNetwork) wantWrongListingWarnings(m *machine, want string) {
 	network.Helper()
 	if err := network.await(3*time.Minute, func() error {
 		var got []string
@@ -90,12 +91,12 @@ func TestWrongListingsAreReportedToThreeInstitutions(t *testing.T) {
 		if n := network.countAllowed(payers, shops(0, 32)); n != 2 {
 			t.Fatalf("%d payments are allowed", n)
 		}
-		network.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
-		network.wantDoubtEntries(payers[1], "payments_stopped listings 30 named:true")
-		network.wantDoubtEntries(hub, "listings_doubted  30 named:true")
-		network.wantDoubtEntries(reporter, "listings_doubted  30 named:false")
+		network.wantWrongListingWarnings(payers[0], "payments_stopped listings 30 named:true")
+		network.wantWrongListingWarnings(payers[1], "payments_stopped listings 30 named:true")
+		network.wantWrongListingWarnings(hub, "listings_doubted  30 named:true")
+		network.wantWrongListingWarnings(reporter, "listings_doubted  30 named:false")
 		time.Sleep(5 * time.Minute)
-		network.wantDoubtEntries(uninvolved, "")
-		network.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
+		network.wantWrongListingWarnings(uninvolved, "")
+		network.wantWrongListingWarnings(payers[0], "payments_stopped listings 30 named:true")
 	})
 }
