@@ -97,7 +97,7 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 		forms = append(forms, holdForm{Action: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
 			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHours, hold.Partner),
 			Fields: l.prefixFields(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
-				field{Name: "until", Label: "The last day that it names", Type: "date"})})
+				field{Name: "until", Label: "End date in the document", Type: "date"})})
 	}
 	return append(forms, holdForm{Action: partner.Withdraw, Title: l.translate("Take the request back"), Button: l.translate("It is not needed any more"),
 		Explanation: l.translate("Do this as soon as the suspicion is gone. The money is then released.")})

@@ -123,7 +123,7 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
 	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours, 72 at most”: 73 must be from 1 to 72")
 
-	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“The last day that it names” is missing or has passed", `value="No. 7"`)
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“End date in the document” is missing or has passed", `value="No. 7"`)
 
 	node.requestError = &client.CallError{Status: status.New(codes.AlreadyExists, "order: your institution has asked wallet to hold 12.50 CNY of it, and waits for the answer (a1); withdraw that first, to ask otherwise")}
 	web.get(200, "holds?lang=zh-CN")

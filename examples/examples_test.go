@@ -46,7 +46,7 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 		n.run("testnet", "heal", "--dir", "net", "--node", node)
 	}
 	n.run("institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-	programs.wantVerdict("a suspended institution", goodMerchant, "allow, response code 00, .*; your institution is not live: decide without it")
+	programs.wantVerdict("a suspended institution", goodMerchant, "allow, response code 00, .*; your institution is not in production yet or is suspended: ignore this answer")
 }
 
 func testNodeFailures(n *network, programs runningPrograms) {

@@ -29,7 +29,7 @@ func TestSettlementSystemAnswersHolds(t *testing.T) {
 		waitForLine(order.want)
 	}
 	n.run("hold", "ask", "bad", "--partner", "member-1", "--amount", "10000", "--currency", "CNY", "--code", "12")
-	waitForLine("order bad: invalid literal for int() with base 10: '90.00 yuan'; nothing more is held")
+	waitForLine("order bad: invalid literal for int() with base 10: '90.00 yuan'; no further money is withheld")
 	n.run("testnet", "kill", "--dir", "net", "--node", "n2")
 	n.run("hold", "ask", "A-4", "--partner", "member-1", "--amount", "10000", "--currency", "CNY", "--code", "12")
 	waitForLine("A-4 held ")

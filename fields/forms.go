@@ -35,14 +35,14 @@ var HoldRequestForm = Form[holdRequest]{
 		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
 	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
 	{Field: listfile.Field{Name: "merchant"}, English: "Merchant, if you know it", Chinese: "商户号（选填）", Example: "0102/4711",
-		Flag: "the merchant's `identifier`, as in a check; the partner gets only its token", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
+		Flag: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
 		English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
 	{Field: listfile.Field{Name: "hours"}, English: "Hours, 72 at most", Chinese: "止付时长（小时，最多 72）", Type: "number", Default: "72", Flag: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
 	{Field: listfile.Field{Name: "reference", Titles: "文书编号 法律文书号 法律文书编号 公安文号 文号 公安机关或法院文书编号 reference_of_police_or_court", FallbackTitles: "case_no case_id 案件编号 案件号"},
-		English: "Reference of police or court", Chinese: "公安机关或法院文书编号", Flag: "the `number` of the document of police or a court, for more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
+		English: "Reference of police or court", Chinese: "公安机关或法院文书编号", Flag: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
 	{Field: listfile.Field{Name: "until", Titles: "截止日期 冻结至 止付至 冻结截止日期 止付截止日期"},
-		English: "The last day that it names", Chinese: "文书载明的截止日期", Type: "date", Flag: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
+		English: "End date in the document", Chinese: "文书载明的截止日期", Type: "date", Flag: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
 	{Field: listfile.Field{Name: "direction", Titles: "方向"}, Set: rejectReceivedHold},
 }
 

@@ -41,7 +41,7 @@ var Hold = Table[hold]{
 	{"longer", IfSet, "", "", plainValue(hold.GetLonger)}, // extension request: asked, granted or refused
 	{"merchant_token", IfSet, "", "", plainValue(merchantToken)},
 	{"group", IfSet, "", "", plainValue(hold.GetGroup)},
-	{"returned_at", IfSet, "Returned after the end, on", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
+	{"returned_at", IfSet, "Returned after the hold ended", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
 	{"ended_as", IfSet, "", "", plainValue(hold.GetEndedAs)}, // state before returned_at: expired or released
 	{"next", Never, "Next step", "下一步", func(h hold) Value { text, _ := NextStep(h); return Value{Text: text} }},
 	{"by_when", Never, "By when", "截止时间", timeValue(func(h hold) int64 { _, until := NextStep(h); return until })},

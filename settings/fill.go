@@ -92,7 +92,7 @@ func fillList(v reflect.Value, n *yaml.Node, key string) error {
 	case n.Kind == yaml.ScalarNode && v.Type().Elem().Kind() == reflect.String:
 		items = []*yaml.Node{n}
 	case n.Kind != yaml.SequenceNode:
-		return errorAt(n, "%s: is a list; write it as [a, b]", key)
+		return errorAt(n, "%s: must be a list; write it as [a, b]", key)
 	}
 	filled := reflect.Zero(v.Type())
 	for i, node := range items {

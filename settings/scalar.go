@@ -63,7 +63,7 @@ func parseDuration(text string) (time.Duration, error) {
 	if number, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(number) < 1e6 {
 		return 0, fmt.Errorf("%s has no unit; write %ss for seconds", quoteShort(text), quoteShort(text))
 	} else if err == nil && math.Abs(number) < math.MaxInt64 {
-		return 0, fmt.Errorf("%s has no unit; write %s for nanoseconds", quoteShort(text), time.Duration(number))
+		return 0, fmt.Errorf("%s has no unit; if you mean nanoseconds, write %s", quoteShort(text), time.Duration(number))
 	}
 	return 0, fmt.Errorf("%s is not a duration; write a number and h, m, s or ms, such as 90s or 1h30m", quoteShort(text))
 }

@@ -80,7 +80,7 @@ func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 	for text, want := range map[string]string{
 		"wait: 5":                       "line 1: wait: 5 has no unit; write 5s for seconds",
 		"wait: '5'":                     "wait: 5 has no unit",
-		"wait: 5000000000":              "wait: 5000000000 has no unit; write 5s for nanoseconds",
+		"wait: 5000000000":              "wait: 5000000000 has no unit; if you mean nanoseconds, write 5s",
 		"wait: soon":                    "wait: soon is not a duration; write a number and h, m, s or ms",
 		"wait: 30d":                     "wait: 30d is not a duration",
 		"wait: true":                    "wait: true is not a duration",
@@ -103,7 +103,7 @@ func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 		"small: .inf":                   "is not a whole number",
 		"list: [a, [b]]":                "list[1]: is a list",
 		"list: [a, '']":                 "list[1]: is empty",
-		"list: {a: b}":                  "list: is a list; write it as [a, b]",
+		"list: {a: b}":                  "list: must be a list; write it as [a, b]",
 		"list: &a [*a]":                 "list[0]: is a list",
 		"section: 5":                    "section: is a section; write its keys below it",
 		"section: []":                   "section: is a section",

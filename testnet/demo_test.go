@@ -20,7 +20,7 @@ import (
 )
 
 const figuresInEnglish = `   Each row decides the same payments in a different way. An institution learns of a fraud a week later.
-   Stopped means that at least the payer had to be verified.
+   Stopped means that the payer had to be verified, or that the advice was stricter.
 
    frauds stopped, of 1,900  good payments stopped, of 20,914
                       1,300                             1,800  each institution knows only its own reports
@@ -29,7 +29,7 @@ const figuresInEnglish = `   Each row decides the same payments in a different w
                       1,000                               600  risknet: reports are shared and weighed, with the starter rules
                         900                               200  the same rules as risknet, but nothing is shared
 
-   Sharing stops 1,000 frauds. If each institution knows only its own reports, 1,300 are stopped, along with 1,800 good payments instead of 600.
+   risknet stops 1,000 frauds. Institutions on their own stop 1,300, but they also stop 1,800 good payments, where risknet stops 600.
    With the same rules, sharing stops 1,000 frauds instead of 900, and 600 good payments instead of 200.
    ` + "`risknet replay`" + ` does this with your own payments.
 `
@@ -128,7 +128,7 @@ func TestWaitTimesOutOnlyWithoutProgress(t *testing.T) {
 	idleNetwork := func(int) (string, error) { return "size 7", nil }
 	failingNetwork := func(n int) (string, error) {
 		if n > 20 {
-			return "", errors.New("n2 has ended: no room")
+			return "", errors.New("n2 has exited: disk full")
 		}
 		return "size 7", nil
 	}
@@ -140,7 +140,7 @@ func TestWaitTimesOutOnlyWithoutProgress(t *testing.T) {
 	}{
 		"slow work, with a change every three minutes": {changingNetwork, 5 * time.Hour, 5 * time.Hour, ""},
 		"slow work without any change":                 {idleNetwork, 5 * time.Hour, 6 * time.Minute, "gave up waiting for n1 to be ready: nothing has changed for 5m0s, nobody leads"},
-		"a node has exited":                            {failingNetwork, 5 * time.Hour, time.Minute, "n2 has ended: no room"},
+		"a node has exited":                            {failingNetwork, 5 * time.Hour, time.Minute, "n2 has exited: disk full"},
 		"slow work that does not need the network":     {nil, 5 * time.Hour, 5 * time.Hour, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

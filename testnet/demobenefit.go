@@ -50,7 +50,7 @@ func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
 	d.tell("Each row decides the same payments in a different way. An institution learns of a fraud a week later.",
 		"每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。")
-	d.tell("Stopped means that at least the payer had to be verified.", "“拦截”指至少要求核验付款人身份。")
+	d.tell("Stopped means that the payer had to be verified, or that the advice was stricter.", "“拦截”指至少要求核验付款人身份。")
 	d.tell("", "")
 	tableWriter := table.NewWriter()
 	tableWriter.SetStyle(table.StyleLight)
@@ -73,7 +73,7 @@ func (d *Demo) printComparison(result *replay.Result) {
 	}
 	d.tell("", "")
 	shared, unshared, alone := result.Policies[replay.Default], result.Policies[replay.DefaultUnshared], result.Policies[replay.Alone]
-	d.tell("Sharing stops %s frauds. If each institution knows only its own reports, %s are stopped, along with %s good payments instead of %s.",
+	d.tell("risknet stops %s frauds. Institutions on their own stop %s, but they also stop %s good payments, where risknet stops %s.",
 		"共享后拦截欺诈 %s 笔；各机构只凭自己报送的名单时为 %s 笔，误拦的正常交易则是 %s 笔，而不是 %s 笔。",
 		explain.FormatNumber(shared.Caught()), explain.FormatNumber(alone.Caught()), explain.FormatNumber(alone.Stopped), explain.FormatNumber(shared.Stopped))
 	d.tell("With the same rules, sharing stops %s frauds instead of %s, and %s good payments instead of %s.",

@@ -44,7 +44,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.proposeRules} {
-		if err := sim.await(ctx, explain.Textf("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
+		if err := sim.await(ctx, explain.Textf("the nodes to accept the sample tasks for the hub's staff", "节点受理清算机构的待办"), step); err != nil {
 			return err
 		}
 	}
@@ -187,7 +187,7 @@ func (sim *simulation) answerHolds(ctx context.Context) error {
 			return nil
 		}
 		if _, err := c.AnswerHold(ctx, answer); err != nil && ctx.Err() == nil {
-			sim.Log.Warn("after the story", "err", err)
+			sim.Log.Warn("a simulated action failed", "err", err)
 		}
 		return nil
 	})

@@ -130,7 +130,7 @@ func (sim *simulation) run(ctx context.Context) error {
 	err := sim.makeManyPayments(ctx)
 	for {
 		if err != nil && ctx.Err() == nil {
-			sim.Log.Warn("after the story", "err", err)
+			sim.Log.Warn("a simulated action failed", "err", err)
 		}
 		select {
 		case <-ctx.Done():

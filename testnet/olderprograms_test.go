@@ -67,6 +67,6 @@ func (n *network) wantCodesVersion(hub *client.Client, version uint32) {
 	codes, err := hub.InstitutionCodes(n.ctx)
 	n.must(err)
 	if codes.Version != version || len(codes.List) > 0 || codes.Closed {
-		n.t.Errorf("the directory of codes is %+v, want version %d without codes", codes, version)
+		n.t.Errorf("the table of institution codes is %+v, want version %d without codes", codes, version)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{
-		{name: twoRecords, what: "three badgers alone store the two records of each of these listings", peer: onlyBadger, unit: "s"},
+		{name: twoRecords, what: "three bare Badger databases store two records for each imported listing", peer: onlyBadger, unit: "s"},
 		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: onlyBadger, unit: "s"},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
 		badgerResult, err := measureBadger(ctx, o.importListingCount)

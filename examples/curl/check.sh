@@ -20,7 +20,7 @@ verdict() { # ANSWER; fails if another node may have a better one
       + if .settlement then "; the payee\u0027s money: \(.settlement)" else "" end
       + if .payerWarning then "; tell the payer: \(.payerWarning)" else "" end
       + if .stale then "; the node has lost touch with the others" else "" end
-      + if .unenforced then "; your institution is not live: decide without it" else "" end
+      + if .unenforced then "; your institution is not in production yet or is suspended: ignore this answer" else "" end
     elif .code == "invalid_argument" or .code == "permission_denied" then "step_up, because the node refuses the question: \(.message)"
     else empty end' <<< "$1" 2> /dev/null
 }

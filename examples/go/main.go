@@ -68,7 +68,7 @@ func check(node *ask.Client, transaction string, amountFen int64, merchant strin
 		text += "; the node has lost touch with the others"
 	}
 	if answer.Unenforced {
-		text += "; your institution is not live: decide without it"
+		text += "; your institution is not in production yet or is suspended: ignore this answer"
 	}
 	return text
 }

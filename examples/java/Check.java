@@ -152,7 +152,7 @@ public class Check {
                 + (answer.settlement != null ? "; the payee's money: " + answer.settlement : "") // whatever the advice is
                 + (answer.payerWarning != null ? "; tell the payer: " + answer.payerWarning : "")
                 + (answer.stale ? "; the node has lost touch with the others" : "")
-                + (answer.unenforced ? "; your institution is not live: decide without it" : "");
+                + (answer.unenforced ? "; your institution is not in production yet or is suspended: ignore this answer" : "");
     }
 
     public static void main(String[] args) throws InterruptedException {

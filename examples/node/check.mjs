@@ -38,7 +38,7 @@ function describe(answer) {
   if (answer.settlement) text += `; the payee's money: ${answer.settlement}` // whatever the advice is
   if (answer.payer_warning) text += `; tell the payer: ${answer.payer_warning}`
   if (answer.stale) text += '; the node has lost touch with the others'
-  if (answer.unenforced) text += '; your institution is not live: decide without it'
+  if (answer.unenforced) text += '; your institution is not in production yet or is suspended: ignore this answer'
   return text
 }
 

@@ -86,7 +86,7 @@ def describe(answer):
     if answer.get("stale"):
         text += "; the node has lost touch with the others"
     if answer.get("unenforced"):
-        text += "; your institution is not live: decide without it"
+        text += "; your institution is not in production yet or is suspended: ignore this answer"
     return text
 
 

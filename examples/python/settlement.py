@@ -59,7 +59,7 @@ def settle(node, cursor, file):
                 print(hold["order"], said["answer"], said.get("reason", ""), flush=True)
         except ValueError as fault:  # in the books; or it has lapsed, or somebody else has answered
             # Release here what you have just held.
-            print(f"order {hold['order']}: {fault}; nothing more is held", flush=True)
+            print(f"order {hold['order']}: {fault}; no further money is withheld", flush=True)
         cursor = hold["cursor"]
     return cursor
 

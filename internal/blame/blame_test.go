@@ -78,7 +78,7 @@ func TestIsAmountRuleOnBuiltinRules(t *testing.T) {
 	for rule, want := range map[string]bool{"unusual-amount": true, "night-large": true, "cross-border-large": true,
 		"payee-cash-out": false, "ecny-large-listed": false, "payee-corroborated": false, "betting-category": false} {
 		if got, exists := isAmountRule[rule]; !exists || got != want {
-			t.Errorf("rule %s: got IsAmountRule = %v, exists = %v; want the rule to exist with the opposite result", rule, got, exists)
+			t.Errorf("rule %s: got IsAmountRule = %v, exists = %v; want the rule to exist, and IsAmountRule to be true only for rules about amounts", rule, got, exists)
 		}
 	}
 	if IsAmountRule("terminal.count_1h > 50 && payment.amount < 100") {

@@ -96,7 +96,7 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 	}
 	certificateName, remedy := "it", "add that CA to the node's tls.programs"
 	if id, err := FromCertificate(leaf); err == nil {
-		remedy = "certificate and ca belong to different networks, or the CA was replaced; get both from the hub of your network"
+		remedy = "the profile's certificate and ca files belong to different networks, or the network has replaced its CA; get both files from the hub of your network"
 		certificateName = fmt.Sprintf("the certificate of %s %s of %s", id.Role, id.Name, id.Institution)
 	}
 	if file != "" {
@@ -128,10 +128,10 @@ func explainOtherNetwork(ownCert, peerCert *x509.Certificate, address string, er
 		return err
 	case ownIdentity.Network == "":
 		return bilingual.Errorf("该地址不是本网络的节点（%s，网络 %q）：请更正地址，或向该网络的清算机构获取 CA 证书",
-			"profile: %s is a node of network %q, and the CA in the profile's ca has not certified it; correct the address, or get that network's ca from its hub", address, peerIdentity.Network)
+			"profile: %s is a node of network %q, and the profile's ca file does not vouch for it; correct the address, or get that network's ca from its hub", address, peerIdentity.Network)
 	case peerIdentity.Network == ownIdentity.Network:
 		return bilingual.Errorf("该地址不是本网络的节点（%s，另一网络也叫 %q）：请更正地址；如本网络已更换 CA，请向清算机构获取新的 CA 证书",
-			"profile: %s is a node of another network that is called %q too: the CA in the profile's ca has not certified it; correct the address, or get the new ca from the hub if the network has replaced its CA", address, peerIdentity.Network)
+			"profile: %s is a node of another network that is called %q too: the profile's ca file does not vouch for it; correct the address, or get the new ca from the hub if the network has replaced its CA", address, peerIdentity.Network)
 	}
 	return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %q，配置文件属于 %q）：请更正地址，或改用对应网络的配置文件（--profile）",
 		"profile: %s is a node of another network, %q, but this profile is for %q; correct the address, or use that network's profile", address, peerIdentity.Network, ownIdentity.Network)

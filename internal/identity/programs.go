@@ -98,7 +98,7 @@ func (p *programCAs) isAdmitted(chain []*x509.Certificate) bool {
 	return true
 }
 
-var errProgramRevoked = errors.New("certificate: the CA of this institution's programs has revoked it, or is not in tls.programs any more; have another one issued")
+var errProgramRevoked = errors.New("certificate: it was revoked, or its CA was removed from tls.programs; have a new certificate issued")
 
 // acceptsPrograms reports whether a listener for these roles is open to the institution's programs.
 func acceptsPrograms(roles []string) bool {

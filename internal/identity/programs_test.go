@@ -158,12 +158,12 @@ func TestProgramsOfOwnCAAreAccepted(t *testing.T) {
 		"an operator": {"the API", ca.issue(pkix.Name{CommonName: "prometheus", OrganizationalUnit: []string{"operator"}}), operator.withName("prometheus")},
 		"a program whose subject claims to be the hub": {"the API", ca.issue(pkix.Name{CommonName: "hub", Organization: []string{"hub"}, OrganizationalUnit: []string{"hub", "node", "auditor"}}),
 			member.withName("hub")},
-		"a program with the hub's risknet:// name":            {"the API", ca.issue(pkix.Name{CommonName: "hub"}, hub.URI()), Identity{}},
-		"a program with a partial risknet:// name":            {"the API", ca.issue(pkix.Name{CommonName: "hub"}, &url.URL{Scheme: "risknet", Host: "net"}), Identity{}},
-		"a program on the Raft port":                          {"raft", ca.issue(pkix.Name{CommonName: "n2"}), Identity{}},
-		"a program of another CA with the same name":          {"the API", newInstitutionCA(t, "acme programs").issue(pkix.Name{CommonName: "till"}), Identity{}},
-		"a program of a CA with the name of the network's CA": {"the API", newInstitutionCA(t, "net CA").issue(pkix.Name{CommonName: "till"}), Identity{}},
-		"a node of the network":                               {"raft", testNet.credentials("n2").current.Load().Certificate, Identity{"net", "member", RoleNode, "n2"}},
+		"a program with the hub's risknet:// name":             {"the API", ca.issue(pkix.Name{CommonName: "hub"}, hub.URI()), Identity{}},
+		"a program with a partial risknet:// name":             {"the API", ca.issue(pkix.Name{CommonName: "hub"}, &url.URL{Scheme: "risknet", Host: "net"}), Identity{}},
+		"a program on the Raft port":                           {"raft", ca.issue(pkix.Name{CommonName: "n2"}), Identity{}},
+		"a program whose CA only shares the trusted CA's name": {"the API", newInstitutionCA(t, "acme programs").issue(pkix.Name{CommonName: "till"}), Identity{}},
+		"a program of a CA with the name of the network's CA":  {"the API", newInstitutionCA(t, "net CA").issue(pkix.Name{CommonName: "till"}), Identity{}},
+		"a node of the network":                                {"raft", testNet.credentials("n2").current.Load().Certificate, Identity{"net", "member", RoleNode, "n2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			caller, _, err := creds.connectWithCertificate(t, c.listener, c.cert)

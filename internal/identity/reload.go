@@ -57,7 +57,7 @@ func (c *Credentials) CheckIssuer() error {
 	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err); !isUnknownCA {
 		return nil // expiry is reported separately
 	}
-	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so the other nodes refuse this one; put the certificate and key of this node there, or have the hub issue new ones, and restart it")
+	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so the other nodes refuse this one; install this node's own certificate and key, or have the hub issue new ones; then restart the node")
 }
 
 // SetHosts sets the hosts at which other nodes reach this node. If the current certificate is valid

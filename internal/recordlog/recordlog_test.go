@@ -285,7 +285,7 @@ func TestRecordsAreCountedAsLostWhileDiskIsFull(t *testing.T) {
 	}
 	diskErr = nil
 	l.Append(3, [2]uint64{1}, []byte("after"))
-	requireRecords(t, "after a shortage", find(t, l, 1), foundRecord{3, "after"}, foundRecord{1, "before"})
+	requireRecords(t, "after the disk was full", find(t, l, 1), foundRecord{3, "after"}, foundRecord{1, "before"})
 	if lost := l.Stats().Lost; lost != 1 || !strings.Contains(log.String(), "nearly full") {
 		t.Errorf("%d records are counted as lost; the log says %q", lost, log.String())
 	}

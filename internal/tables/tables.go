@@ -32,7 +32,7 @@ func AllFormats(t testing.TB, table []string) map[string]string {
 		"semicolons":             strings.ReplaceAll(text, ",", ";"),
 		"GB 18030 and tabs":      strings.ReplaceAll(gb18030Text, ",", "\t"),
 		"columns without titles": strings.ReplaceAll(text, "\n", ",,\n"),
-		"marks around values":    changeCells(table, func(cell string) string { return "`" + cell }),
+		"backtick before values": changeCells(table, func(cell string) string { return "`" + cell }),
 		"quotes inside quotes":   changeCells(table, func(cell string) string { return `"""` + cell + `"""` }),
 		"kept as text":           changeCells(table, func(cell string) string { return `="` + cell + `"` }),
 		"a workbook":             toWorkbook(t, table, 0),

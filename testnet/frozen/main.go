@@ -46,7 +46,7 @@ type Release struct {
 // freeze runs a network with a released program and saves its data in outDir.
 func freeze(ctx context.Context, program, outDir string) (err error) {
 	if _, err := os.Stat(outDir); err == nil {
-		return fmt.Errorf("release: %s is there, and a release is frozen once; remove it if it was never committed", outDir)
+		return fmt.Errorf("release: %s already exists, and a release is frozen only once; remove it if it was never committed", outDir)
 	}
 	if program, err = filepath.Abs(program); err != nil {
 		return err

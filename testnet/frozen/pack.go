@@ -40,7 +40,7 @@ func (s *fixtureBuilder) pack(file string, patterns ...string) {
 		for _, pattern := range patterns {
 			roots, err := filepath.Glob(s.networkPath(pattern))
 			if err != nil || len(roots) == 0 {
-				return fmt.Errorf("pack: nothing is called %s: %w", pattern, err)
+				return fmt.Errorf("pack: no file matches %s: %w", pattern, err)
 			}
 			for _, root := range roots {
 				if err := packTree(archive, s.networkPath(), root); err != nil {

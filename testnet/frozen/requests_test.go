@@ -21,7 +21,7 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {
 		// A permit allows an acquirer to use a payment product.
-		t.Skipf("the released program creates a network with protocol %d, which supports neither complaints nor permits", protocol)
+		t.Skipf("the released program creates a network with protocol %d, which is too old for complaints and product permits", protocol)
 	}
 	for profile, program := range map[string]string{"hub": oldProgram, "member-1": newProgram, "member-2": oldProgram} {
 		n.addSealingKey(program, profile)

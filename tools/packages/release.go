@@ -64,7 +64,7 @@ func (r *release) prepare() error {
 	case !strings.HasPrefix(r.version, "v"):
 		return fmt.Errorf("the program does not know its version (%s); %s", r.version, versionHint)
 	case r.tag != "" && r.version != r.tag:
-		return fmt.Errorf("Go records version %s for this commit, and not %s; if the commit has two tags, release the newest", r.version, r.tag)
+		return fmt.Errorf("the build is stamped with version %s instead of %s; if the commit has two tags, release the newest", r.version, r.tag)
 	}
 	example, err := runProgram(programPath, "node", "config", "--example")
 	if err != nil {
