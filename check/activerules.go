@@ -26,12 +26,12 @@ type activeRules struct {
 	rulesOff []RuleOff      // rules of program that are turned off
 
 	activeSince    int64          // activation time in Unix ms; 0 disables the first-day comparison
-	stopLimit      uint32         // see [View.StopLimit]
+	stopLimit      uint32         // extra payments that the set may stop, per million
 	formerSet      RuleSet        // the set before program; version 0 for none
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
 	formerProgram  *rules.Program // the compiled formerSet; nil while it is not needed
 	brakedRules    []string       // ids of braked rules in program
-	amountRules    []string       // ids of rules that test the amount; see [signs]
+	amountRules    []string       // ids of rules whose stops may suggest a stolen card
 
 	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
 	stagedNames   map[*rules.Rule]string // names in verdicts, such as "id@version"
@@ -43,7 +43,7 @@ type activeRules struct {
 type period struct {
 	end           int64
 	program       *rules.Program    // the active set minus braked and disabled rules; may be nil
-	replacements  *rules.Program    // former rules that replace braked rules; may be nil
+	brakeFallback *rules.Program    // former rules that replace braked rules; may be nil
 	formerProgram *rules.Program    // the former set on the first day; else nil
 	wants         rules.NeededFacts // facts that these sets and the staged set read
 }
@@ -63,10 +63,10 @@ func (a *activeRules) periodAt(now int64) *period {
 // Another goroutine may brake rules in the meantime, so the braked rules are filled in only by
 // replace.
 type nextRules struct {
-	sets        activeRules  // brakedRules and periods are not set yet
-	now         int64        // Unix milliseconds
-	replaced    *activeRules // argument of the last call to replace
-	replacement *activeRules // result of that call
+	sets         activeRules  // brakedRules and periods are not set yet
+	now          int64        // Unix milliseconds
+	lastArgument *activeRules // argument of the last call to replace
+	lastResult   *activeRules // result of that call
 }
 
 // compileRules compiles the rule sets of a batch. It returns nil if the batch has none, which means
@@ -111,15 +111,15 @@ func (a *activeRules) setStaged(staged *rules.Program) {
 // program's text is unchanged and its stop limit was not raised. A repeated call with the same
 // argument returns the cached result.
 func (n *nextRules) replace(old *activeRules) *activeRules {
-	if n.replacement == nil || n.replaced != old {
+	if n.lastResult == nil || n.lastArgument != old {
 		next := n.sets
 		if old.program != nil && next.program != nil && old.program.Hash() == next.program.Hash() && next.stopLimit <= old.stopLimit {
 			next.brakedRules = old.brakedRules
 		}
 		next.prepare(old, n.now)
-		n.replaced, n.replacement = old, &next
+		n.lastArgument, n.lastResult = old, &next
 	}
-	return n.replacement
+	return n.lastResult
 }
 
 // prepare compiles the former set if necessary and computes the periods. A period ends when a
@@ -166,11 +166,11 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
 	if len(a.brakedRules) > 0 {
-		p.replacements = a.formerProgram.WithOnly(slices.DeleteFunc(a.replacementIDs(), func(id string) bool {
+		p.brakeFallback = a.formerProgram.WithOnly(slices.DeleteFunc(a.replacementIDs(), func(id string) bool {
 			return slices.Contains(off, id) || slices.Contains(formerOff, id)
 		})...)
 	}
-	if p.formerProgram != nil || p.replacements != nil {
+	if p.formerProgram != nil || p.brakeFallback != nil {
 		p.wants.Merge(a.formerProgram.NeededFacts())
 	}
 	return p

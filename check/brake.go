@@ -27,13 +27,14 @@ type FirstDayPayment struct {
 	StopLimit uint32 // see [View.StopLimit]
 }
 
-// Brake reverts the rules with the given ids to their versions in the former rule set, starting
-// with the next check. Such rules are called braked. A braked rule that has no former version does
-// not run at all. Because it may have superseded other rules, all rules that exist only in the
-// former set then run again.
+// Brake reverts the rules with the given ids to their versions in the former rule set, starting with the
+// next check. Such rules are called braked. A braked rule that has no former version does not run at all.
+// Such a new rule may have replaced rules of the former set. So braking it also brings back all rules that
+// exist only in the former set.
 //
-// Each call replaces the ids of the previous call, so an empty list releases the brake. The brake
-// also ends when a set with a different text is activated, or when a batch raises StopLimit.
+// Each call replaces the ids of the previous call, so an empty list releases the brake. The brake also
+// ends when a set with a different text is activated, or when the limit on stopped payments is raised; see
+// [View.StopLimit].
 //
 // Brake does nothing if textHash is not the hash of the active set, or if there is no former set.
 // It takes milliseconds for a large set.
@@ -90,11 +91,11 @@ func (w *work) reportFirstDay(q *Query) {
 
 // isStoppedByFormer reports whether the former set stops the payment.
 func (w *work) isStoppedByFormer() bool {
-	former, decision := w.period.formerProgram, &w.otherDecision
+	former, decision := w.programs.formerProgram, &w.otherDecision
 	former.Decide(&w.facts, decision)
 	stopped := decision.Advice > risk.Observe
 	if !stopped && len(decision.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
-		w.dropKnownWords(decision)
+		w.dropAcceptedFieldValues(decision)
 		stopped = former.RuleMissedBySpelling(&w.facts, decision) != nil
 	}
 	clear(decision.Unknown) // release the strings of the caller's query

@@ -46,6 +46,7 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 			copied.Stops = slices.Clone(payment.Stops)
 			checker.reported = append(checker.reported, copied)
 		}})
+	// Absorb applies a batch of state changes to the checker.
 	checker.Absorb(source.list(listed...))
 	b.Version, b.ActiveSince = source.last, checker.now.UnixMilli()
 	checker.Absorb(b)
@@ -71,6 +72,7 @@ func newPaymentQuery(amount int64, payee Key) *Query {
 func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777", "gone deny payment.amount == 999")
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777", "fails deny 1 / (payment.amount - 5) > 2", "seen observe true")
+	// StopLimit is how many more payments per million the active set may stop than the former set.
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, listedPayee)
 	foreign, lookup, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
 	foreign.Foreign, lookup.Payment.Phase, post.Payment.Phase = &ForeignDetails{}, risk.PhasePre, risk.PhasePost
@@ -293,9 +295,9 @@ func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 	}
 }
 
-// Only the former set mentions the channel "kiosk". The active set does not know that value, so the
-// rule "web" cannot be decided and stops the payment. While that rule is braked, the payment must
-// pass again.
+// Only the former set mentions the channel "kiosk". For the active set, "kiosk" is unknown and might be a
+// misspelling of "fax". So the rule "web" stops the payment to be safe. While that rule is braked, the
+// payment must pass again.
 func TestBrakedRulesRecognizeFormerFieldValues(t *testing.T) {
 	former := newRuleSet(1, "", "home observe payment.channel == \"kiosk\"", "web deny payment.channel == \"fax\"")
 	active := newRuleSet(2, "", "web deny payment.channel == \"fax\"")

@@ -12,8 +12,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Braking rules reverts them to the former rule set. The result must equal a rule set in which
-// those rules were reverted by hand. The test compares answers, payment counts and explanations.
+// The brake reverts chosen rules to their versions in the former rule set. The result must equal a rule
+// set in which those rules were reverted by hand. The test compares answers, payment counts and
+// explanations.
 func TestBrakeMatchesManualRevert(t *testing.T) {
 	conditions := rapid.SampledFrom([]string{"payment.amount > 5000", "payment.amount < 700", "payee.listed && payment.amount >= 100",
 		"any.listed", "1000 / payment.amount > 2", "payment.hour < 12", "payer.count_1h >= 2", "payer.amount_24h > 9000", "payee.parties_1h >= 1",
@@ -55,6 +56,7 @@ func TestBrakeMatchesManualRevert(t *testing.T) {
 			q.Payment.Channel = rapid.SampledFrom([]string{"", "app", "POS", "kiosk"}).Draw(t, "channel")
 			q.Payment.Country = rapid.SampledFrom([]string{"", "CN", "SGP"}).Draw(t, "country")
 			q.Payment.Phase = rapid.SampledFrom([]risk.Phase{risk.PhasePre, risk.PhaseIn, risk.PhasePost}).Draw(t, "phase")
+			// Foreign is set if the query comes from another institution than the node's own.
 			if q.Foreign = nil; rapid.Bool().Draw(t, "foreign") {
 				q.Foreign = &ForeignDetails{}
 			}
@@ -104,6 +106,7 @@ func describeAnswer(t *rapid.T, c *Checker, q *Query) string {
 	return fmt.Sprint(v.Advice, " ", v.Listed, "\n", strings.Join(lines, "\n"))
 }
 
+// On the first day after its activation, a rule set is compared with the former set on live payments.
 func TestCheckAllocatesNothingOnTheFirstDay(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "often limit payer.count_1h >= 1000000")
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd deny payment.amount == 777")

@@ -38,9 +38,10 @@ func (b dirtyBits) take(word int) uint64 {
 }
 
 // TrackChanges starts to record changes. It must be called before the first check.
+// The tables of payments and of usual amounts are hash tables. Their buckets are called sets.
 func (d *VelocityCounters) TrackChanges() {
 	d.changed = newDirtyBits(len(d.slots))
-	d.payments.newSets, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
+	d.payments.setsWithAdditions, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
 		d.habits.current.Store(d.habits.newSets(len(d.habits.current.Load().sets)))
 	}
@@ -50,7 +51,7 @@ func (d *VelocityCounters) TrackChanges() {
 // The first groups hold the counters of 64 subjects (payers or payees) each. They are followed by
 // groups of 512 payments, and then by groups of 64 habits.
 func (d *VelocityCounters) Groups() int {
-	return len(d.changed) + len(d.payments.newSets) + d.habits.groups()
+	return len(d.changed) + len(d.payments.setsWithAdditions) + d.habits.groups()
 }
 
 // MarkGroupChanged marks everything in a group as changed.
@@ -80,9 +81,9 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// A portion normally includes only the payments of the last two minutes, so call AppendChanges at
-// least that often. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all
-// groups: a marked group includes the payments of the last day.
+// AppendChanges looks for changed payments only among those of the last two minutes. So call it at least
+// that often. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all groups: a
+// marked group includes the payments of the last day.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {
@@ -94,7 +95,7 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
 	}
-	habitsStart := subjectGroups + len(d.payments.newSets)
+	habitsStart := subjectGroups + len(d.payments.setsWithAdditions)
 	if from >= habitsStart {
 		dst = append(dst, habitsPortion)
 		headerEnd := len(dst)

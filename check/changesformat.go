@@ -11,8 +11,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
-// counter covers a time window, which is divided into eight buckets. The byte layout of each type
+// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each counter
+// covers a time window, which is divided into eight buckets. A habit is the statistics of a subject's
+// usual amounts. A sign is a suspicious payment that suggests a stolen card. The byte layout of each type
 // follows. The left column is a field's encoding or its size in bytes.
 //
 // A subjects portion is the byte 1, then for each subject
@@ -20,8 +21,8 @@ import (
 //	8       hash of its token; see hashKey
 //	varint  time from its last payment to this portion, in milliseconds
 //	uvarint number of amounts in its [habit]; if it is not 0:
-//	  4       currency; if the highest bit is set, the lowest 15 bits hold its letters as
-//	          in a [habitEntry], and the next 14 bits hold the payer's warning [signs]
+//	  4       currency; if the highest bit is set, the lowest 15 bits hold the three letters, as
+//	          in a [habitEntry]. The next 14 bits then hold the payer's [signs]
 //	  uvarint mean, as a byte-reversed float64, so that common values are short
 //	  uvarint sum of squared differences from the mean, in the same form
 //	for each window
@@ -158,7 +159,7 @@ const newEntryTicks = 2 * int64(time.Minute/time.Millisecond) / tick
 // appends all payments of the last day. *previousSet is the index of the last set written to the
 // portion, and is updated.
 func (p *paymentTable) appendGroup(dst []byte, group int, previousSet *uint64, now int64) []byte {
-	setsWithNewEntries, setsWithChanges := p.newSets.take(group), p.changedSets.take(group)
+	setsWithNewEntries, setsWithChanges := p.setsWithAdditions.take(group), p.changedSets.take(group)
 	for marked := setsWithNewEntries | setsWithChanges; marked != 0; marked &= marked - 1 {
 		setIndex := uint64(group*bitsPerWord + bits.TrailingZeros64(marked))
 		if setIndex >= p.sets {

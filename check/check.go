@@ -36,7 +36,7 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 		q.Foreign.addRuleResults(w)
 	}
 	w.countPayment(q)
-	if w.period.formerProgram != nil {
+	if w.programs.formerProgram != nil {
 		w.reportFirstDay(q)
 	}
 	w.finish()
@@ -91,12 +91,12 @@ func (w *work) reset(view *View, q *Query) {
 		w.exceptions = &noExceptions
 		q.Foreign.reset()
 	}
-	w.period = view.rules.periodAt(w.now)
+	w.programs = view.rules.periodAt(w.now)
 	w.subjects, w.inForce, w.matching = q.Subjects, w.inForce[:0], w.matching[:0]
 	w.resetTallies()
 	w.resetPayee()
-	w.facts.ResetOnly(w.setFacts)
-	w.setFacts = rules.FilledSubjects{}
+	w.facts.ResetOnly(w.filledFacts)
+	w.filledFacts = rules.FilledSubjects{}
 	w.facts.Payment = q.Payment
 	if w.phase = q.Payment.Phase; !w.phase.Valid() {
 		w.phase = risk.PhaseIn
@@ -145,13 +145,13 @@ func (w *work) findListings(q *Query, last bool) bool {
 		s := &q.Subjects[i]
 		w.facts.ByRole[s.Role].Present = true
 		w.facts.ByKind[s.Kind].Present = true
-		w.setFacts.Roles |= 1 << s.Role
-		w.setFacts.Kinds |= 1 << s.Kind
+		w.filledFacts.Roles |= 1 << s.Role
+		w.filledFacts.Kinds |= 1 << s.Kind
 		first, isReplaced := len(w.inForce), false
 		for j := range s.Asked {
 			asked := &s.Asked[j]
 			w.facts.ByKind[asked.Kind].Present = true
-			w.setFacts.Kinds |= 1 << asked.Kind
+			w.filledFacts.Kinds |= 1 << asked.Kind
 			fingerprint := fingerprints[0]
 			fingerprints = fingerprints[1:]
 			if w.canSkip(fingerprint) {
@@ -240,7 +240,7 @@ func (w *work) reportDamage(key Key, err error, subject int) {
 
 // runRules runs the rules over the facts.
 func (w *work) runRules() {
-	view, program := w.view, w.period.program
+	view, program := w.view, w.programs.program
 	if program == nil {
 		if view.RulesVersion != 0 {
 			w.addReason(noProgramReason(view.RulesVersion, w.checker.config.DamageAdvice))
@@ -249,8 +249,8 @@ func (w *work) runRules() {
 	}
 	w.beforeRules, w.missedRule = w.verdict.Advice, nil
 	w.runProgram(program, &w.decision)
-	if w.period.replacements != nil {
-		w.runProgram(w.period.replacements, &w.brakedDecision)
+	if w.programs.brakeFallback != nil {
+		w.runProgram(w.programs.brakeFallback, &w.brakedDecision)
 	}
 	if len(w.decision.Unknown) > 0 {
 		w.addUnknownWords(program)
@@ -303,11 +303,11 @@ func (c *Checker) Explain(q *Query) ([]rules.Trace, error) {
 	switch {
 	case q.work == nil || q.work.checker == nil:
 		return nil, errors.New("explain: the query was not checked yet")
-	case q.work.period == nil || q.work.period.program == nil:
+	case q.work.programs == nil || q.work.programs.program == nil:
 		return nil, nil
 	}
-	traces, err := q.work.period.program.Explain(&q.work.facts)
-	if braked := q.work.period.replacements; braked != nil && err == nil {
+	traces, err := q.work.programs.program.Explain(&q.work.facts)
+	if braked := q.work.programs.brakeFallback; braked != nil && err == nil {
 		var asBefore []rules.Trace
 		asBefore, err = braked.Explain(&q.work.facts)
 		traces = append(traces, asBefore...)

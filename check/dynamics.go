@@ -22,13 +22,13 @@ import (
 // up after a few tries, and Lost counts the payment. The same checks in the same order have the
 // same result on every machine, so that a replay is reliable.
 type VelocityCounters struct {
-	slots       []slot
-	sets        uint64
-	payments    paymentTable
-	habits      habitTable
-	changed     dirtyBits            // slots that have changed; nil if they are not saved
-	isRestoring atomic.Bool          // saved data is being loaded; see Restore
-	shortNote   atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindMemoryShortage
+	slots           []slot
+	sets            uint64
+	payments        paymentTable
+	habits          habitTable
+	changed         dirtyBits            // slots that have changed; nil if they are not saved
+	isRestoring     atomic.Bool          // saved data is being loaded; see Restore
+	shortageWarning atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindMemoryShortage
 
 	_ [64]byte // separates the counters from the data that checks read
 
@@ -216,7 +216,7 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 
 // setFactsFor writes the facts about the usual amounts before this payment to into.
 func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
-	if s.place.isCounted && s.place.entry&changedHabit != 0 {
+	if s.place.isCounted && s.place.entry&habitChangedBit != 0 {
 		h = h.remove(s.amount)
 	}
 	h.setFacts(s.amount, into)
@@ -270,14 +270,14 @@ func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 	d.changed.set(i)
 	place.finish(what, true)
-	d.payments.markSet(d.payments.newSets, s.hash)
+	d.payments.markSet(d.payments.setsWithAdditions, s.hash)
 }
 
 // updateUsual updates a payment that was counted before. The newest answer decides whether the
 // payment was stopped, and so whether it is a usual amount.
 func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPosition) {
 	belongs := s.isUsual && s.amount > 0
-	if belongs == (at.entry&changedHabit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^changedHabit) {
+	if belongs == (at.entry&habitChangedBit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^habitChangedBit) {
 		return
 	}
 	d.payments.markSet(d.payments.changedSets, s.hash)
@@ -287,7 +287,7 @@ func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryP
 	}
 	sl := &d.slots[i]
 	if paidAt := s.now - entryAge(at.entry, s.now)*tick; s.hasUnusualAmount {
-		d.setSign(sl, hash, paidAt, !belongs)
+		d.addOrRemoveSign(sl, hash, paidAt, !belongs)
 	}
 	switch {
 	case atomic.LoadUint64(&sl.hash) != hash: // another subject has the slot now
@@ -395,7 +395,7 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 	}
 	atomic.StoreInt64(&sl.last, s.now)
 	if s.hasUnusualAmount && !s.isUsual {
-		sl.setSign(s.now, true)
+		sl.addOrRemoveSign(s.now, true)
 	}
 	party := partyBit(s.counterparty)
 	for w := range sl.windows {
@@ -420,7 +420,7 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 	}
 	if s.isUsual && s.amount > 0 {
 		sl.addUsual(s)
-		changed |= changedHabit
+		changed |= habitChangedBit
 	}
 	return changed
 }

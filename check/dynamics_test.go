@@ -19,7 +19,7 @@ func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
 	return m
 }
 
-func countUsual(d *VelocityCounters, k Key, at, amount int64) {
+func countInUsualAmounts(d *VelocityCounters, k Key, at, amount int64) {
 	d.countPayment(hashKey(k), &subjectPayment{now: at, amount: amount, currency: encodeCurrency("CNY"), isUsual: true})
 }
 
@@ -28,8 +28,8 @@ func TestWindowsEndOnTime(t *testing.T) {
 	lengths := [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
 	for w, length := range lengths {
 		d, k := NewVelocityCounters(4), keyNumber(1)
-		countUsual(d, k, startTime, 100)
-		countUsual(d, k, startTime, 250)
+		countInUsualAmounts(d, k, startTime, 100)
+		countInUsualAmounts(d, k, startTime, 250)
 		for _, c := range []struct {
 			after time.Duration
 			count int64
@@ -47,7 +47,7 @@ func TestWindowsEndOnTime(t *testing.T) {
 func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
 	for i := range int64(10) {
-		countUsual(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
+		countInUsualAmounts(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
 	d.countPayment(hashKey(k), &subjectPayment{now: startTime, amount: 1_000_000, currency: encodeCurrency("CNY")}) // stopped
 	m := velocityAt(d, k, startTime+20, 1050+6*131)                                                                 // the spread counts as an eighth of the mean
@@ -79,7 +79,7 @@ func TestCounterpartiesAreEstimated(t *testing.T) {
 func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
 	d := NewVelocityCounters(4)
 	for i := range 5 {
-		countUsual(d, keyNumber(i), startTime+int64(i), 100)
+		countInUsualAmounts(d, keyNumber(i), startTime+int64(i), 100)
 	}
 	if m := velocityAt(d, keyNumber(0), startTime+10, 1); m.Count[5] != 0 {
 		t.Errorf("the oldest is still there: %+v", m)
@@ -103,7 +103,7 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	for range writers {
 		all.Go(func() {
 			for range each {
-				countUsual(d, k, startTime, 3)
+				countInUsualAmounts(d, k, startTime, 3)
 				if m := velocityAt(d, k, startTime, 1); m.Mean > 3 {
 					t.Errorf("%+v", m)
 				}
@@ -127,7 +127,7 @@ func TestNewSubjectGetsOneSlot(t *testing.T) {
 		for range writers {
 			all.Go(func() {
 				<-start
-				countUsual(d, k, startTime, 3)
+				countInUsualAmounts(d, k, startTime, 3)
 			})
 		}
 		close(start)

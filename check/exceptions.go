@@ -15,8 +15,8 @@ import (
 // removes the override. One value can be shared by any number of tokens.
 type Exception struct {
 	Kind    risk.Kind
-	Scope   risk.Scope
-	Epoch   risk.Epoch
+	Scope   risk.Scope  // size of the IP range or level of the domain, if any
+	Epoch   risk.Epoch  // number of the key that made the tokens
 	Advice  risk.Advice // 0 if the change removed the override
 	Expires int64       // Unix milliseconds, like all times here
 	Comment string
@@ -35,8 +35,8 @@ type Exception struct {
 	// changed twice, the later change wins. The higher By breaks a tie.
 	Changed int64
 	By      uint64
-	// Keep is the time until which the change must be stored, even if the exception has ended. It
-	// is needed to override older changes from nodes that were offline.
+	// Keep is a deadline. The change must be stored until then, even if the exception has ended. The
+	// stored change is needed to override older changes from nodes that were offline.
 	Keep int64
 }
 

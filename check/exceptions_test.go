@@ -23,7 +23,7 @@ func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 		for range 1 + rng.IntN(3) {
 			e := Exception{Kind: risk.Kind(1 + rng.IntN(2)), Advice: risk.Advice(rng.IntN(int(risk.Deny) + 1)), Changed: now - int64(rng.IntN(5)), By: rng.Uint64N(3),
 				Expires: now + int64(rng.IntN(90)), Comment: fmt.Sprint(rng.IntN(4))}
-			e.Keep = e.Expires + int64(rng.IntN(50))
+			e.Keep = e.Expires + int64(rng.IntN(50)) // the exception stays stored until then
 			var tokens []risk.Token
 			for range rng.IntN(60) {
 				k := Key{e.Kind, keyNumber(rng.IntN(3000)).Token}
@@ -101,12 +101,13 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		leaf uint64 // [Exception.Leaf]
 		want risk.Advice
 	}{
-		"a current listing":                                       {func(*risk.Listing) {}, 1, risk.Deny},
-		"a lifted listing":                                        {func(l *risk.Listing) { l.State, l.EndedAt = risk.LiftedError, 5 }, 1, risk.Allow},
-		"an expired listing":                                      {func(l *risk.Listing) { l.Item.Expiry = 3 * hour }, 1, risk.Allow},
-		"a listing of another institution":                        {func(l *risk.Listing) { l.Reporter = risk.ID{2} }, 1, risk.Allow},
-		"a listing that was lifted and reported again":            {func(l *risk.Listing) { l.ID.Leaf = 2 }, 1, risk.Allow},
-		"an exception newer than its listing":                     {func(*risk.Listing) {}, 7, risk.Deny},
+		"a current listing":                            {func(*risk.Listing) {}, 1, risk.Deny},
+		"a lifted listing":                             {func(l *risk.Listing) { l.State, l.EndedAt = risk.LiftedError, 5 }, 1, risk.Allow},
+		"an expired listing":                           {func(l *risk.Listing) { l.Item.Expiry = 3 * hour }, 1, risk.Allow},
+		"a listing of another institution":             {func(l *risk.Listing) { l.Reporter = risk.ID{2} }, 1, risk.Allow},
+		"a listing that was lifted and reported again": {func(l *risk.Listing) { l.ID.Leaf = 2 }, 1, risk.Allow},
+		"an exception newer than its listing":          {func(*risk.Listing) {}, 7, risk.Deny},
+		// A leaf is a ledger index at which the exception's listing was current. Zero means unknown.
 		"a current listing, with an unknown leaf":                 {func(*risk.Listing) {}, 0, risk.Deny},
 		"a listing that was reported again, with an unknown leaf": {func(l *risk.Listing) { l.ReportedAt = 3 * hour }, 0, risk.Allow},
 	} {

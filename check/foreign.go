@@ -10,8 +10,8 @@ import (
 type ForeignDetails struct {
 	// OnError is the advice that the active rule set prescribes if a rule fails.
 	OnError risk.Advice
-	// Unlisted holds the reasons that the rules would return if no subject were blacklisted. It is
-	// filled only if a subject is.
+	// Unlisted holds reasons, not subjects. They are the reasons that the rules would return if no subject
+	// were blacklisted. It is filled only if a subject is blacklisted.
 	Unlisted []risk.Reason
 	// Standing holds the subjects' current listings, even those that are suspended or not shared
 	// for the query's purpose.
@@ -62,9 +62,9 @@ func (f *ForeignDetails) addRuleResults(w *work) {
 	for i := range w.facts.ByKind {
 		facts.ByKind[i] = withoutListings(&w.facts.ByKind[i])
 	}
-	f.addUnlisted(w, w.period.program, &facts)
-	if w.period.replacements != nil {
-		f.addUnlisted(w, w.period.replacements, &facts)
+	f.addUnlisted(w, w.programs.program, &facts)
+	if w.programs.brakeFallback != nil { // older rules that run in place of reverted ones
+		f.addUnlisted(w, w.programs.brakeFallback, &facts)
 	}
 }
 

@@ -23,6 +23,7 @@ type PassedPayment struct {
 // It does nothing if subject is not a payer, or if concurrent checks keep the payer's counters
 // locked.
 func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud bool) {
+	// subject.Asked lists the subject's tokens, which are hashes of its identifier.
 	if !subject.IsPayer() || len(subject.Asked) == 0 || p.Amount <= 0 {
 		return
 	}
@@ -48,7 +49,7 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 	} else if sl.currency == currency {
 		sl.setHabit(update(sl.habit()))
 	}
-	atomic.StoreUint32(&sl.sequence, sequence+2)
+	atomic.StoreUint32(&sl.sequence, sequence+2) // unlocks the slot
 	d.changed.set(i)
 }
 

@@ -2,16 +2,18 @@ package check
 
 import "testing"
 
+// A payer's usual amounts are the statistics of its earlier payments. They outlive the payer's eviction
+// from the main table of counters.
 func TestSetFraudUpdatesUsualAmounts(t *testing.T) {
-	for _, isInSlot := range []bool{true, false} {
+	for _, isStillInMainTable := range []bool{true, false} {
 		env := newSignTest(t)
 		d, key := env.checker.VelocityCounters(), newPhoneKey(1)
 		for _, amount := range []int64{900, 1000, 1100, 5000} {
-			countUsual(d, key, env.now, amount)
+			countInUsualAmounts(d, key, env.now, amount)
 		}
-		if !isInSlot { // evict the payer by counting many others
+		if !isStillInMainTable { // evict the payer by counting many others
 			for other := 10; other < 60; other++ {
-				countUsual(d, newPhoneKey(other), env.now+int64(other), 1)
+				countInUsualAmounts(d, newPhoneKey(other), env.now+int64(other), 1)
 			}
 		}
 		for _, step := range []struct {

@@ -63,6 +63,9 @@ type habitSet struct {
 //	         minutes (26 bits), number of payments (16 bits), three currency letters (5 bits each)
 //	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits hold the
 //	         upper half of the signs instead, so the sum is accurate to five digits
+//
+// The signs count the payer's recent payments that suggest a stolen card. They consist of two bitmaps with
+// one bit per day.
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
@@ -70,7 +73,7 @@ const (
 	currencyLetters = 3
 	habitCountBits  = 16
 	minuteShift     = habitCountBits + letterBits*currencyLetters
-	signShift       = 64 - signDays
+	signShift       = 64 - signBitmapBits
 	maxHabitCount   = 1<<habitCountBits - 1
 )
 
@@ -99,13 +102,13 @@ func unpackCurrency(letters uint32) (currency uint32) {
 func newHabitEntry(hash uint64, h habit, currency uint32, last int64, s signs) (e habitEntry, ok bool) {
 	letters, ok := packCurrency(currency)
 	state := uint64(last/time.Minute.Milliseconds())<<minuteShift | min(h.count, maxHabitCount)<<(letterBits*currencyLetters) | uint64(letters)
-	squares := math.Float32bits(float32(h.squares)) + firstSigns/2 // round, because withSigns overwrites the lowest bits
+	squares := math.Float32bits(float32(h.squares)) + lowerSignsMask/2 // round, because withSigns overwrites the lowest bits
 	e = habitEntry{hash, state, uint64(math.Float32bits(float32(h.mean)))<<32 | uint64(squares)}
 	return e.withSigns(s), ok
 }
 
 func (e habitEntry) habit() habit {
-	return habit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts) &^ firstSigns))}
+	return habit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts) &^ lowerSignsMask))}
 }
 
 func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLetters) & maxHabitCount }
@@ -113,13 +116,17 @@ func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLet
 // last returns the time of the last payment in Unix milliseconds, rounded down to the minute.
 func (e habitEntry) last() int64 { return int64(e.minutes()) * time.Minute.Milliseconds() }
 
-func (e habitEntry) minutes() uint64 { return e.state << signDays >> (signDays + minuteShift) }
+func (e habitEntry) minutes() uint64 {
+	return e.state << signBitmapBits >> (signBitmapBits + minuteShift)
+}
 
-func (e habitEntry) signs() signs { return signs(e.state>>signShift | e.amounts&firstSigns<<signDays) }
+func (e habitEntry) signs() signs {
+	return signs(e.state>>signShift | e.amounts&lowerSignsMask<<signBitmapBits)
+}
 
 func (e habitEntry) withSigns(s signs) habitEntry {
-	e.state = e.state<<signDays>>signDays | uint64(s&firstSigns)<<signShift
-	e.amounts = e.amounts&^firstSigns | uint64(s>>signDays)
+	e.state = e.state<<signBitmapBits>>signBitmapBits | uint64(s&lowerSignsMask)<<signShift
+	e.amounts = e.amounts&^lowerSignsMask | uint64(s>>signBitmapBits)
 	return e
 }
 

@@ -32,6 +32,7 @@ func newPayerQuery(phone, card, device, payee int) *Query {
 // saveIdentityCheck records that the payer in q passed an identity check when leaf was the last
 // ledger index.
 func saveIdentityCheck(c *Checker, q *Query, leaf uint64, expires int64) {
+	// Keep is the time until which the exception stays stored, even after it has expired.
 	change := ExceptionChange{Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: expires, Keep: farFuture, Leaf: leaf, Changed: int64(leaf)}}
 	for _, k := range IdentityKeys(q.Institution, q.Subjects) {
 		change.Tokens = append(change.Tokens, k.Token)
@@ -101,7 +102,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		editListing func(*risk.ListingDetail) // changes the listing of the payee
-		editQuery   func(*Checker, *Query)    // changes the second query
+		editQuery   func(*Checker, *Query)    // runs before the second check
 		want        risk.Advice
 	}{
 		"step_up from a listing":                        {want: risk.Allow},
@@ -156,6 +157,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	q, source := newPayerQuery(1, 2, 3, 4), newTestSource()
 	placeholder := q.Subjects[1].Asked[0].Token
+	// Nobody is the callback that detects placeholder values, such as "unknown".
 	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, lookup *risk.TokenLookup) (Note, bool) {
 		return Note{}, lookup.Token == placeholder
 	}})

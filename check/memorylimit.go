@@ -14,6 +14,7 @@ type limitedSource struct {
 const keysPerMemoryCheck = 1 << 16
 
 func (c *Checker) limitMemory(source Source) Source {
+	// Room is a function that returns an error if there is not enough memory.
 	if c.config.Room == nil {
 		return source
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // simulationDivisor is the factor by which the test scales down a real node, which has a million
-// customers, 100 checks per second and 2.5 GB of memory. Subjects are spread evenly over the
-// memory, so the scaled model behaves like the real node.
+// customers, 100 checks per second and 2.5 GB of memory. Hashing spreads the customers evenly over the
+// tables, so smaller tables with fewer customers behave the same.
 const simulationDivisor = 1024
 
 // TestUnusualAmountIsNoticedForAMonth simulates 30 days of payments. Each payment includes a
@@ -24,6 +24,7 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
 	counters := NewVelocityCounters(32_768 / simulationDivisor)
+	// A habit is the statistics of a customer's usual amounts.
 	counters.SetMaxHabits(counters.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: counters, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})

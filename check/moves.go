@@ -29,11 +29,11 @@ func (w *work) setVelocity(q *Query) {
 	w.payment = subjectPayment{now: w.now, amount: q.Payment.Amount, currency: encodeCurrency(cmp.Or(currency, q.Payment.Currency)), unreadWindows: ^wants.Windows}
 	w.partyHashes[risk.RolePayer], w.partyHashes[risk.RolePayee] = partyHash(q, risk.RolePayer), partyHash(q, risk.RolePayee)
 	w.findCounted(q, wants)
-	w.setFacts.Moves = len(w.countedSubjects) > 0
+	w.filledFacts.Moves = len(w.countedSubjects) > 0
 	if len(w.countedSubjects) > 0 && w.checker.config.Dynamics.isRestoring.Load() {
 		w.addNote(&restoringNote)
 	}
-	if note := w.checker.config.Dynamics.shortNote.Load(); note != nil && len(w.countedSubjects) > 0 {
+	if note := w.checker.config.Dynamics.shortageWarning.Load(); note != nil && len(w.countedSubjects) > 0 {
 		w.addNote(note)
 	}
 	for i := range w.countedSubjects {
@@ -191,10 +191,10 @@ func (q *Query) partyIndex(role risk.Role) int {
 // wants returns the facts that rules read. It returns nil if no payments have to be read or
 // counted.
 func (w *work) wants() *rules.NeededFacts {
-	if w.checker.config.Dynamics == nil || !w.period.wants.Any {
+	if w.checker.config.Dynamics == nil || !w.programs.wants.Any {
 		return nil
 	}
-	return &w.period.wants
+	return &w.programs.wants
 }
 
 // ownKey returns the key under which the payments of a subject are counted.

@@ -10,6 +10,7 @@ import (
 // rotated the key with which identifiers are hashed. It returns 0 if the subject has tokens for
 // only one epoch.
 func formerHash(s *Subject) uint64 {
+	// s.Asked lists the subject's tokens in all open epochs.
 	newest := risk.OwnToken(s.Kind, s.Asked)
 	for i := range s.Asked {
 		if lookup := &s.Asked[i]; lookup.Epoch != newest.Epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
@@ -30,6 +31,7 @@ func (d *VelocityCounters) copyToNewHash(former, hash uint64, now int64) bool {
 		}
 	}
 	if src == nil {
+		// The table d.habits keeps the usual amounts of subjects that were evicted from the slots.
 		e, ok := d.habits.find(former, now)
 		if e.hash = hash; ok {
 			d.habits.put(e)

@@ -15,6 +15,7 @@ func TestCountersSurviveKeyRotation(t *testing.T) {
 	for name, slots := range map[string]int{"with free slots": 1000, "without free slots": 4} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)
+			// Dynamics is the table of per-subject payment counters.
 			c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(slots), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 			c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(countingRules)}}})
 			oldToken := risk.TokenLookup{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{1, 2, 3}}
@@ -26,7 +27,7 @@ func TestCountersSurviveKeyRotation(t *testing.T) {
 					{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: phone},
 					{Kind: risk.KindMerchant, Role: risk.RolePayee, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Token: risk.Token{5, byte(phone[0].Epoch)}}}}}}
 				mustCheck(t, c, q)
-				return q.Facts().ByRole[risk.RolePayer].Moves
+				return q.Facts().ByRole[risk.RolePayer].Moves // the payer's payment counters
 			}
 			payments := int64(0)
 			for _, phoneTokens := range [][]risk.TokenLookup{{oldToken}, {newToken, oldToken}, {newToken}} {

@@ -12,6 +12,7 @@ type Note struct {
 	Fails bool
 }
 
+// addNotes adds the query's notes to the answer. The receiver holds the working state of one check.
 func (w *work) addNotes(q *Query) {
 	for i := range q.Notes {
 		w.addNote(&q.Notes[i])

@@ -50,6 +50,7 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 				addSubject(Key{risk.KindMerchant, risk.Token{3}}, risk.RolePayee)
 				mustCheck(t, checker, q)
 			}
+			// Moves holds the payment counters. Index 2 is the window of one hour.
 			if got := q.Facts().ByKind[risk.KindDevice].Moves.Parties[2]; got != c.want {
 				t.Errorf("the device has %d counterparties within an hour, want %d", got, c.want)
 			}

@@ -78,6 +78,7 @@ func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64)
 		if detail.Listing.State.Terminal() && detail.Listing.EndedAt >= paymentTime {
 			detail.Listing.State, detail.Listing.EndedAt = risk.Active, 0
 		}
+		// Loss records when the reporter lost its credibility. Undo a loss that came after ledgerSize.
 		if loss := &detail.Reputation.Loss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
 			detail.Reputation = risk.Reputation{Reporter: detail.Reputation.Reporter, Reported: loss.GoodReports + loss.Errors, Errors: loss.Errors}
 		}
@@ -98,11 +99,11 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 	lists := p.lists
 	for i := range p.query.Subjects {
 		s := &p.query.Subjects[i]
-		w.setFacts.Roles |= 1 << s.Role
-		w.setFacts.Kinds |= 1 << s.Kind
+		w.filledFacts.Roles |= 1 << s.Role
+		w.filledFacts.Kinds |= 1 << s.Kind
 		firstInForce, isOverridden := len(w.inForce), false
 		for j := range s.Asked {
-			w.setFacts.Kinds |= 1 << s.Asked[j].Kind
+			w.filledFacts.Kinds |= 1 << s.Asked[j].Kind
 			isOverridden = w.addPastListings(p.query, i, j, lists[0], firstInForce) || isOverridden
 			lists = lists[1:]
 		}
@@ -126,6 +127,8 @@ func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.Li
 		if purpose == 0 {
 			purpose = risk.PurposeScreening
 		}
+		// A placeholder is a value that many people share, such as "unknown". Most of its listings are
+		// ignored.
 		w.addMatching(lookup, w.dropPlaceholderListings(q, subject, lookup, list), purpose, subject, firstInForce)
 	}
 	return isOverridden

@@ -21,9 +21,9 @@ type paymentTable struct {
 	entries []uint64
 	sets    uint64
 
-	// newSets marks the sets with new entries, and changedSets marks the sets whose older entries
+	// setsWithAdditions marks the sets with new entries, and changedSets marks the sets whose older entries
 	// changed. Both are nil if payments are not saved to disk.
-	newSets, changedSets dirtyBits
+	setsWithAdditions, changedSets dirtyBits
 }
 
 // From the top bit down, an entry holds a hash of payment and subject, the time at which the
@@ -36,7 +36,7 @@ const (
 	hashShift     = changeBits + tickBits
 	entriesPerSet = 8
 
-	changedHabit = 1
+	habitChangedBit = 1
 )
 
 // A payment without a transaction id is identified by its parties, amount and time. The time, in
@@ -47,8 +47,8 @@ const (
 	timeMask  = math.MaxUint16 << timeShift
 )
 
-// maxTimeDifference is one minute, in ticks. Without a transaction id, queries that are further
-// apart count as different payments.
+// maxTimeDifference is one minute, in ticks. Without a transaction id, checks that are further apart count
+// as different payments.
 const maxTimeDifference = int64(time.Minute/time.Millisecond) / tick
 
 // withTime puts the time of a payment without a transaction id into its hash.

@@ -22,6 +22,7 @@ type payerTest struct {
 
 func newPayerTest(t *testing.T, rules string) *payerTest {
 	test := &payerTest{t: t, now: time.UnixMilli(startTime)}
+	// Dynamics is the table of per-subject payment counters.
 	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
 	test.c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(rules)}}})
 	return test
@@ -36,7 +37,7 @@ func (test *payerTest) check(p risk.Payment, payee int) (rules.Velocity, risk.Ad
 	test.q.Subjects = append(test.q.Subjects, Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: risk.KindAccount, Token: risk.Token{1}}}})
 	test.q.Payment = p
 	v := mustCheck(test.t, test.c, test.q)
-	return test.q.work.facts.ByRole[risk.RolePayer].Moves, v.Advice
+	return test.q.work.facts.ByRole[risk.RolePayer].Moves, v.Advice // Moves holds the payment counters
 }
 
 // payeeVelocity checks a payment, and returns the payee's counters as the rules saw them.
@@ -50,7 +51,7 @@ func (test *payerTest) payeeVelocity(q *Query) rules.Velocity {
 func (test *payerTest) countToday() int64 {
 	test.t.Helper()
 	velocity, _ := test.check(risk.Payment{Phase: risk.PhasePost}, 0)
-	return velocity.Count[3]
+	return velocity.Count[3] // the indexes are windows: 0 is 1m, 2 is 1h, 3 is 24h
 }
 
 const countingRules = `
@@ -229,7 +230,7 @@ func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 		for i := range 4 {
 			wg.Go(func() {
 				<-start
-				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same set
+				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same hash bucket
 				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 7, isUsual: true})
 			})
 		}

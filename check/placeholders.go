@@ -7,7 +7,7 @@ import "github.com/risknet/risknet/risk"
 // (blacklist entries) made by the hub, the network's operator. Otherwise one careless report could
 // block every customer without a device id.
 func (w *work) dropPlaceholderListings(q *Query, subject int, lookup *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
-	if w.checker.config.Nobody == nil {
+	if w.checker.config.Nobody == nil { // no function to detect placeholders
 		return list
 	}
 	note, isPlaceholder := w.checker.config.Nobody(q, subject, lookup)

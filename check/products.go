@@ -10,7 +10,8 @@ type Products struct {
 
 // setProducts sets the facts about products. It does nothing unless a rule reads them.
 func (w *work) setProducts(q *Query) {
-	if !w.period.wants.Products || w.checker.config.Products == nil {
+	// w.programs holds the compiled rules. Its field wants records which facts they read.
+	if !w.programs.wants.Products || w.checker.config.Products == nil {
 		return
 	}
 	p := w.checker.config.Products(q, w.now)

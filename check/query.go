@@ -92,7 +92,7 @@ type work struct {
 	prefetched   uint64   // so that the compiler does not remove [filter.prefetch]
 
 	facts           rules.Facts
-	setFacts        rules.FilledSubjects // the parts of facts that are set
+	filledFacts     rules.FilledSubjects // the parts of facts that are set
 	decision        rules.Decision
 	inForce         []subjectListing
 	matching        []*risk.ListingDetail // all listings of the current subject
@@ -105,8 +105,8 @@ type work struct {
 	partyHashes     [risk.Roles]uint64 // hashes of payer and payee; see partyHash
 	countedSubjects []countedSubject
 
-	period         *period        // the programs of this check, also for Explain
-	brakedDecision rules.Decision // of period.replacements
+	programs       *period        // the programs of this check, also for Explain
+	brakedDecision rules.Decision // of programs.brakeFallback
 	otherDecision  rules.Decision // of a program that does not change the verdict
 	beforeRules    risk.Advice    // the verdict's advice before the rules ran
 	missedRule     *rules.Rule    // a rule that might match if the words were known
@@ -115,7 +115,7 @@ type work struct {
 	lookups uint64 // not in the shared counter yet
 	asked   uint64 // tokens that were looked up in this check
 
-	wasAnswered bool // the payment was answered before; see [Checker.CheckAgain]
+	isRecheck bool // the payment was answered before; see [Checker.CheckAgain]
 }
 
 // subjectListing is a listing in force of one subject.

@@ -16,9 +16,9 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 	w := q.work
 	w.countLookups()
 	w.copyVelocity(original)
-	w.wasAnswered = true
+	w.isRecheck = true // so that unknown values are not counted twice
 	w.runRules()
-	w.wasAnswered = false
+	w.isRecheck = false
 	if v.Advice > risk.Observe {
 		v.Advice = w.setSettlement()
 	}
@@ -29,7 +29,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 // copyVelocity copies the subjects' counters and usual amounts (the Moves fields) from the original
 // check.
 func (w *work) copyVelocity(original *rules.Facts) {
-	w.setFacts.Moves = true
+	w.filledFacts.Moves = true
 	for i := range w.facts.ByRole {
 		if facts := &w.facts.ByRole[i]; facts.Present {
 			facts.Moves = original.ByRole[i].Moves
@@ -46,6 +46,6 @@ func (w *work) copyVelocity(original *rules.Facts) {
 // set, minus the rules reverted by [Checker.Brake]. The second holds the previous versions of the
 // reverted rules. Either may be nil.
 func (q *Query) Programs() [2]*rules.Program {
-	p := q.work.period
-	return [2]*rules.Program{p.program, p.replacements}
+	p := q.work.programs
+	return [2]*rules.Program{p.program, p.brakeFallback}
 }

@@ -23,6 +23,7 @@ rules:
 func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 	source, key := newTestSource(), keyNumber(1)
 	counters, unknownValues := NewVelocityCounters(100), 0
+	// Dynamics is the table of per-subject payment counters. Noted is called for each unknown field value.
 	c := newChecker(t, source, 0, Config{Dynamics: counters, Noted: func(string) { unknownValues++ }})
 	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})
 	q, v, earlierFacts := queryFor(key), &risk.Verdict{}, &rules.Facts{}
@@ -35,7 +36,7 @@ func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 		}
 	}
 	expectAdvice(risk.Allow)
-	earlierFacts.ByRole[risk.RolePayer].Moves.Count[2] = 3
+	earlierFacts.ByRole[risk.RolePayer].Moves.Count[2] = 3 // three payments in the last hour
 	expectAdvice(risk.HoldFunds)
 	earlierFacts.ByRole[risk.RolePayer].Moves.Count[2] = 0
 	expectAdvice(risk.Allow)

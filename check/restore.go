@@ -87,6 +87,8 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 	if r.now-subject.last > IdleMillis {
 		return
 	}
+	// A habit is the statistics of a subject's usual amounts. Its signs count recent payments that suggest
+	// a stolen card.
 	if e, ok := r.d.habits.take(subject.hash, r.now); ok { // a newer habit was already restored
 		last := max(subject.last, e.last())
 		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().moveTo(e.last(), last)
@@ -186,6 +188,7 @@ func (sl *slot) merge(subject *savedSubject) {
 
 func (r *Restorer) restorePayments(reader *portionReader, savedAt int64) {
 	p := &r.d.payments
+	// The payment table is a hash table, and its buckets are called sets.
 	if sets := reader.uvarint(); sets != p.sets {
 		r.Resized = true
 		return

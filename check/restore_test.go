@@ -19,6 +19,7 @@ type savedPortions struct {
 
 // save saves the changes since the last call, or everything if isFull is true.
 func (s *savedPortions) save(d *VelocityCounters, now int64, isFull bool) {
+	// A group is a range of table entries that are saved together.
 	for next, end := 0, d.Groups(); next < end; {
 		for group := next; isFull && group < end; group++ {
 			d.MarkGroupChanged(group)
@@ -107,14 +108,14 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(12) {
-		countUsual(d, keyNumber(1), startTime+i*1000, 100+i)
+		countInUsualAmounts(d, keyNumber(1), startTime+i*1000, 100+i)
 	}
 	saved.save(d, startTime+12_000, false)
 	restarted := NewVelocityCounters(100)
 	r := restarted.Restore(startTime + 15_000)
 	for i := int64(12); i < 20; i++ {
-		countUsual(d, keyNumber(1), startTime+20_000+i, 100+i)
-		countUsual(restarted, keyNumber(1), startTime+20_000+i, 100+i)
+		countInUsualAmounts(d, keyNumber(1), startTime+20_000+i, 100+i)
+		countInUsualAmounts(restarted, keyNumber(1), startTime+20_000+i, 100+i)
 	}
 	for i := range saved.portions {
 		for range 2 { // the duplicate must be ignored
@@ -132,7 +133,7 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 func TestRestoredCountsAge(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
-	countUsual(d, keyNumber(1), startTime, 100)
+	countInUsualAmounts(d, keyNumber(1), startTime, 100)
 	countOnce(d, keyNumber(2), subjectPayment{now: startTime, amount: 1, hash: 77})
 	saved.save(d, startTime, false)
 	hour, day := int64(3_600_000), int64(24*3_600_000)
@@ -165,15 +166,15 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(3) {
-		countUsual(d, keyNumber(1), startTime+i, 100)
-		countUsual(d, keyNumber(2), startTime+i, 100)
+		countInUsualAmounts(d, keyNumber(1), startTime+i, 100)
+		countInUsualAmounts(d, keyNumber(2), startTime+i, 100)
 	}
 	saved.save(d, startTime+3, true)
 	last := startTime + 2 + IdleMillis
 	if velocity := velocityAt(d, keyNumber(1), last, 100); velocity.Payments != 3 {
 		t.Errorf("just before expiry: got %d payments, want 3", velocity.Payments)
 	}
-	countUsual(d, keyNumber(2), last+1, 500)
+	countInUsualAmounts(d, keyNumber(2), last+1, 500)
 	for i, want := range []int64{0, 1} {
 		if velocity := velocityAt(d, keyNumber(i+1), last+1, 100); velocity.Payments != want {
 			t.Errorf("after expiry: got %d payments for subject %d, want %d", velocity.Payments, i+1, want)
@@ -208,8 +209,8 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	}
 }
 
-// With less memory than before, the subjects that have been idle longest are dropped. No payments
-// are restored, because the payment table has a different size.
+// With less memory than before, the subjects that have been idle longest are dropped. The table that
+// detects repeated payments is not restored, because its size has changed.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewVelocityCounters(4000), &savedPortions{}
 	d.TrackChanges()
@@ -308,6 +309,8 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 		}
 	}
 	wg.Wait()
+	// Lost counts the payments that were skipped, because a concurrent check was using the subject's
+	// counters.
 	payments := int64(restarted.Lost())
 	for i := range 10 {
 		payments += velocityAt(restarted, keyNumber(i), startTime, 1).Count[5]

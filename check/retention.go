@@ -11,16 +11,16 @@ const numSampledSets = 1024
 
 // VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.
 func (c *Checker) VelocityRetention() time.Duration {
-	if c.config.Dynamics == nil {
+	if c.config.Dynamics == nil { // the checker's VelocityCounters
 		return 0
 	}
 	return c.config.Dynamics.Retention(c.config.Now())
 }
 
-// Retention estimates how long an idle subject's counters survive before they are evicted. The
-// counters are stored in small sets of slots, and each set evicts its longest-idle subject.
-// Retention returns the median of that subject's idle time across sets. While slots are still free,
-// this is roughly the time since counting began.
+// Retention estimates how long an idle subject's counters survive before they are evicted. The counters
+// are stored in small sets of slots, and each set evicts its longest-idle subject. Retention finds the
+// longest idle time in each set, and returns the median of these times. While slots are still free, this
+// is roughly the time since counting began.
 func (d *VelocityCounters) Retention(now time.Time) time.Duration {
 	var ages []int64
 	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/numSampledSets) {

@@ -13,10 +13,10 @@ import (
 // payeeListings collects data about the payee's listings (blacklist entries) while the subjects are
 // looked up. The settlement advice is computed from it afterwards.
 type payeeListings struct {
-	listed      rules.Party           // the payee's identifiers that rules see as listed
-	started     []*risk.ListingDetail // listings that started a settlement delay, even if ended
-	unconfirmed []unconfirmedReport
-	endangering []*risk.ListingDetail // scratch buffer for weighPrepayments
+	listed             rules.Party           // the payee's identifiers that rules see as listed
+	started            []*risk.ListingDetail // listings that started a settlement delay, even if ended
+	unconfirmed        []unconfirmedReport
+	prepaymentListings []*risk.ListingDetail // scratch buffer for weighPrepayments
 }
 
 // unconfirmedReport is a credible report that money paid to a merchant in advance is at risk. No
@@ -54,13 +54,13 @@ func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 // does not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
 // strictest advice that its listings may cause.
 func (w *work) weighPrepayments(maxAdvice risk.Advice) {
-	list := w.payee.endangering[:0]
+	list := w.payee.prepaymentListings[:0]
 	for _, detail := range w.matching {
 		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.PartVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
 			list = append(list, detail)
 		}
 	}
-	if w.payee.endangering = list; len(list) == 0 {
+	if w.payee.prepaymentListings = list; len(list) == 0 {
 		return
 	}
 	defer clear(list)
@@ -73,7 +73,7 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 		result.WarnsPayer = true
 		switch {
 		case w.view.protocol < risk.FirstProtocolWithSettlement || !detail.Listing.MayDelayMoneyAt(w.now):
-		case weight.Origins >= 2 || weight.Authority:
+		case weight.Origins >= 2 || weight.Authority: // two independent sources, or an authority
 			result.Delays = true
 		case len(list) == 1 || w.view.policy.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
 			w.payee.unconfirmed = append(w.payee.unconfirmed, unconfirmedReport{&detail.Listing, last})
@@ -110,8 +110,8 @@ func (w *work) setSettlement() risk.Advice {
 func (w *work) isOfPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
-		// A fault, such as stale data, is not specific to the payer. Strict advice is attributed to
-		// the payer anyway, so that milder advice for the payer cannot replace it.
+		// A fault, such as stale data, is not specific to the payer. But strict advice for a fault must
+		// also apply to the payer, so it counts as the payer's.
 		return r.Advice > risk.Limit
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
@@ -127,7 +127,7 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
 		return r
 	}
-	if d.Grounds[i].AreOnlyThePayment() {
+	if d.Grounds[i].AreOnlyThePayment() { // the rule read no listing or counter
 		r.OfPayer = !r.Advice.IsAboutMoney()
 		return r
 	}

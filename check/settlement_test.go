@@ -75,6 +75,7 @@ func settlementCases() []settlementCase {
 		{name: "merchant without a role", listings: prepaymentReport(), role: risk.RoleOther, want: "step_up delay_settlement 72h warned"},
 		{name: "merchant that pays", listings: prepaymentReport(), role: risk.RolePayer, want: "step_up"},
 		{name: "protocol 7", listings: prepaymentReport(), protocol: 7, want: "step_up warned"},
+		// The hub can protect a subject, so that reports alone do not stop its payments.
 		{name: "protected", listings: prepaymentReport(), isProtected: true, want: "step_up"},
 		{name: "own exception", listings: prepaymentReport(), exception: risk.Allow, want: "allow"},
 		{name: "own exception that holds funds", exception: risk.HoldFunds, want: "hold_funds hold_funds"},
@@ -82,9 +83,11 @@ func settlementCases() []settlementCase {
 		{name: "victim", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Part = risk.PartVictim }), want: "step_up"},
 		{name: "other purpose", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
 		{name: "other phase", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
+		// "observe" is the mildest advice after "allow".
 		{name: "reporter wants observe", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
 		{name: "late answer to a complaint", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.Dispute.Late = 1 }), want: "step_up warned"},
 		{name: "two copies of a list", listings: append(prepaymentReport(asCopy), newProvenReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
+		// An origin is an independent source of reports.
 		{name: "second origin", listings: list(mildReport, newProvenReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
 		{name: "second origin with another code", listings: list(mildReport, newProvenReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
 		{name: "authority", listings: prepaymentReport(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
@@ -131,6 +134,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 		q.Subjects[0].Role = c.role
 	}
 	if c.isIdentified {
+		// Keep is the time until which the exception stays stored, even after it has expired.
 		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{Tokens: []risk.Token{IdentityKeys("", q.Subjects)[0].Token},
 			Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: farFuture, Keep: farFuture}}})
 		checker.SetIdentityChecks(set)

@@ -14,7 +14,7 @@ import (
 type MemoryShortage struct {
 	Needed     time.Duration // how far the rule looks back
 	Remembered time.Duration // roughly how long an idle subject is remembered
-	OfHabits   bool          // the rule reads amount statistics, not counts
+	OfHabits   bool          // the rule reads usual amounts (habits), not counts
 }
 
 // maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
@@ -28,7 +28,7 @@ const minFullPercent = 20
 // back. It returns nil if they are remembered long enough. Otherwise answers include a warning
 // until a later call finds no shortage.
 func (c *Checker) FindMemoryShortage() *MemoryShortage {
-	d := c.config.Dynamics
+	d := c.config.Dynamics // the payment counters
 	if d == nil {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (c *Checker) FindMemoryShortage() *MemoryShortage {
 			worst = &candidate
 		}
 	}
-	d.shortNote.Store(worst.note())
+	d.shortageWarning.Store(worst.note())
 	return worst
 }
 

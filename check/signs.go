@@ -13,16 +13,16 @@ import (
 // signs records a payer's recent suspicious payments. Each such payment is a "sign" (an indication)
 // that the card was stolen; see [blame.SuggestsStolenCard].
 //
-// The value consists of two bitmaps of signDays bits. The lower bitmap records the first sign of
-// each day, and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last
-// payment, bit 1 the day before, and so on. Further signs on the same day are dropped, so that the
-// value fits into a [habitEntry].
+// The value consists of two bitmaps of signBitmapBits bits. The lower bitmap records the first sign of each day,
+// and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last payment, bit 1 the day
+// before, and so on. Further signs on the same day are dropped, so that the value fits into a
+// [habitEntry]. That compact record is all that remains of a payer after its eviction from the counters.
 type signs uint32
 
 const (
-	signDays   = 7
-	firstSigns = 1<<signDays - 1
-	allSigns   = 1<<(2*signDays) - 1
+	signBitmapBits = 7
+	lowerSignsMask = 1<<signBitmapBits - 1
+	allSigns       = 1<<(2*signBitmapBits) - 1
 )
 
 func unixDay(millis int64) int64 { return millis / (24 * 60 * 60 * 1000) }
@@ -33,14 +33,14 @@ func (s signs) moveTo(last, next int64) signs {
 		return 0 // most payers have none
 	}
 	days := uint64(max(0, unixDay(next)-unixDay(last)))
-	return s<<days&firstSigns | s>>signDays<<days&firstSigns<<signDays
+	return s<<days&lowerSignsMask | s>>signBitmapBits<<days&lowerSignsMask<<signBitmapBits
 }
 
 // set adds or removes a sign on the day of paidAt, depending on isSign. last is the time of the
 // payer's last payment.
 func (s signs) set(last, paidAt int64, isSign bool) signs {
-	firstBit := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & firstSigns
-	secondBit := firstBit << signDays
+	firstBit := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & lowerSignsMask
+	secondBit := firstBit << signBitmapBits
 	switch {
 	case isSign && s&firstBit != 0:
 		return s | secondBit
@@ -52,13 +52,13 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 	return s &^ firstBit
 }
 
-// setFacts stores the number of signs as of now in facts.
+// filledFacts stores the number of signs as of now in facts.
 func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
 	facts.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
 
-// setSign adds or removes a sign in a slot that the caller has locked.
-func (sl *slot) setSign(paidAt int64, isSign bool) {
+// addOrRemoveSign adds or removes a sign in a slot that the caller has locked.
+func (sl *slot) addOrRemoveSign(paidAt int64, isSign bool) {
 	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).set(sl.last, paidAt, isSign)))
 }
 
@@ -75,16 +75,16 @@ func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isS
 	if i == noSlot {
 		return
 	}
-	d.setSign(&d.slots[i], hash, paidAt, isSign)
+	d.addOrRemoveSign(&d.slots[i], hash, paidAt, isSign)
 	atomic.StoreUint32(&d.slots[i].sequence, sequence+2)
 	d.changed.set(i)
 }
 
-// setSign adds or removes a payer's sign. The caller must have locked sl. If sl holds another
+// addOrRemoveSign adds or removes a payer's sign. The caller must have locked sl. If sl holds another
 // subject, the payer's entry in d.habits is updated instead.
-func (d *VelocityCounters) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
+func (d *VelocityCounters) addOrRemoveSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
 	if atomic.LoadUint64(&sl.hash) == hash {
-		sl.setSign(paidAt, isSign)
+		sl.addOrRemoveSign(paidAt, isSign)
 	} else if e, ok := d.habits.find(hash, paidAt); ok {
 		d.habits.current.Load().put(e.withSigns(e.signs().set(e.last(), paidAt, isSign)), replaceExisting)
 	}

@@ -9,9 +9,9 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// signRules stop unusual amounts. Each stopped payment counts as a "sign" (an indication) that the
-// card may be stolen. The two shadow rules do not affect the advice, and only reveal how many signs
-// the payer has.
+// signRules stop unusual amounts. A payment that the rule "large" stops counts as a "sign" that the card
+// may be stolen. The two shadow rules do not affect the advice, and only reveal how many signs the payer
+// has.
 const signRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}
@@ -33,7 +33,7 @@ type signTest struct {
 
 func newSignTest(t *testing.T) *signTest {
 	st := &signTest{T: t, now: startTime}
-	d := newCountersWithHabits(4, 1000)
+	d := newCountersWithHabits(4, 1000) // counters for 4 subjects, usual amounts for 1000
 	st.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(st.now) }, MaxAge: 1000 * time.Hour})
 	st.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
 	k := newPhoneKey(1)
@@ -77,7 +77,7 @@ func TestStolenCardSignExpiresAfterAWeek(t *testing.T) {
 }
 
 func TestSetStolenCardSign(t *testing.T) {
-	for _, isInSlot := range []bool{true, false} {
+	for _, isStillInMainTable := range []bool{true, false} {
 		st := newSignTest(t)
 		d := st.checker.VelocityCounters()
 		st.pay("usual", 100, "")
@@ -85,9 +85,9 @@ func TestSetStolenCardSign(t *testing.T) {
 		paidAt := st.now
 		st.now += dayMillis
 		st.pay("usual too", 100, "")
-		if !isInSlot {
+		if !isStillInMainTable {
 			for other := 10; other < 60; other++ {
-				countUsual(d, newPhoneKey(other), st.now+int64(other), 1)
+				countInUsualAmounts(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
 		d.SetStolenCardSign(&st.payer, paidAt, false)
@@ -105,16 +105,16 @@ func TestSetStolenCardSign(t *testing.T) {
 // A thief's payment is stopped. On the same day the cardholder is stopped too, but passes an
 // identity check. The thief's sign must remain.
 func TestClearingOneSignKeepsTheOther(t *testing.T) {
-	for _, isInSlot := range []bool{true, false} {
+	for _, isStillInMainTable := range []bool{true, false} {
 		st := newSignTest(t)
 		d := st.checker.VelocityCounters()
 		st.pay("usual", 100, "")
 		st.pay("thief", 20_000, "")
 		st.pay("holder", 30_000, "")
 		st.expect(2, "after two stopped payments")
-		if !isInSlot {
+		if !isStillInMainTable {
 			for other := 10; other < 60; other++ {
-				countUsual(d, newPhoneKey(other), st.now+int64(other), 1)
+				countInUsualAmounts(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
 		d.SetStolenCardSign(&st.payer, st.now, false)
@@ -154,7 +154,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 	for day := range int64(3) {
 		now += dayMillis
 		for i := range payers {
-			countUsual(d, newPhoneKey(i), now, 1000)
+			countInUsualAmounts(d, newPhoneKey(i), now, 1000)
 			for range (1 - i%2) * (2 - int(day)) { // two signs on the first day, one on the second
 				d.countPayment(hashKey(newPhoneKey(i)), &subjectPayment{now: now, amount: 90_000, currency: encodeCurrency("CNY"), hasUnusualAmount: true})
 			}

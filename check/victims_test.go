@@ -40,13 +40,14 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		listings   []risk.ListingDetail
 		wantAdvice risk.Advice
 		wantVictim bool
-		wantMember bool
+		wantListed bool
 	}{
-		"a victim on one list":                         {[]risk.ListingDetail{victimListing}, risk.StepUp, true, false},
-		"a victim on three lists":                      {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim under a risk code for suspects":      {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim, and a suspect on another list":      {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim on another list":      {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
+		"a victim on one list":                    {[]risk.ListingDetail{victimListing}, risk.StepUp, true, false},
+		"a victim on three lists":                 {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim under a risk code for suspects": {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim, and a suspect on another list": {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect, and a victim on another list": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
+		// Risk type 1013 is one of the types that apply only to persons.
 		"a suspect with a risk type of persons":        {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
 		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), newListing(99, risk.PartVictim, risk.Deny)}, risk.Deny, true, true},
 		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.PartVictim, risk.Deny), newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, true, true},
@@ -65,7 +66,7 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 			t.Errorf("%s: got payee.victim = %t, want the opposite", name, got)
 		}
 		for _, attempt := range []string{"first", "second"} {
-			if got := mustMember(t, checker, queryFor(k)); got != c.wantMember {
+			if got := mustMember(t, checker, queryFor(k)); got != c.wantListed {
 				t.Errorf("%s, %s lookup: got member = %t, want the opposite", name, attempt, got)
 			}
 		}

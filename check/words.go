@@ -16,15 +16,17 @@ var noRules = &rules.Program{}
 // enumerated field, such as the channel. It is unknown unless it is documented, used by a rule, or
 // declared by the institution.
 //
-// If a rule might have matched had the word been a documented one, the reason carries the rule
-// set's on_error advice. Otherwise the reason is only a warning, so that an institution's custom
-// words do not stop payments.
+// An unknown word may be a misspelling that keeps a rule from matching. In that case, the reason carries
+// the advice that the rule set prescribes for errors (on_error). Otherwise the reason is only a warning,
+// so that an institution's custom words do not stop payments.
 func (w *work) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
-	w.dropKnownWords(decision)
+	w.dropAcceptedFieldValues(decision)
 	matchingRule, advice := program.RuleMissedBySpelling(&w.facts, decision), w.errorAdvice()
 	w.missedRule = matchingRule
-	if replacements := w.period.replacements; replacements != nil {
+	// A rule that stops too many payments is braked: its former version runs instead. Test those versions
+	// too.
+	if replacements := w.programs.brakeFallback; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
 		if r, onError := replacements.RuleMissedBySpelling(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
 			matchingRule, advice = r, onError
@@ -39,19 +41,19 @@ func (w *work) addUnknownWords(program *rules.Program) {
 			reason.TextZH += fmt.Sprintf("；规则 %q 可能适用于本交易", matchingRule.ID)
 		}
 		w.addReason(reason)
-		if !w.wasAnswered {
-			w.checker.config.Noted(unknown.Field)
+		if !w.isRecheck { // the first check has reported the field already
+			w.checker.config.Noted(unknown.Field) // reports the field, for the metrics
 		}
 	}
 	clear(decision.Unknown) // release the strings of the caller's query
 }
 
-// dropKnownWords removes the words that the institution has declared. While [Checker.Brake] has
+// dropAcceptedFieldValues removes the words that the institution has declared. While [Checker.Brake] has
 // reverted any rules to the previous rule set, it also removes the words that this set uses.
-func (w *work) dropKnownWords(decision *rules.Decision) {
+func (w *work) dropAcceptedFieldValues(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {
-		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.period.replacements != nil && former.MentionsWord(unknown)
+		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.programs.brakeFallback != nil && former.MentionsWord(unknown)
 	})
 }
 

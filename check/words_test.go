@@ -26,8 +26,8 @@ rules:
     reason: {en: At night., zh: 夜间交易。}
 `
 
-// The answer mentions each unknown word. If a rule might have matched with a documented word
-// instead, the on_error advice applies, which is limit here.
+// The answer mentions each unknown field value, called a word. An unknown word may be a misspelling that
+// keeps a rule from matching. In that case the on_error advice applies, which is limit here.
 func TestUnknownWordAddsReason(t *testing.T) {
 	var notedFields []string
 	isDeclared := func(field, word string) bool { return field == "payment.channel" && word == "counter" }

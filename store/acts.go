@@ -24,7 +24,7 @@ func (c *stateTxn) act(ch *risk.Change) {
 // changes of this transaction. An iterator over the transaction itself would sort all its writes.
 // The listing's record has their number. If there are fewer, data is damaged.
 func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
-	txn := c.meta.gen.db.NewTransactionAt(c.store.now.Load().version(), false)
+	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()
 	mine := c.acts[listing]
 	var list []risk.ID
@@ -53,10 +53,10 @@ func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
 }
 
 // Count returns the number of protections.
-func (c *stateTxn) Count(table byte) (int, error) { return len(c.meta.small[table]), nil }
+func (c *stateTxn) Count(table byte) (int, error) { return len(c.meta.smallTables[table]), nil }
 
 func (r *reader) Takers(risk.ListingID, int) ([]risk.ID, error) { return nil, errReadOnly }
-func (r *reader) Count(table byte) (int, error)                 { return len(r.meta.small[table]), nil }
+func (r *reader) Count(table byte) (int, error)                 { return len(r.meta.smallTables[table]), nil }
 
 // MaxLifetimes returns the maximum lifetimes of listings by code.
 func (s *Store) MaxLifetimes() (risk.MaxLifetimes, error) { return risk.LoadMaxLifetimes(s.state()) }
@@ -67,7 +67,7 @@ func (s *Store) MaxLifetimes() (risk.MaxLifetimes, error) { return risk.LoadMaxL
 func (s *Store) Protections() (list []*risk.ProtectionDetail, version uint64, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list, version = nil, m.version()
-		records := m.small[risk.TableProtections]
+		records := m.smallTables[risk.TableProtections]
 		for _, key := range slices.Sorted(maps.Keys(records)) {
 			one, err := protectedIn(txn, []byte(key), records[key])
 			if errors.Is(err, errErased) && s.replayed.Load() {

@@ -48,7 +48,7 @@ func TestLostActIsNoticed(t *testing.T) {
 	first := log.publish(log.acquirer, "", 1)
 	log.reportAction(log.bank, risk.HoldFunds, idOf(t, log, first))
 	mustApply(t, s, log.entries)
-	txn := s.now.Load().gen.db.NewTransactionAt(s.Version(), true)
+	txn := s.committed.Load().gen.db.NewTransactionAt(s.Version(), true)
 	key := append(idOf(t, log, first).AppendTo([]byte{risk.TableActs}), log.bank.id[:]...)
 	if err := errors.Join(txn.Delete(key), txn.CommitAt(s.Version(), nil)); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestOnCutReportsProtections(t *testing.T) {
 	if list, _, err := replayed.Protections(); err != nil || len(list) != 0 {
 		t.Errorf("of a protection whose body is gone nobody is protected: %+v, %v", list, err)
 	}
-	txn := s.now.Load().gen.db.NewTransactionAt(s.Version(), true)
+	txn := s.committed.Load().gen.db.NewTransactionAt(s.Version(), true)
 	if err := errors.Join(txn.Delete(bodyKey(list[0].ID)), txn.CommitAt(s.Version(), nil)); err != nil {
 		t.Fatal(err)
 	}

@@ -96,7 +96,7 @@ func (s *Store) Apply(entries []Entry) []Applied {
 // number. If an entry fails, the transaction is discarded, and the entries before it are applied
 // again in a new one.
 func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err error) {
-	defer s.now.Load().gen.caught(&err)
+	defer s.committed.Load().gen.caught(&err)
 	c := s.begin()
 	defer c.end()
 	n := 0
@@ -233,7 +233,7 @@ func (c *stateTxn) grow(entry *risk.Entry, res *risk.Result) error {
 // transaction as the data. So after a crash, either both are there or neither.
 func (c *stateTxn) commit() error {
 	s, m := c.store, c.meta
-	if m.position.Index == s.now.Load().position.Index {
+	if m.position.Index == s.committed.Load().position.Index {
 		return nil // all entries were skipped
 	}
 	clock, err := risk.LoadClock(&reader{meta: m})
@@ -284,7 +284,7 @@ func (c *stateTxn) mark(encoded []byte) error {
 	if err := c.set([]byte(keyMeta), encoded); err != nil {
 		return err
 	}
-	if err := c.delete(numbered(prefixCut, c.store.now.Load().version())); err != nil {
+	if err := c.delete(numbered(prefixCut, c.store.committed.Load().version())); err != nil {
 		return err
 	}
 	return c.set(numbered(prefixCut, c.meta.version()), nil)

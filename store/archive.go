@@ -107,7 +107,7 @@ func (w *imageWriter) chunks(ctx context.Context, s *Store, of *meta) (from uint
 			return from, err
 		}
 		c, err := s.ReadChunk(from)
-		if s.now.Load().gen != of.gen { // the new state may have fewer leaves
+		if s.committed.Load().gen != of.gen { // the new state may have fewer leaves
 			return from, errReplaced
 		}
 		if err != nil {

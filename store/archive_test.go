@@ -62,7 +62,7 @@ func TestArchiveReportsAnIncompleteLedger(t *testing.T) {
 	source := openStore(t, t.TempDir(), Options{})
 	defer source.Close()
 	mustApply(t, source, log.entries)
-	s := openImageOf(t, t.TempDir(), source)
+	s := openFromSnapshotOf(t, t.TempDir(), source)
 	defer s.Close()
 	archive, info := archiveOf(t, s)
 	dir := filepath.Join(t.TempDir(), "state")

@@ -15,9 +15,9 @@ import (
 //
 //	u16 record | record | salt | body, or nothing where the body stands elsewhere
 
-// besideBytes is the maximum length of such a body. The body is written again with each change of
+// maxInlineBodyBytes is the maximum length of such a body. The body is written again with each change of
 // its listing, and a command may change 512 listings; see roomBytes.
-const besideBytes = 512
+const maxInlineBodyBytes = 512
 
 func joinListing(record, body []byte) []byte {
 	return append(appendRecord(make([]byte, 0, 2+len(record)+len(body)), record), body...)
@@ -173,7 +173,7 @@ func (c *stateTxn) writeCreated() error {
 // KeepBody stores a body outside of the ledger.
 func (c *stateTxn) KeepBody(id risk.ItemID, b risk.Body) error {
 	last, room := c.created, len(b.Salt)+len(b.Data)
-	if len(b.Data) > besideBytes || last.key == nil || risk.ParseListingRecordKey(last.key) != id {
+	if len(b.Data) > maxInlineBodyBytes || last.key == nil || risk.ParseListingRecordKey(last.key) != id {
 		return c.set(bodyKey(id), b.AppendTo(make([]byte, 0, room)))
 	}
 	c.created = created{}

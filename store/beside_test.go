@@ -59,7 +59,7 @@ func readImageParts(t *testing.T, image []byte) string {
 // A body is short or long, revised, extended, lifted, deleted with its listing, or restored from an
 // image. A reader always finds it, and no copy is left over.
 func TestBodyIsFoundInEachPlace(t *testing.T) {
-	long := strings.Repeat("x", besideBytes)
+	long := strings.Repeat("x", maxInlineBodyBytes)
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
@@ -88,7 +88,7 @@ func TestBodyIsFoundInEachPlace(t *testing.T) {
 			t.Errorf("%s: %d bodies beside their records and %d apart, want %d and %d", step.what, beside, apart, step.beside, step.apart)
 		}
 		verifyAll(t, s)
-		imaged := openImageOf(t, t.TempDir(), s)
+		imaged := openFromSnapshotOf(t, t.TempDir(), s)
 		if beside, apart := countBodies(t, imaged); beside != step.beside || apart != step.apart {
 			t.Errorf("%s: the image has %d bodies beside their records and %d apart", step.what, beside, apart)
 		}

@@ -69,7 +69,7 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.L
 		}
 		l.key = risk.ParseListingKey(item.Key()[1:])
 		links = append(links, l)
-		linksSum += maphash.Bytes(sums, binary.BigEndian.AppendUint64(item.KeyCopy(nil), l.version))
+		linksSum += maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(item.KeyCopy(nil), l.version))
 		return nil
 	})
 	if err != nil {
@@ -108,7 +108,7 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.L
 func readLinkedListings(txn *badger.Txn, links []link) ([]risk.ListingDetail, error) {
 	list := make([]risk.ListingDetail, 0, len(links))
 	for i := range links {
-		detail, err := standingBehind(txn, &links[i])
+		detail, err := readLinkedListing(txn, &links[i])
 		if err != nil {
 			return nil, err
 		}

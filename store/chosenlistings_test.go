@@ -39,6 +39,7 @@ func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 
 	codesAt := func(now int64) map[uint16]bool {
 		t.Helper()
+		// StandingAt returns the subject's current listings and their checksum.
 		list, sum, err := s.Reader().StandingAt(s.Version(), risk.KindIP, tokenOf(1), now)
 		if err != nil || len(list) != risk.MaxListingsPerReporter+1 {
 			t.Fatalf("got %d listings and error %v", len(list), err)

@@ -57,8 +57,8 @@ func requireSameLedger(t fataler, got, want *Store) {
 	}
 }
 
-// openImageOf makes a replica from the image of another one.
-func openImageOf(t fataler, dir string, source *Store) *Store {
+// openFromSnapshotOf makes a replica from the image of another one.
+func openFromSnapshotOf(t fataler, dir string, source *Store) *Store {
 	t.Helper()
 	s := openStore(t, dir, Options{})
 	if err := install(s, imageOf(t, source), source.Position()); err != nil {
@@ -92,7 +92,7 @@ func TestAnImageAndItsChunksGiveTheWholeLedger(t *testing.T) {
 		defer source.Close()
 		k := rapid.IntRange(1, len(log.entries)).Draw(t, "k")
 		mustApply(t, source, log.entries[:k])
-		imaged := openImageOf(t, filepath.Join(dir, "imaged"), source)
+		imaged := openFromSnapshotOf(t, filepath.Join(dir, "imaged"), source)
 		defer func() { imaged.Close() }()
 		if from, size := imaged.LedgerFrom(), source.Head().Size; from != size-1 {
 			t.Fatalf("the ledger begins at %d of %d after an image", from, size)
@@ -132,7 +132,7 @@ func TestChunksOfALongLedgerFollowItsTiles(t *testing.T) {
 	defer source.Close()
 	mustApply(t, source, log.entries)
 	dir := t.TempDir()
-	s := openImageOf(t, dir, source)
+	s := openFromSnapshotOf(t, dir, source)
 	var starts []uint64
 	for s.LedgerFrom() > 0 {
 		before := s.LedgerFrom()
@@ -155,7 +155,7 @@ func TestChunksOfALongLedgerFollowItsTiles(t *testing.T) {
 	requireSameLedger(t, s, source)
 	verifyAll(t, s)
 	// A replica can send on the chunks that it has fetched.
-	third := openImageOf(t, t.TempDir(), s)
+	third := openFromSnapshotOf(t, t.TempDir(), s)
 	defer third.Close()
 	fetch(t, third, s)
 	requireSameLedger(t, third, source)
@@ -169,7 +169,7 @@ func TestAChunkOfLargeLeavesIsShorter(t *testing.T) {
 	source := openStore(t, t.TempDir(), Options{})
 	defer source.Close()
 	mustApply(t, source, log.entries)
-	s := openImageOf(t, t.TempDir(), source)
+	s := openFromSnapshotOf(t, t.TempDir(), source)
 	defer s.Close()
 	c, err := source.ReadChunk(s.LedgerFrom())
 	if n := len(c.Encode()); err != nil || c.From == 0 || n > MaxChunkBytes || n < chunkBytes-64<<10 {
@@ -185,7 +185,7 @@ func TestMissingChunksAreRefused(t *testing.T) {
 	source := openStore(t, t.TempDir(), Options{})
 	defer source.Close()
 	mustApply(t, source, log.entries)
-	s := openImageOf(t, t.TempDir(), source)
+	s := openFromSnapshotOf(t, t.TempDir(), source)
 	defer s.Close()
 	from := s.LedgerFrom()
 	for _, before := range []uint64{0, 1, from, source.Head().Size + 1} {
@@ -212,7 +212,7 @@ func TestAChangedChunkIsRefusedAndChangesNothing(t *testing.T) {
 	source := openStore(t, t.TempDir(), Options{})
 	defer source.Close()
 	mustApply(t, source, log.entries)
-	s := openImageOf(t, t.TempDir(), source)
+	s := openFromSnapshotOf(t, t.TempDir(), source)
 	defer s.Close()
 	before := s.LedgerFrom()
 	good, err := source.ReadChunk(before)
@@ -260,7 +260,7 @@ func TestChunksArriveWhileEntriesAreApplied(t *testing.T) {
 	defer source.Close()
 	half := len(log.entries) / 2
 	mustApply(t, source, log.entries[:half])
-	s := openImageOf(t, t.TempDir(), source)
+	s := openFromSnapshotOf(t, t.TempDir(), source)
 	defer s.Close()
 	mustApply(t, source, log.entries[half:])
 	var group errgroup.Group

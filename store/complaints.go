@@ -18,7 +18,7 @@ func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, texts [][]byte, err er
 		}
 		texts = make([][]byte, len(c.Steps))
 		for i, step := range c.Steps {
-			body, err := readBody(txn, step.Words)
+			body, err := readBody(txn, step.Words) // Words refers to the stored text
 			if err != nil {
 				return err
 			}
@@ -68,8 +68,8 @@ func (s *Store) ReporterOf(id risk.ListingID) (reporter string, err error) {
 
 // SealingKeys returns the institutions' public keys for encrypting texts.
 func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
-	m := s.now.Load()
-	for key, raw := range m.small[risk.TableSealingKeys] {
+	m := s.committed.Load()
+	for key, raw := range m.smallTables[risk.TableSealingKeys] {
 		sealingKey, err := risk.ReadSealingKey([]byte(key), raw)
 		if err != nil {
 			return nil, damage("a sealing key: %w", err)

@@ -96,7 +96,7 @@ func TestScanOfADamagedStateFails(t *testing.T) {
 func TestOnlyPanicsOfBadgerBecomeErrors(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
-	gen := s.now.Load().gen
+	gen := s.committed.Load().gen
 	err := s.newest(func(*meta, *badger.Txn) error { return gen.db.Update(nil) }) // not in managed mode
 	if !errors.Is(err, ErrDamaged) {
 		t.Errorf("badger's: %v", err)
@@ -247,7 +247,7 @@ func TestDamageStopsTheStoreForGood(t *testing.T) {
 		key  func(risk.ListingID) []byte
 	}{
 		"record": {"", risk.ListingRecordKey},
-		"body":   {strings.Repeat("x", besideBytes), bodyKey},
+		"body":   {strings.Repeat("x", maxInlineBodyBytes), bodyKey},
 	} {
 		t.Run(what, func(t *testing.T) {
 			log := newTestLog()

@@ -105,7 +105,7 @@ func (c *stateTxn) dueGroup(due int64, listing []byte) (g *dueGroup, bit uint64,
 		return g, bit, nil
 	}
 	g = &dueGroup{}
-	if binary.BigEndian.Uint64(listing[1:]) < c.store.now.Load().head.Size {
+	if binary.BigEndian.Uint64(listing[1:]) < c.store.committed.Load().head.Size {
 		raw, err := get(c.txn, bytes.Clone(key[:])) // a copy, so that the key stays on the stack
 		if err != nil {
 			return nil, 0, err
@@ -232,7 +232,7 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 // entry that is not due yet. It begins at the lower bound, because before that there are thousands
 // of deleted keys, which badger would skip one by one.
 func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEntry, err error) {
-	txn := c.meta.gen.db.NewTransactionAt(c.store.now.Load().version(), false)
+	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDue, table}})
 	defer it.Close()

@@ -25,7 +25,7 @@ func openWithManyListings(t *testing.T) (source *Store, log *testLog, entry uint
 		log.publish(log.acquirer, "", subjects...)
 	}
 	log.publish(log.acquirer, "revised", 2)
-	log.publish(log.acquirer, strings.Repeat("long ", besideBytes/5), 0)
+	log.publish(log.acquirer, strings.Repeat("long ", maxInlineBodyBytes/5), 0)
 	source = openStore(t, t.TempDir(), Options{})
 	t.Cleanup(func() { mustClose(t, source) })
 	mustApply(t, source, log.entries)

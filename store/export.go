@@ -50,7 +50,7 @@ type exporter struct {
 
 	now       int64  // time of the latest command
 	unlinked  uint64 // number of unlinked listings not yet seen
-	linkedSum uint64 // sum of targetSum over the linked listings seen
+	linkedSum uint64 // sum of hashLinkTarget over the linked listings seen
 	raw       []byte // reused buffer
 }
 
@@ -75,10 +75,10 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	}
 	isWanted, isLinked := e.isWanted(l), e.unlinked == 0 || !l.StateAt(e.now).Terminal()
 	if isLinked && !isWanted {
-		e.linkedSum += targetSum(id, item.Version())
+		e.linkedSum += hashLinkTarget(id, item.Version())
 		return nil
 	}
-	detail, err := standingOf(e.txn, id, e.raw)
+	detail, err := decodeListingDetail(e.txn, id, e.raw)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 			return nil
 		}
 	}
-	e.linkedSum += targetSum(id, item.Version())
+	e.linkedSum += hashLinkTarget(id, item.Version())
 	if !isWanted {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (e *exporter) compareLinks() error {
 		if err != nil {
 			return err
 		}
-		sum += targetSum(l.to, l.version)
+		sum += hashLinkTarget(l.to, l.version)
 		return e.ctx.Err()
 	})
 	if err == nil && sum != e.linkedSum {
@@ -117,18 +117,18 @@ func (e *exporter) compareLinks() error {
 	return err
 }
 
-// targetSum hashes the listing id and version that a link points to. The hashes are added up, so
+// hashLinkTarget hashes the listing id and version that a link points to. The hashes are added up, so
 // that two sets can be compared regardless of order.
-func targetSum(id risk.ListingID, version uint64) uint64 {
+func hashLinkTarget(id risk.ListingID, version uint64) uint64 {
 	var buffer [risk.ItemIDBytes + 8]byte
-	return maphash.Bytes(sums, binary.BigEndian.AppendUint64(id.AppendTo(buffer[:0]), version))
+	return maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(id.AppendTo(buffer[:0]), version))
 }
 
 // exportLinked exports the listing that a link points to. Export uses it instead of exportRecord in
 // two cases: after the network's clock was reset, when a replaced listing may appear not to have
 // ended, and after the state was replayed from the ledger, when bodies may be missing.
 func (e *exporter) exportLinked(item *badger.Item) error {
-	detail, err := standingAt(e.txn, item)
+	detail, err := readListingOfLinkItem(e.txn, item)
 	if err != nil {
 		return err
 	}

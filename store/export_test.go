@@ -45,7 +45,7 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 			}
 			err = s.newest(func(_ *meta, txn *badger.Txn) error {
 				return walkLinks(txn, func(item *badger.Item) error {
-					detail, err := standingAt(txn, item)
+					detail, err := readListingOfLinkItem(txn, item)
 					if err == nil && isWanted(&detail.Listing) {
 						want[detail.Listing.ID] = *detail
 					}
@@ -56,7 +56,7 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 				t.Fatalf("includeEnded=%v: got %d listings, want %d; %v", includeEnded, len(got), len(want), err)
 			}
 		}
-		if m := s.now.Load(); m.listings > m.links {
+		if m := s.committed.Load(); m.listings > m.links {
 			statesWithUnlinked++
 		}
 	})

@@ -29,7 +29,9 @@ func BenchmarkRenewal(b *testing.B) {
 			}
 			cpuNanos := int64(0)
 			for b.Loop() {
-				recorder := &cutRecorder{}
+				recorder := &commitRecorder{}
+				// OnCut is called with the changes of each committed transaction. Lacks tells the store
+				// that a subject has no listings.
 				s := openStore(b, b.TempDir(), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
 				mustApply(b, s, log.entries[:firstRenewal])
 				start := cpuTime()

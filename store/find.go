@@ -66,11 +66,13 @@ func (c *ListingCursor) close() {
 }
 
 // Listing returns the listing at this position.
-func (c *ListingCursor) Listing() (*risk.ListingDetail, error) { return standingAt(c.txn, c.item) }
+func (c *ListingCursor) Listing() (*risk.ListingDetail, error) {
+	return readListingOfLinkItem(c.txn, c.item)
+}
 
-// Subject returns the listings that a payment check would use for this listing's subject. The
-// argument detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the
-// same result at three times the cost.
+// Subject returns all listings of this listing's subject that a payment check would use. The argument
+// detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the same result at
+// three times the cost.
 func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
 	prefix := subjectPrefix(c.Key.Kind, c.Key.Token)
 	if c.subjectLinks == nil {
@@ -98,7 +100,7 @@ func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []r
 			list = append(list, *detail)
 			continue
 		}
-		other, err := standingBehind(c.txn, &l)
+		other, err := readLinkedListing(c.txn, &l)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +111,7 @@ func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []r
 			return nil, err
 		}
 	}
-	return list, vouchBy(&c.state, list)
+	return list, addReputations(&c.state, list)
 }
 
 // cachedState reads one version of the state and caches the records.

@@ -51,7 +51,9 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 		return keys
 	}
 	allKeys := readPages(0, 1_000)
-	if links := s.now.Load().links; uint64(len(allKeys)) != links || !slices.ContainsFunc(allKeys, func(k risk.ListingKey) bool { return k.Beside != risk.ListingID{} }) {
+	// A link is an index entry that points to a listing. Beside is set in the key of a listing that exists
+	// in parallel with another one. The test data must include that special case.
+	if links := s.committed.Load().links; uint64(len(allKeys)) != links || !slices.ContainsFunc(allKeys, func(k risk.ListingKey) bool { return k.Beside != risk.ListingID{} }) {
 		t.Fatalf("got %d listings, want %d, including a key with Beside set", len(allKeys), links)
 	}
 	for _, pageSize := range []int{1, 7} {

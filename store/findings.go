@@ -16,8 +16,9 @@ func (r *Reader) FindingsOf(version uint64, id risk.ListingID) (counts map[risk.
 				if err != nil {
 					return damage("a finding about listing %s: %w", id, err)
 				}
+				// A record without a reporter is not a finding. It only marks the listing as confirmed.
 				if f.Reporter.IsZero() {
-					return nil // only marks the listing as confirmed
+					return nil
 				}
 				if counts == nil {
 					counts = map[risk.FindingResult]uint32{}

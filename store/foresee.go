@@ -18,7 +18,7 @@ var errFar = errors.New("the state is too far behind to foresee that; ask again 
 func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.PutNode, err error) {
 	err = s.newest(func(m *meta, _ *badger.Txn) error {
 		apart := &Store{opts: s.opts, hasher: lthash.NewHasher()} // does not share the data with which Apply works
-		apart.now.Store(m)
+		apart.committed.Store(m)
 		c := apart.begin()
 		defer c.end()
 		applied := 0
@@ -62,7 +62,7 @@ func touchesNodes(e *Entry) bool {
 
 // nodes returns the node records, sorted by name.
 func (m *meta) nodes() (nodes []*risk.PutNode, err error) {
-	for _, value := range m.small[risk.TableNodes] {
+	for _, value := range m.smallTables[risk.TableNodes] {
 		node, err := risk.ReadNode(value)
 		if err != nil {
 			return nil, err

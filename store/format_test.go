@@ -63,6 +63,7 @@ func verifyFormat(t *testing.T, s *Store, want byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// An image is a snapshot of the state.
 	if got := imageOf(t, s)[len(imageMagic)+len(risk.Hash{})+4]; got != want {
 		t.Errorf("a snapshot is in format %d, want %d", got, want)
 	}

@@ -97,7 +97,7 @@ func (s *Store) openImage(wanted func() error, mayCompress bool) (image *Image, 
 // tables on disk. For data in memory and compressed data, the writer asks for more space as it
 // needs it.
 func (s *Store) roomForImage() error {
-	tables, err := filepath.Glob(filepath.Join(s.now.Load().gen.dir, "*.sst"))
+	tables, err := filepath.Glob(filepath.Join(s.committed.Load().gen.dir, "*.sst"))
 	if err != nil {
 		return err
 	}

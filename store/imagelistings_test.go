@@ -18,7 +18,7 @@ func openWithAllKindsOfBodies(t *testing.T) (*Store, risk.ListingID) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2)
 	log.publish(log.acquirer, "revised", 2)
-	log.publish(log.acquirer, strings.Repeat("long ", besideBytes/5), 3)
+	log.publish(log.acquirer, strings.Repeat("long ", maxInlineBodyBytes/5), 3)
 	log.publish(log.acquirer, "", 4)
 	s := openStore(t, t.TempDir(), Options{})
 	t.Cleanup(func() { mustClose(t, s) })
@@ -78,11 +78,11 @@ func TestProtocol8SnapshotWithWrongBodyIsRefused(t *testing.T) {
 func TestProtocol7SnapshotStoresBodiesSeparately(t *testing.T) {
 	log := newTestLogOf(7)
 	log.publish(log.acquirer, "", 1, 2)
-	log.publish(log.acquirer, strings.Repeat("x", besideBytes), 3)
+	log.publish(log.acquirer, strings.Repeat("x", maxInlineBodyBytes), 3)
 	source := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, source)
 	mustApply(t, source, log.entries)
-	restored := openImageOf(t, t.TempDir(), source)
+	restored := openFromSnapshotOf(t, t.TempDir(), source)
 	defer mustClose(t, restored)
 	verifyAll(t, restored)
 	if inline, separate := countBodies(t, restored); inline != 0 || separate != 3 {

@@ -48,7 +48,7 @@ func (s *Store) publish(m *meta, changes []inForceChange) {
 	f := &s.inForce
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	s.now.Store(m)
+	s.committed.Store(m)
 	for _, change := range changes {
 		f.lastCount.update(change)
 		if f.runningCount != nil {
@@ -91,7 +91,7 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	f := &s.inForce
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	m := s.now.Load()
+	m := s.committed.Load()
 	at = max(at, m.lastAt, 1)
 	select {
 	case <-s.ending:
@@ -106,7 +106,7 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	}
 	newCount, done := &inForceCount{at: at}, make(chan struct{})
 	f.runningCount, f.done = newCount, done
-	s.leaving.Go(func() {
+	s.backgroundTasks.Go(func() {
 		defer close(done)
 		scanned, err := s.countAt(m, at)
 		f.mu.Lock()

@@ -64,7 +64,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 			mustApply(t, s, log.entries)
 			log.entries = nil
 			got := mustCountInForce(t, s, log.now)
-			m := s.now.Load()
+			m := s.committed.Load()
 			want, err := s.countAt(m, max(m.lastAt, log.now))
 			if err != nil || got != uint64(want) {
 				t.Fatalf("got %d in force, want %d from a full scan; %v", got, want, err)

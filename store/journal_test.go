@@ -31,8 +31,8 @@ func openTestJournal(t fataler, dir string, o JournalOptions) *Journal {
 	return j
 }
 
-// noteOf returns the note of a check of the n-th subject with the given number of tokens.
-func noteOf(n, tokens int, at int64) *Note {
+// newPaymentNote returns the note of a check of the n-th subject with the given number of tokens.
+func newPaymentNote(n, tokens int, at int64) *Note {
 	note := &Note{At: at, Transaction: fmt.Sprintf("T-%03d", n), Amount: 9900, Currency: "CNY", Phase: risk.PhaseIn,
 		Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: 7}
 	for i := range tokens {
@@ -75,7 +75,7 @@ func (j *Journal) findTransactions(t fataler, k Key) (list []string) {
 func keyOf(n, i int) Key { return Key{risk.KindPhone, tokenOf(n*1000 + i)} }
 
 func TestNoteIsReadBackUnchanged(t *testing.T) {
-	n := noteOf(3, 4, startTime)
+	n := newPaymentNote(3, 4, startTime)
 	n.Asked[1].Scope = risk.Scope{Family: risk.FamilyDomain, Length: 2}
 	findOneAlert(n)
 	got, err := decodeNote(n.encode())
@@ -94,7 +94,7 @@ func TestNoteIsReadBackUnchanged(t *testing.T) {
 }
 
 func FuzzNote(f *testing.F) {
-	n := noteOf(1, 3, startTime)
+	n := newPaymentNote(1, 3, startTime)
 	findOneAlert(n)
 	f.Add(n.encode())
 	f.Add((&Note{}).encode())
@@ -108,9 +108,9 @@ func FuzzNote(f *testing.F) {
 func TestNotesAreFoundOnlyByTheirTokens(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{})
 	defer j.Close()
-	shared := noteOf(2, 2, startTime)
-	shared.Asked[0] = noteOf(1, 1, 0).Asked[0]
-	j.mustWrite(t, startTime, noteOf(1, 3, startTime), shared)
+	shared := newPaymentNote(2, 2, startTime)
+	shared.Asked[0] = newPaymentNote(1, 1, 0).Asked[0]
+	j.mustWrite(t, startTime, newPaymentNote(1, 3, startTime), shared)
 	for k, want := range map[Key]string{keyOf(1, 0): "[T-001 T-002]", keyOf(1, 2): "[T-001]", keyOf(2, 1): "[T-002]", keyOf(2, 0): "[]", keyOf(3, 0): "[]",
 		{risk.KindDevice, tokenOf(1000)}: "[]"} {
 		if got := fmt.Sprint(j.findTransactions(t, k)); got != want {
@@ -126,7 +126,7 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 	const many = 3*searchedAtOnce + 7
 	var notes []*Note
 	for i := range many {
-		n := noteOf(1, 1, startTime)
+		n := newPaymentNote(1, 1, startTime)
 		n.Transaction = fmt.Sprint(i)
 		notes = append(notes, n)
 	}
@@ -146,10 +146,10 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 }
 
 func TestOldestNotesAreDeletedByAgeAndSize(t *testing.T) {
-	j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 10 * minute, Bytes: 20 * noteOf(1, 5, 0).cost()})
+	j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 10 * minute, Bytes: 20 * newPaymentNote(1, 5, 0).cost()})
 	defer j.Close()
 	for i := range 100 {
-		j.mustWrite(t, startTime, noteOf(i, 5, startTime))
+		j.mustWrite(t, startTime, newPaymentNote(i, 5, startTime))
 	}
 	if s := j.Stats(); s.Notes != 20 || s.Bytes > j.opts.Bytes {
 		t.Errorf("%d notes of %d bytes are kept; 20 have room", s.Notes, s.Bytes)
@@ -157,7 +157,7 @@ func TestOldestNotesAreDeletedByAgeAndSize(t *testing.T) {
 	if got := fmt.Sprint(j.findTransactions(t, keyOf(79, 4)), j.findTransactions(t, keyOf(80, 4))); got != "[] [T-080]" {
 		t.Errorf("found %s, want the newest alone", got)
 	}
-	j.mustWrite(t, startTime+5*minute, noteOf(100, 5, startTime+5*minute))
+	j.mustWrite(t, startTime+5*minute, newPaymentNote(100, 5, startTime+5*minute))
 	j.mustWrite(t, startTime+11*minute)
 	if s := j.Stats(); s.Notes != 1 || s.Oldest != startTime+5*minute {
 		t.Errorf("%d notes are kept, the oldest of %d", s.Notes, s.Oldest)
@@ -172,7 +172,7 @@ func TestLostAlertsAreCounted(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{Alerts: 5, First: 100, Keep: 10 * minute})
 	defer j.Close()
 	for i := range 12 {
-		j.mustWrite(t, startTime, noteOf(i, 1, startTime))
+		j.mustWrite(t, startTime, newPaymentNote(i, 1, startTime))
 	}
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func TestLostAlertsAreCounted(t *testing.T) {
 	if list, lost, err := j.Alerts(111, 100); err != nil || lost != 0 || len(list) != 0 {
 		t.Errorf("behind the last: %d, %d, %v", len(list), lost, err)
 	}
-	j.mustWrite(t, startTime+11*minute, noteOf(20, 1, startTime+11*minute))
+	j.mustWrite(t, startTime+11*minute, newPaymentNote(20, 1, startTime+11*minute))
 	if s := j.Stats(); s.Alerts != 0 {
 		t.Errorf("%d alerts outlive the notes", s.Alerts)
 	}
@@ -199,13 +199,13 @@ func TestLostAlertsAreCounted(t *testing.T) {
 func TestJournalContinuesAfterARestart(t *testing.T) {
 	dir := t.TempDir()
 	j := openTestJournal(t, dir, JournalOptions{First: 50})
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
 	if err := errors.Join(j.SearchAll(ctx, findOneAlert), j.SetCursor(41), j.Close()); err != nil {
 		t.Fatal(err)
 	}
 	j = openTestJournal(t, dir, JournalOptions{First: 7000})
 	defer j.Close()
-	j.mustWrite(t, startTime, noteOf(2, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(2, 2, startTime))
 	if j.Cursor() != 7 {
 		t.Errorf("the cursor is %d; a note of size 7 has come behind it", j.Cursor())
 	}
@@ -221,7 +221,7 @@ func TestJournalContinuesAfterARestart(t *testing.T) {
 func TestDamagedJournalStartsEmptyWithHigherNumbers(t *testing.T) {
 	dir := t.TempDir()
 	j := openTestJournal(t, dir, JournalOptions{First: 50})
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
 	if err := j.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -234,7 +234,7 @@ func TestDamagedJournalStartsEmptyWithHigherNumbers(t *testing.T) {
 	}
 	j = openTestJournal(t, dir, JournalOptions{First: 60})
 	defer j.Close()
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
@@ -248,7 +248,7 @@ func TestDamagedJournalStartsEmptyWithHigherNumbers(t *testing.T) {
 func TestAlertIsReturnedAgainAfterAFailedSync(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{First: 100})
 	defer j.Close()
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
 	bad := filepath.Join(j.gen.dir, "x.mem")
 	if err := os.Mkdir(bad, 0o700); err != nil {
 		t.Fatal(err)
@@ -288,7 +288,7 @@ func TestAlertsOfOlderProgramsAreRead(t *testing.T) {
 func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{First: 100})
 	defer j.Close()
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime), noteOf(2, 2, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime), newPaymentNote(2, 2, startTime))
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
@@ -298,7 +298,7 @@ func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 	if list, lost, err := j.Alerts(99, 10); err != nil || lost != 1 || len(list) != 1 || list[0].Cursor != 101 {
 		t.Errorf("alerts %+v, lost %d, %v", list, lost, err)
 	}
-	if err := j.Write([]*Note{noteOf(3, 2, startTime)}, startTime+1); err != nil {
+	if err := j.Write([]*Note{newPaymentNote(3, 2, startTime)}, startTime+1); err != nil {
 		t.Errorf("no note can be written: %v", err)
 	}
 }
@@ -309,7 +309,7 @@ func BenchmarkJournal(b *testing.B) {
 	j := openTestJournal(b, dir, JournalOptions{})
 	var batch []*Note
 	for i := range b.N {
-		n := noteOf(i, 5, startTime)
+		n := newPaymentNote(i, 5, startTime)
 		for a := range n.Asked {
 			n.Asked[a].Token = tokenLike(i*8 + a)
 		}

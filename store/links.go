@@ -25,14 +25,14 @@ type link struct {
 	moved   bool   // this transaction has written or removed it
 }
 
-// sums is the seed of linkSum. It is different in each process, so these sums are never stored.
-var sums = maphash.MakeSeed()
+// linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
+var linkHashSeed = maphash.MakeSeed()
 
 // linkSum returns the number that a link adds to the sum over all links of its token. A reader that
 // knows the sum notices if badger returns too few or older links.
 func linkSum(key []byte, version uint64) uint16 {
 	var whole [risk.ListingKeyBytes + risk.ItemIDBytes + 8]byte
-	return uint16(maphash.Bytes(sums, binary.BigEndian.AppendUint64(append(whole[:0], key...), version)))
+	return uint16(maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(append(whole[:0], key...), version)))
 }
 
 func findLink(txn *badger.Txn, k risk.ListingKey) (link, error) {
@@ -64,7 +64,7 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 		return l, nil
 	}
 	l, guessed := c.guessLink(k)
-	if !guessed && !c.store.opts.Lacks(c.store.now.Load().version(), Key{k.Kind, k.Token}) {
+	if !guessed && !c.store.opts.Lacks(c.store.committed.Load().version(), Key{k.Kind, k.Token}) {
 		var err error
 		if l, err = findLink(c.txn, k); err != nil {
 			return nil, err
@@ -88,7 +88,7 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 // Beside returns the listings that the index has in addition to the one of a key, in the order of
 // their ids. They include the listings that this transaction has added.
 func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
-	version := c.store.now.Load().version()
+	version := c.store.committed.Load().version()
 	if none := c.store.opts.Lacks(version, Key{k.Kind, k.Token}); !none {
 		if err := c.readBeside(version, k); err != nil {
 			return nil, err

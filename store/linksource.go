@@ -12,17 +12,17 @@ import (
 // in a state that was rebuilt by replaying the ledger.
 var errNoBody = errors.New("has no body")
 
-// addSource attaches the source listing to detail, which must be a derived listing. A derived
-// listing applies its source to a merchant's new number; see [risk.LinkOrigin]. If the source no
-// longer exists, addSource does nothing. If only the source's body is missing, detail's own body is
-// used in its place.
+// addSource attaches the source listing to detail, which must be a derived listing. When a listed merchant
+// gets a new number, the hub lists that number too. The new listing is derived, and the original listing
+// is its source; see [risk.LinkOrigin]. If the source no longer exists, addSource does nothing. If only
+// the source's body is missing, detail's own body is used in its place.
 func addSource(txn *badger.Txn, detail *risk.ListingDetail) error {
 	id := detail.Listing.Item.Origin.LinkSource()
 	raw, err := get(txn, risk.ListingRecordKey(id))
 	if err != nil || raw == nil {
 		return err
 	}
-	source, err := standingOf(txn, id, raw)
+	source, err := decodeListingDetail(txn, id, raw)
 	if errors.Is(err, errNoBody) {
 		var listing *risk.Listing
 		if listing, err = risk.LoadListing(&direct{reader{txn: txn}}, id); err == nil {

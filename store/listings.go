@@ -185,7 +185,7 @@ func (s *listingScan) agree() error {
 func verifyLinks(txn *badger.Txn) error {
 	return walkLinks(txn, func(item *badger.Item) error {
 		key := risk.ParseListingKey(item.Key()[1:])
-		one, err := standingAt(txn, item)
+		one, err := readListingOfLinkItem(txn, item)
 		if err != nil {
 			return err
 		}

@@ -156,7 +156,7 @@ func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 		return part, l.joined, nil
 	}
 	record, body, err := splitListing(part)
-	if err != nil || len(body) > len(risk.Body{}.Salt)+besideBytes {
+	if err != nil || len(body) > len(risk.Body{}.Salt)+maxInlineBodyBytes {
 		return nil, nil, badImage("a listing of %d bytes is cut short, or its body is too long", len(part))
 	}
 	if body != nil {
@@ -358,14 +358,14 @@ func (w *census) batch(batch loadBatch, e *lthash.Hasher) error {
 // check compares the parts with the head of the image. It does not look at the content of links and
 // bodies, which verify does.
 func (l *loader) check(m *meta) error {
-	smalls := uint64(0)
+	smallTableRecords := uint64(0)
 	for _, table := range tables {
 		if isSmall(table) {
-			smalls += l.counts[table]
+			smallTableRecords += l.counts[table]
 		}
 	}
 	switch n := &l.counts; {
-	case l.lanes != m.lanes || n[risk.TableListings] != m.listings || smalls != m.smalls:
+	case l.lanes != m.lanes || n[risk.TableListings] != m.listings || smallTableRecords != m.smallTableRecords:
 		return badImage("its records do not give the state that its last leaf commits to")
 	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableCauses]+l.kept:
 		return badImage("it has %d bodies for %d listings, %d earlier ones, %d rule sets, %d protections and %d causes",

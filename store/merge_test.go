@@ -31,8 +31,8 @@ func TestRecordsMissingAfterAMergeAreNoticed(t *testing.T) {
 	// The newest table has the position and the network. Without them the state does not open at
 	// all.
 	damageTable(t, tables[1])
-	mergeTables(t, s.now.Load().gen.db)
-	if err := checkFiles(s.now.Load().gen.dir, s.now.Load().gen.db.Opts()); err != nil {
+	mergeTables(t, s.committed.Load().gen.db)
+	if err := checkFiles(s.committed.Load().gen.dir, s.committed.Load().gen.db.Opts()); err != nil {
 		t.Fatalf("the damaged table was not merged: %v", err)
 	}
 	if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) {
@@ -62,7 +62,7 @@ func TestATableThatIsBeingRemovedIsNotDamage(t *testing.T) {
 	mustApply(t, s, log.entries)
 	mustClose(t, s)
 	s = openStore(t, dir, Options{})
-	gen := s.now.Load().gen
+	gen := s.committed.Load().gen
 	manifest, err := readManifest(gen.dir, gen.db.Opts())
 	if err != nil {
 		t.Fatal(err)

@@ -22,20 +22,20 @@ type Position struct {
 // meta has the data that changes with each transaction, apart from the records on disk. A published
 // meta never changes, because the next transaction works on a copy.
 type meta struct {
-	position Position
-	lastAt   int64  // the latest time stamp
-	from     uint64 // first leaf at the beginning; chunks add earlier ones
-	listings uint64
-	links    uint64
-	smalls   uint64 // number of records in the small tables
-	lanes    Lanes
-	edge     ledger.Edge
-	format   uint8 // zero before the network is founded
+	position          Position
+	lastAt            int64  // the latest time stamp
+	from              uint64 // first leaf at the beginning; chunks add earlier ones
+	listings          uint64
+	links             uint64
+	smallTableRecords uint64 // number of records in the small tables
+	lanes             Lanes
+	edge              ledger.Edge
+	format            uint8 // zero before the network is founded
 
 	// The following fields are not encoded.
-	gen   *generation
-	head  risk.Head
-	small map[byte]map[string][]byte // the records of the small tables, by table
+	gen         *generation
+	head        risk.Head
+	smallTables map[byte]map[string][]byte // the records of the small tables, by table
 }
 
 // version returns the version of the state, for badger and for readers.
@@ -47,7 +47,7 @@ func (m *meta) setHead() { m.head = risk.Head{Size: m.edge.Size(), Root: m.edge.
 // changes it.
 func (m *meta) copyFor() *meta {
 	next := *m
-	next.small = maps.Clone(m.small)
+	next.smallTables = maps.Clone(m.smallTables)
 	return &next
 }
 
@@ -84,7 +84,7 @@ func (m *meta) encode() ([]byte, error) {
 	}
 	dst := append(make([]byte, 0, metaFixed+8+len(edge)+len(m.position.Configuration)), cmp.Or(m.format, metaFormat))
 	for _, n := range [metaNumbers]uint64{m.position.Index, m.position.Term, m.position.ConfigurationIndex,
-		uint64(m.lastAt), m.from, m.listings, m.links, m.smalls} {
+		uint64(m.lastAt), m.from, m.listings, m.links, m.smallTableRecords} {
 		dst = binary.BigEndian.AppendUint64(dst, n)
 	}
 	dst = append(dst, m.lanes.Bytes()...)
@@ -106,7 +106,7 @@ func decodeMeta(b []byte) (*meta, error) {
 		n[i] = binary.BigEndian.Uint64(b[1+8*i:])
 	}
 	m := &meta{format: b[0], position: Position{Index: n[0], Term: n[1], ConfigurationIndex: n[2]},
-		lastAt: int64(n[3]), from: n[4], listings: n[5], links: n[6], smalls: n[7]}
+		lastAt: int64(n[3]), from: n[4], listings: n[5], links: n[6], smallTableRecords: n[7]}
 	m.lanes = lthash.Parse(b[metaFixed-lthash.Size : metaFixed])
 	edge, rest, ok := long(b[metaFixed:])
 	configuration, rest, ok2 := long(rest)

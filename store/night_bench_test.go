@@ -26,7 +26,9 @@ func BenchmarkEveryNight(b *testing.B) {
 	recordEntries("lifted", func(i int) { log.liftMany(3 + uint64(i)) })
 	cpuNanos := map[string]int64{}
 	for b.Loop() {
-		recorder := &cutRecorder{}
+		recorder := &commitRecorder{}
+		// OnCut is called with the changes of each committed transaction. Lacks tells the store that a
+		// subject has no listings. Sum gives it a checksum of a subject's index entries.
 		s := openStore(b, b.TempDir(), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
 		mustApply(b, s, entries["founding"])
 		for _, night := range []struct {

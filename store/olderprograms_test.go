@@ -9,7 +9,7 @@ import (
 
 // tablesOfProtocol2 lists the key prefixes of the tables known to protocol 2 binaries. Those
 // binaries count the records in these tables, and reject a state if the result differs from the
-// stored total, meta.smalls.
+// stored total, meta.smallTableRecords.
 const tablesOfProtocol2 = "cdehiklnoprstuvwy"
 
 func TestProtocol2BinariesRejectNewerState(t *testing.T) {
@@ -17,12 +17,12 @@ func TestProtocol2BinariesRejectNewerState(t *testing.T) {
 	defer mustClose(t, s)
 	isRefused := func() bool {
 		recordCount := 0
-		for table, records := range s.now.Load().small {
+		for table, records := range s.committed.Load().smallTables {
 			if strings.IndexByte(tablesOfProtocol2, table) >= 0 {
 				recordCount += len(records)
 			}
 		}
-		return uint64(recordCount) != s.now.Load().smalls
+		return uint64(recordCount) != s.committed.Load().smallTableRecords
 	}
 	log.propose(log.hub, &risk.RaiseProtocol{Version: 3}, nil, nil)
 	mustApply(t, s, log.entries)
@@ -30,6 +30,7 @@ func TestProtocol2BinariesRejectNewerState(t *testing.T) {
 		t.Fatal("the state is already refused before StopOlderPrograms")
 	}
 	from := len(log.entries)
+	// This command stores an empty list of institution codes, in a table that protocol 2 does not know.
 	log.propose(log.hub, risk.StopOlderPrograms(), nil, nil)
 	mustApply(t, s, log.entries[from:])
 	if codes, err := s.InstitutionCodes(); !isRefused() || err != nil || codes.Version != 1 || len(codes.List) > 0 {

@@ -25,9 +25,9 @@ import (
 // transactions that apply commands, so no version of the database lacks a leaf. If an older release
 // left a backlog of unpacked tiles, each transaction packs a few of them.
 const (
-	// firstPacked is the first protocol version that packs leaves. Under earlier versions, an
+	// firstProtocolWithPacks is the first protocol version that packs leaves. Under earlier versions, an
 	// operator may still downgrade to a release that cannot read packs.
-	firstPacked = 5
+	firstProtocolWithPacks = 5
 
 	// maxPackBytes is the maximum uncompressed size of a pack. Larger tiles stay unpacked: large
 	// commands have little in common, and a pack must fit in a transaction along with other
@@ -69,11 +69,13 @@ var zstdCodec = sync.OnceValue(func() (p struct {
 // packLeaves packs up to maxPacksAtOnce tiles that are old enough. It does nothing while the ledger
 // is still being copied from other nodes.
 func (c *stateTxn) packLeaves() error {
-	gen, current := c.meta.gen, c.store.now.Load()
+	// A generation is one database directory. Its field from is the first leaf that it has, which is above
+	// 0 while older leaves are still being fetched.
+	gen, current := c.meta.gen, c.store.committed.Load()
 	if c.store.opts.StateOnly || gen.from.Load() > 0 || !gen.packing.isDue(current.head.Size) {
 		return nil
 	}
-	if network, err := risk.LoadNetwork(&reader{meta: current}); err != nil || network == nil || network.Protocol < firstPacked {
+	if network, err := risk.LoadNetwork(&reader{meta: current}); err != nil || network == nil || network.Protocol < firstProtocolWithPacks {
 		return err
 	}
 	txn := gen.db.NewTransactionAt(current.version(), false)

@@ -25,7 +25,9 @@ func applyMany(t *testing.T, s *Store, log *testLog, commands int) {
 }
 
 // disablePacking stops the store from compressing ledger leaves, to imitate an older release.
-func disablePacking(s *Store) { s.now.Load().gen.packing = packing{hasBegun: true, nextTile: 1 << 40} }
+func disablePacking(s *Store) {
+	s.committed.Load().gen.packing = packing{hasBegun: true, nextTile: 1 << 40}
+}
 
 // countKeysUnder counts the stored keys that start with prefix.
 func countKeysUnder(t *testing.T, s *Store, prefix byte) (n int) {
@@ -122,13 +124,13 @@ func TestLeavesFromOlderReleaseArePackedLater(t *testing.T) {
 
 // Before protocol 5, an operator may downgrade to a release that cannot read packed leaves.
 func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
-	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(firstPacked-1)
+	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(firstProtocolWithPacks-1)
 	defer mustClose(t, s)
 	applyMany(t, s, log, 1300)
 	if n := countKeysUnder(t, s, prefixPack); n > 0 {
-		t.Errorf("%d tiles are packed under protocol %d", n, firstPacked-1)
+		t.Errorf("%d tiles are packed under protocol %d", n, firstProtocolWithPacks-1)
 	}
-	log.propose(log.hub, &risk.RaiseProtocol{Version: firstPacked}, nil, nil)
+	log.propose(log.hub, &risk.RaiseProtocol{Version: firstProtocolWithPacks}, nil, nil)
 	applyMany(t, s, log, 1)
 	applyMany(t, s, log, 1)
 	if n := countKeysUnder(t, s, prefixPack); n == 0 {
@@ -174,7 +176,7 @@ func TestDamagedPackIsFound(t *testing.T) {
 			}
 			s := openStore(t, copied, Options{})
 			defer mustClose(t, s)
-			txn := s.now.Load().gen.db.NewTransactionAt(s.Version(), true)
+			txn := s.committed.Load().gen.db.NewTransactionAt(s.Version(), true)
 			defer txn.Discard()
 			if err := txn.Set(numbered(prefixPack, 1), value); err != nil {
 				t.Fatal(err)

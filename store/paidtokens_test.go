@@ -22,9 +22,11 @@ func TestFindPaidTokensReturnsOnlyAllowedPayments(t *testing.T) {
 	if got := findPaid(risk.KindPhone, tokens); len(got) != 0 {
 		t.Errorf("empty journal: got %v, want none", got)
 	}
-	denied, onboarding, later := noteOf(2, 1, startTime), noteOf(3, 1, startTime), noteOf(2, 1, startTime)
+	// A note is the stored record of a checked payment. The numbers are its subject and its count of
+	// tokens.
+	denied, onboarding, later := newPaymentNote(2, 1, startTime), newPaymentNote(3, 1, startTime), newPaymentNote(2, 1, startTime)
 	denied.Advice, onboarding.Purpose, later.Transaction = risk.Deny, risk.PurposeOnboarding, "T-later"
-	j.mustWrite(t, startTime, noteOf(1, 2, startTime), denied, onboarding, noteOf(4, 1, startTime))
+	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime), denied, onboarding, newPaymentNote(4, 1, startTime))
 	if got, want := findPaid(risk.KindPhone, tokens), []uint32{1, 4, 5}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v (not the denied payment, the onboarding check or the unknown token)", got, want)
 	}
@@ -47,7 +49,7 @@ func TestOldestNoteTimeAfterReopen(t *testing.T) {
 		}
 	}
 	expectOldest(0)
-	j.mustWrite(t, startTime+9, noteOf(1, 1, startTime+7), noteOf(2, 1, startTime+9))
+	j.mustWrite(t, startTime+9, newPaymentNote(1, 1, startTime+7), newPaymentNote(2, 1, startTime+9))
 	expectOldest(startTime + 7)
 	if err := j.Close(); err != nil {
 		t.Fatal(err)
@@ -65,7 +67,7 @@ func BenchmarkFindPaid(b *testing.B) {
 	defer j.Close()
 	notes := make([]*Note, 0, 1000)
 	for n := range payments {
-		if notes = append(notes, noteOf(n, 3, startTime)); len(notes) == cap(notes) {
+		if notes = append(notes, newPaymentNote(n, 3, startTime)); len(notes) == cap(notes) {
 			j.mustWrite(b, startTime, notes...)
 			notes = notes[:0]
 		}

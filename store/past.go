@@ -67,7 +67,7 @@ func (s *Store) AddChunk(before uint64, c *Chunk) error {
 	if err := s.WaitForChecksums(context.Background()); err != nil {
 		return err
 	}
-	return s.now.Load().gen.addChunk(before, c)
+	return s.committed.Load().gen.addChunk(before, c)
 }
 
 // addChunk writes with the version with which this process has begun. All readers use later ones.

@@ -39,6 +39,7 @@ func (n *Note) payee() Key {
 	var payee Key
 	start := 0
 	for _, s := range n.Subjects {
+		// n.Asked lists the lookups of all subjects. s.Asked counts the lookups of one subject.
 		lookups := n.Asked[start : start+s.Asked]
 		start += s.Asked
 		if s.Role == risk.RolePayee && len(lookups) > 0 && (payee.Kind == 0 || s.Kind < payee.Kind) {
@@ -87,7 +88,7 @@ func (t *journalTxn) removePaymentKey(id uint64, n *Note) error {
 // joinOlderNote merges the older note for the same payment into n, and removes the older note. It
 // returns the time of the payment's first check.
 func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err error) {
-	n.Since = n.Size
+	n.Since = n.Size // ledger size from which later changes must be examined
 	if key == nil {
 		return n.At, nil
 	}
@@ -106,8 +107,9 @@ func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err e
 // join merges old into n. The result contains the subjects of both notes, and the listings already
 // reported to the institution for each subject. It returns false if the result would be too large.
 func (n *Note) join(old *Note) bool {
-	// Start from the note with the larger ledger size, because it holds the latest answer sent to
-	// the institution. That can be old, if an alert updated it while the newer check was running.
+	// Start from the note with the larger ledger size, because it holds the latest answer sent to the
+	// institution. This can be the older note, because an alert may have updated it while the newer check
+	// was running.
 	latest, other := n, old
 	if old.Size > n.Size {
 		latest, other = old, n
@@ -133,7 +135,7 @@ func (n *Note) join(old *Note) bool {
 	}
 	n.Since = min(n.Size, old.Size)
 	if len(listings) > len(latest.Told) {
-		n.Since = 0 // the merged listings may be related, so recheck from the start
+		n.Since = 0 // the union has extra listings: examine the whole ledger again
 	}
 	n.Subjects, n.Asked, n.Told, n.Size = subjects, lookups, listings, latest.Size
 	return true

@@ -10,6 +10,7 @@ import (
 )
 
 func (n *Note) withSubject(kind risk.Kind, role risk.Role, token int) *Note {
+	// n.Asked lists the lookups of all subjects. A subject's Asked counts its own lookups.
 	n.Subjects = append(n.Subjects, NoteSubject{Kind: kind, Role: role, Asked: 1})
 	n.Asked = append(n.Asked, risk.TokenLookup{Kind: kind, Epoch: 1, Token: tokenOf(token)})
 	return n
@@ -56,12 +57,12 @@ func TestRepeatedChecksShareOneNote(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 3 * day})
 			defer j.Close()
-			first, second := noteOf(1, 2, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 2, startTime+minute)
+			first, second := newPaymentNote(1, 2, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), newPaymentNote(1, 2, startTime+minute)
 			if name == "an id that may have been truncated" {
 				tc.changeNote(first)
 			}
 			tc.changeNote(second)
-			j.mustWrite(t, startTime, first, noteOf(2, 1, startTime), second)
+			j.mustWrite(t, startTime, first, newPaymentNote(2, 1, startTime), second)
 			if s := j.Stats(); s.Notes != uint64(tc.wantNotes+1) {
 				t.Errorf("got %d notes, want %d plus one for the unrelated payment", s.Notes, tc.wantNotes)
 			}
@@ -88,8 +89,8 @@ func (n *Note) addSubjects(total int) {
 	}
 }
 
-// A merged note must hold the latest answer sent to the institution. That answer comes either from
-// the newest check or from an alert sent during that check.
+// A merged note must hold the latest advice sent to the institution. Usually that is the answer to the
+// newest check. But an alert may update the older note with later advice while that check runs.
 func TestMergedNoteKeepsLatestAnswer(t *testing.T) {
 	listing := func(leaf uint64, subject uint8, advice risk.Advice) NotifiedListing {
 		return NotifiedListing{Listing: risk.ListingID{Leaf: leaf}, Subject: subject, Advice: advice}
@@ -102,7 +103,7 @@ func TestMergedNoteKeepsLatestAnswer(t *testing.T) {
 		"the answer of the newest check":   {[2]uint64{5, 6}, "[{2.0 0 deny} {3.0 1 limit}]", 0},
 		"an alert during the newest check": {[2]uint64{7, 6}, "[{1.0 0 step_up} {3.0 1 limit}]", 6},
 	} {
-		older, newer := noteOf(1, 1, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 1, startTime)
+		older, newer := newPaymentNote(1, 1, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), newPaymentNote(1, 1, startTime)
 		older.Told, newer.Told = []NotifiedListing{listing(1, 0, risk.StepUp), listing(3, 1, risk.Limit)}, []NotifiedListing{listing(2, 0, risk.Deny)}
 		older.Size, newer.Size = tc.sizes[0], tc.sizes[1]
 		if !newer.join(older) {
@@ -112,6 +113,7 @@ func TestMergedNoteKeepsLatestAnswer(t *testing.T) {
 		for _, notified := range newer.Told {
 			got = append(got, fmt.Sprintf("{%s %d %s}", notified.Listing, notified.Subject, notified.Advice))
 		}
+		// Since is the ledger size from which later changes must be examined.
 		if fmt.Sprint(got) != tc.want || newer.Size != max(tc.sizes[0], tc.sizes[1]) || newer.Since != tc.wantSince || len(newer.Subjects) != 2 {
 			t.Errorf("%s: got listings %v, Size %d, Since %d; want listings %s", name, got, newer.Size, newer.Since, tc.want)
 		}

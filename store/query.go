@@ -19,7 +19,7 @@ import (
 type Reader struct{ gen *generation }
 
 // Reader returns a reader of the current state.
-func (s *Store) Reader() *Reader { return &Reader{s.now.Load().gen} }
+func (s *Store) Reader() *Reader { return &Reader{s.committed.Load().gen} }
 
 // Standing does the same as [Reader.StandingAt] at the network's time.
 func (r *Reader) Standing(version uint64, kind risk.Kind, token risk.Token) (list []risk.ListingDetail, sum uint16, err error) {
@@ -46,7 +46,7 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 				tooMany = true
 				return nil
 			}
-			one, err := standingAt(txn, item)
+			one, err := readListingOfLinkItem(txn, item)
 			if err != nil {
 				return err
 			}
@@ -72,7 +72,7 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 		if err != nil || raw == nil {
 			return err
 		}
-		one, err = standingOf(txn, id, raw)
+		one, err = decodeListingDetail(txn, id, raw)
 		return err
 	})
 	return one, err
@@ -80,10 +80,10 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 
 // vouch adds to each listing the reputation of its reporter, and whether the hub has reported it.
 func vouch(txn *badger.Txn, list []risk.ListingDetail) error {
-	return vouchBy(&direct{reader{txn: txn}}, list)
+	return addReputations(&direct{reader{txn: txn}}, list)
 }
 
-func vouchBy(state risk.State, list []risk.ListingDetail) error {
+func addReputations(state risk.State, list []risk.ListingDetail) error {
 	net, err := risk.LoadNetwork(state)
 	if err != nil {
 		return err
@@ -142,16 +142,16 @@ func missingLinks(n, want uint64) error {
 	return fmt.Errorf("%w: %d of %d links can be read", ErrDamaged, n, want)
 }
 
-// standingAt reads the listing that a link leads to, with its body.
-func standingAt(txn *badger.Txn, at *badger.Item) (*risk.ListingDetail, error) {
+// readListingOfLinkItem reads the listing that a link leads to, with its body.
+func readListingOfLinkItem(txn *badger.Txn, at *badger.Item) (*risk.ListingDetail, error) {
 	l, err := readLink(at)
 	if err != nil {
 		return nil, err
 	}
-	return standingBehind(txn, &l)
+	return readLinkedListing(txn, &l)
 }
 
-func standingBehind(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
+func readLinkedListing(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
 	record, err := txn.Get(risk.ListingRecordKey(l.to))
 	switch {
 	case errors.Is(err, badger.ErrKeyNotFound):
@@ -165,11 +165,11 @@ func standingBehind(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
 	if err != nil {
 		return nil, err
 	}
-	return standingOf(txn, l.to, raw)
+	return decodeListingDetail(txn, l.to, raw)
 }
 
-// standingOf returns a listing from the value that is stored under its record's key.
-func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.ListingDetail, error) {
+// decodeListingDetail returns a listing from the value that is stored under its record's key.
+func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.ListingDetail, error) {
 	record, beside, err := splitListing(raw)
 	if err != nil {
 		return nil, err
@@ -223,7 +223,7 @@ func saidFor(txn *badger.Txn, speaker risk.ItemID, own *risk.ListingBody) (*risk
 }
 
 // state returns the state for the functions of package risk that read small tables.
-func (s *Store) state() risk.State { return &reader{meta: s.now.Load()} }
+func (s *Store) state() risk.State { return &reader{meta: s.committed.Load()} }
 
 // Network returns the record of the network. It is nil before the founding.
 func (s *Store) Network() (*risk.Network, error) { return risk.LoadNetwork(s.state()) }
@@ -353,7 +353,7 @@ func (s *Store) RuleSets() ([]*risk.RuleSet, error) {
 
 // collect reads a small table in the order of its keys.
 func collect[T any](s *Store, table byte, read func(key, value []byte) (T, error)) ([]T, error) {
-	records := s.now.Load().small[table]
+	records := s.committed.Load().smallTables[table]
 	var list []T
 	for _, key := range slices.Sorted(maps.Keys(records)) {
 		one, err := read([]byte(key), records[key])

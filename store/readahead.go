@@ -17,7 +17,7 @@ type readAheadState struct {
 	isInRun     bool           // a sequential run is in progress
 	lastListing risk.ListingID // the last listing of the run
 	skipped     int            // reads outside the run since lastListing
-	nextListing recent         // the prefetched listing, if any
+	nextListing cachedListing  // the prefetched listing, if any
 	txn         *badger.Txn    // reads the state as of before this transaction
 	it          *badger.Iterator
 	changed     map[risk.ListingID]bool // listings changed by this transaction
@@ -35,13 +35,13 @@ func (a *readAheadState) recordSearch(id risk.ListingID) {
 		a.skipped++
 		return
 	}
-	a.isInRun, a.lastListing, a.skipped, a.nextListing = isNear, id, 0, recent{}
+	a.isInRun, a.lastListing, a.skipped, a.nextListing = isNear, id, 0, cachedListing{}
 }
 
 // useNext moves the prefetched listing into c.recent, the cache of the last listing read.
 func (c *stateTxn) useNext() {
 	a := &c.ahead
-	c.recent, a.lastListing, a.skipped, a.nextListing = a.nextListing, a.nextListing.id, 0, recent{}
+	c.recent, a.lastListing, a.skipped, a.nextListing = a.nextListing, a.nextListing.id, 0, cachedListing{}
 }
 
 // hasNext prefetches the next listing of the run if necessary, and reports whether it is usable. It
@@ -58,7 +58,7 @@ func (c *stateTxn) hasNext() bool {
 func (c *stateTxn) readAhead() bool {
 	a := &c.ahead
 	if a.it == nil {
-		a.txn = c.meta.gen.db.NewTransactionAt(c.store.now.Load().version(), false)
+		a.txn = c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 		a.it = a.txn.NewIterator(badger.IteratorOptions{Prefix: []byte{risk.TableListings}})
 	}
 	if a.it.Valid() && risk.ParseListingRecordKey(a.it.Item().Key()) == a.lastListing {
@@ -71,7 +71,7 @@ func (c *stateTxn) readAhead() bool {
 	}
 	item := a.it.Item()
 	raw, err := item.ValueCopy(c.slab.room(int(item.ValueSize())))
-	a.nextListing = recent{id: risk.ParseListingRecordKey(item.Key()), raw: raw, version: item.Version()}
+	a.nextListing = cachedListing{id: risk.ParseListingRecordKey(item.Key()), raw: raw, version: item.Version()}
 	return err == nil && len(raw) > 0
 }
 
@@ -85,6 +85,7 @@ func (a *readAheadState) close() {
 // guessLink tries to derive the link for k from c.recent or from the prefetched listing, which
 // saves a lookup. A link is the index entry that points from a key to its newest listing.
 func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
+	// Beside is set for a listing that exists in parallel with another one of the same key.
 	if !c.canGuess || c.replaying || c.changed[risk.TableNetwork] || k.Beside != (risk.ListingID{}) {
 		return link{}, false
 	}
@@ -101,16 +102,16 @@ func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 	return l, ok
 }
 
-// linkTo returns the link for k if it must point to the cached listing r. Two conditions prove this
-// without reading the link. First, r has not ended, so no other listing can have replaced it.
-// Second, k's token (the hashed subject) has no other link, because the checksum of all its links
-// equals the checksum of this link alone; see linkSum.
-func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
+// linkTo returns the link for k if the link provably points to the cached listing r. Two conditions prove
+// this without reading the link. First, r has not ended, so no other listing can have replaced it. Second,
+// k's token (the hashed subject) has no other link, because the checksum of all its links equals the
+// checksum of this link alone; see linkSum.
+func (c *stateTxn) linkTo(r *cachedListing, k risk.ListingKey) (link, bool) {
 	if !r.isCurrentAt(c.meta.lastAt) || r.key != k {
 		return link{}, false
 	}
 	var buffer [risk.ListingKeyBytes]byte
-	sum, known := c.store.opts.Sum(c.store.now.Load().version(), Key{k.Kind, k.Token})
+	sum, known := c.store.opts.Sum(c.store.committed.Load().version(), Key{k.Kind, k.Token})
 	if !known || sum != linkSum(k.AppendTo(buffer[:0]), r.version) {
 		return link{}, false
 	}
@@ -119,7 +120,7 @@ func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 
 // isCurrentAt reports whether the listing has not ended and is unchanged by this transaction. If it
 // returns true, it has also set r.key.
-func (r *recent) isCurrentAt(now int64) bool {
+func (r *cachedListing) isCurrentAt(now int64) bool {
 	if r.raw != nil && !r.isWritten && !r.isKeyRead {
 		r.isKeyRead = true
 		r.key, r.isCurrent = currentKey(r.id, r.raw, now)

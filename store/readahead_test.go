@@ -60,7 +60,9 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 		defer os.RemoveAll(dir)
 		log := newTestLog()
 		log.reportNightly(t, rapid.IntRange(2, 20).Draw(t, "nights"))
-		recorder, aheadChanges, plainChanges := &cutRecorder{}, []TransactionChanges(nil), []TransactionChanges(nil)
+		recorder, aheadChanges, plainChanges := &commitRecorder{}, []TransactionChanges(nil), []TransactionChanges(nil)
+		// Lacks tells the store that a subject has no listings. Only this store has that option, which
+		// lets it skip reads. OnCut is called with the changes of each committed transaction.
 		aheadStore := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c TransactionChanges) {
 			recorder.onCut(c)
 			aheadChanges = append(aheadChanges, c)
@@ -91,6 +93,8 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 			t.Fatalf("verify: %v", err)
 		}
 	})
+	// guessLink derives an index entry from a listing that was read ahead, and verifies it with a
+	// checksum.
 	if guessedLinks == 0 {
 		t.Error("guessLink never asked for a checksum, so the optimization was not exercised")
 	}

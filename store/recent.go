@@ -8,16 +8,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// recent caches the stored value of the listing that a transaction last read or wrote. Applying a
+// cachedListing caches the stored value of the listing that a transaction last read or wrote. Applying a
 // command typically reads a listing's record, reads the body (content) stored with it, and then
 // changes the record. Without this cache, those steps would cost five lookups in badger.
-type recent struct {
+type cachedListing struct {
 	id        risk.ListingID
 	raw       []byte // nil if the cache is empty
 	version   uint64 // badger's version, before any write by this transaction
 	isWritten bool   // written by this transaction
 
-	isKeyRead, isCurrent bool // see isCurrentAt
+	// isKeyRead is set once key and isCurrent have been decoded from raw. isCurrent means that the listing
+	// has not ended.
+	isKeyRead, isCurrent bool
 	key                  risk.ListingKey
 }
 
@@ -31,12 +33,13 @@ func (c *stateTxn) read(key []byte) (raw []byte, version uint64, err error) {
 	if c.recent.raw != nil && c.recent.id == id {
 		return c.recent.raw, c.recent.version, nil
 	}
+	// c.ahead prefetches the next listing while listings are read in order.
 	if c.hasNext() && c.ahead.nextListing.id == id {
 		c.useNext()
 		return c.recent.raw, c.recent.version, nil
 	}
 	if raw, version, err = c.search(key); err == nil && raw != nil {
-		c.recent = recent{id: id, raw: raw, version: version, isWritten: c.ahead.changed[id]}
+		c.recent = cachedListing{id: id, raw: raw, version: version, isWritten: c.ahead.changed[id]}
 		c.ahead.recordSearch(id)
 	}
 	return raw, version, err
@@ -61,8 +64,8 @@ func (c *stateTxn) recordWrite(key, value []byte) {
 		return
 	}
 	id := risk.ParseListingRecordKey(key)
-	c.recent = recent{id: id, raw: value, version: c.txn.ReadTs(), isWritten: true}
-	if id.Leaf < c.store.now.Load().head.Size { // new listings are never read ahead
+	c.recent = cachedListing{id: id, raw: value, version: c.txn.ReadTs(), isWritten: true}
+	if id.Leaf < c.store.committed.Load().head.Size { // new listings are never read ahead
 		c.ahead.changed[id] = true
 	}
 }

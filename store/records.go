@@ -20,14 +20,14 @@ func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit 
 			return err
 		}
 		v := verifier{ctx: ctx, meta: m, txn: txn}
-		listings, smalls := uint64(0), uint64(0)
+		listings, smallTableRecords := uint64(0), uint64(0)
 		for _, table := range tables {
 			err := v.walk([]byte{table}, func(key, value []byte) error {
 				switch {
 				case table == risk.TableListings:
 					listings++
 				case isSmall(table):
-					smalls++
+					smallTableRecords++
 				}
 				return visit(key, value)
 			})
@@ -35,8 +35,8 @@ func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit 
 				return err
 			}
 		}
-		if listings != m.listings || smalls != m.smalls {
-			return damage("%d of %d listings and %d of %d records of the small tables can be read", listings, m.listings, smalls, m.smalls)
+		if listings != m.listings || smallTableRecords != m.smallTableRecords {
+			return damage("%d of %d listings and %d of %d records of the small tables can be read", listings, m.listings, smallTableRecords, m.smallTableRecords)
 		}
 		return nil
 	})

@@ -41,5 +41,5 @@ func ReplaceState(dir, source string) error {
 	}
 	// If we crash here, the next start removes the old state.
 	fault.Point("store: restore after CURRENT")
-	return s.sweepAside(newName)
+	return s.removeAllStatesExcept(newName)
 }

@@ -42,7 +42,7 @@ func (s *Store) leave(old *generation) {
 // nextName returns the name of the next state's directory, and removes a directory that already has
 // this name.
 func (s *Store) nextName() (string, error) {
-	name, err := nameAfter(filepath.Base(s.now.Load().gen.dir))
+	name, err := nameAfter(filepath.Base(s.committed.Load().gen.dir))
 	if err != nil {
 		return "", err
 	}

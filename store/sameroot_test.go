@@ -15,15 +15,15 @@ import (
 
 func sha(b []byte) risk.Hash { return sha256.Sum256(b) }
 
-// cutRecorder has the changes of links from all calls of OnCut. It knows every token that has a
+// commitRecorder has the changes of links from all calls of OnCut. It knows every token that has a
 // link, and also some tokens that have none any more.
-type cutRecorder struct {
+type commitRecorder struct {
 	version uint64
 	linked  map[Key]bool
 	sums    map[Key]uint16
 }
 
-func (k *cutRecorder) onCut(c TransactionChanges) {
+func (k *commitRecorder) onCut(c TransactionChanges) {
 	if k.version = c.Version; k.linked == nil {
 		k.linked, k.sums = map[Key]bool{}, map[Key]uint16{}
 	}
@@ -36,11 +36,11 @@ func (k *cutRecorder) onCut(c TransactionChanges) {
 	}
 }
 
-func (k *cutRecorder) isUnlisted(version uint64, of Key) bool {
+func (k *commitRecorder) isUnlisted(version uint64, of Key) bool {
 	return version == k.version && !k.linked[of]
 }
 
-func (k *cutRecorder) sum(version uint64, of Key) (uint16, bool) {
+func (k *commitRecorder) sum(version uint64, of Key) (uint16, bool) {
 	sum := k.sums[of]
 	return sum, version == k.version && sum != 0
 }
@@ -64,7 +64,7 @@ func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 		wanted := headsOf(mustApply(t, want, log.entries))
 
 		k := rapid.IntRange(1, len(log.entries)).Draw(t, "k")
-		knows := &cutRecorder{}
+		knows := &commitRecorder{}
 		cuts := openStore(t, filepath.Join(dir, "cuts"), Options{OnCut: knows.onCut, Lacks: knows.isUnlisted, Sum: knows.sum})
 		var got []risk.Head
 		var image []byte
@@ -266,7 +266,7 @@ func TestADamagedImageIsRefusedAndTheOldStateStays(t *testing.T) {
 		t.Fatalf("the sound image: %v", err)
 	}
 	requireSameState(t, "the sound image", s, source)
-	s.leaving.Wait()
+	s.backgroundTasks.Wait()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)

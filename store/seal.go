@@ -16,7 +16,7 @@ import (
 // A caller can save the fingerprint when it closes the store, and compare it at the next startup.
 // If the fingerprints differ, [Store.Rescan] determines whether the state is still valid.
 func (s *Store) Fingerprint() (risk.Hash, error) {
-	m := s.now.Load()
+	m := s.committed.Load()
 	hash := sha256.New()
 	writePart := func(b []byte) {
 		hash.Write(binary.BigEndian.AppendUint32(nil, uint32(len(b))))
@@ -28,7 +28,7 @@ func (s *Store) Fingerprint() (risk.Hash, error) {
 	}
 	writePart(position)
 	for _, table := range tables {
-		records := m.small[table]
+		records := m.smallTables[table]
 		for _, key := range slices.Sorted(maps.Keys(records)) {
 			writePart([]byte(key))
 			writePart(records[key])

@@ -220,12 +220,12 @@ func (s *soundness) end() {
 // before. The error is ErrDamaged, or says that the context or the store has ended meanwhile.
 func (s *Store) WaitForChecksums(ctx context.Context) error {
 	for {
-		gen := s.now.Load().gen
+		gen := s.committed.Load().gen
 		err := gen.sound(ctx)
 		if errors.Is(err, errMerged) {
 			err = s.prove(gen)
 		}
-		if !errors.Is(err, errEnded) || s.now.Load().gen == gen {
+		if !errors.Is(err, errEnded) || s.committed.Load().gen == gen {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef
 	}
 	s := openStore(t, dir, Options{})
 	mustApply(t, s, log.entries)
-	gen := s.now.Load().gen
+	gen := s.committed.Load().gen
 	mergeTables(t, gen.db)
 	mustClose(t, s)
 	options := badgerOptions(gen.dir, 32<<20, discardLogger)
@@ -152,7 +152,7 @@ func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 	if err := s.WaitForChecksums(ctx); err != nil {
 		t.Fatal(err)
 	}
-	gen := s.now.Load().gen
+	gen := s.committed.Load().gen
 	before := tablesIn(t, dir)
 	release := gen.hold()
 	mergeTables(t, gen.db)
@@ -176,7 +176,7 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
-		gen := s.now.Load().gen
+		gen := s.committed.Load().gen
 		if damaged {
 			damageMiddleBlock(t, bulky[0].path)
 		}
@@ -199,7 +199,7 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 		dir := t.TempDir()
 		manyTables(t, dir)
 		s := openStore(t, dir, Options{})
-		gen := s.now.Load().gen
+		gen := s.committed.Load().gen
 		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -276,7 +276,7 @@ func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
 	}
 	s := openStore(t, dir, Options{})
 	defer mustClose(t, s)
-	old := s.now.Load().gen
+	old := s.committed.Load().gen
 	if err := old.sound(ctx); !errors.Is(err, errMerged) {
 		t.Fatalf("there is nothing to prove: %v", err)
 	}

@@ -39,7 +39,7 @@ func (s *Store) Stage() (*Staging, error) {
 	}
 	in := &intake{full: make(chan []byte, intakeChunks), broken: make(chan struct{}), ending: s.ending, done: make(chan struct{})}
 	st := &Staging{store: s, dir: dir, in: in, into: roomy{to: in, room: s.opts.Room}}
-	s.leaving.Go(func() {
+	s.backgroundTasks.Go(func() {
 		defer close(in.done)
 		st.head, st.err = s.receive(dir, decompressIfNeeded(in, s.opts.Room))
 	})
@@ -110,9 +110,9 @@ func (s *Store) goOver(name string, m *meta) error {
 	}
 	// If we crash here, the next start opens the new state.
 	fault.Point("store: restore after CURRENT")
-	old := s.now.Load().gen
+	old := s.committed.Load().gen
 	s.become(m)
-	defer s.leaving.Go(func() { s.leave(old) })
+	defer s.backgroundTasks.Go(func() { s.leave(old) })
 	if err := s.opts.OnRestore(); err != nil {
 		return s.fail(fmt.Errorf("take over a restored state: %w", err))
 	}

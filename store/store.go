@@ -63,16 +63,16 @@ type Options struct {
 
 // Store has the state of one replica.
 type Store struct {
-	dir  string
-	opts Options
-	now  atomic.Pointer[meta] // the committed state
-	err  atomic.Pointer[error]
+	dir       string
+	opts      Options
+	committed atomic.Pointer[meta] // the committed state
+	err       atomic.Pointer[error]
 
 	replayed atomic.Bool // made by a replay, so bodies may be missing
 
-	leaving sync.WaitGroup // background goroutines, for which Close waits
-	ending  chan struct{}  // closed when the store closes
-	closing sync.Once
+	backgroundTasks sync.WaitGroup // background goroutines, for which Close waits
+	ending          chan struct{}  // closed when the store closes
+	closing         sync.Once
 
 	hasher  *lthash.Hasher            // only for the goroutine that applies entries
 	links   map[risk.ListingKey]*link // of the current transaction; the map is reused
@@ -97,7 +97,7 @@ func Open(dir string, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.sweepAside(name); err != nil {
+	if err := s.removeAllStatesExcept(name); err != nil {
 		return nil, err
 	}
 	gen, err := openGeneration(filepath.Join(dir, name), o)
@@ -214,15 +214,15 @@ func Sweep(dir string) error {
 	s := &Store{dir: dir}
 	if _, err := os.Stat(filepath.Join(dir, currentFile)); err == nil {
 		if name, err := s.current(); err == nil {
-			return s.sweepAside(name)
+			return s.removeAllStatesExcept(name)
 		}
 	}
 	// It is unknown which directory has the state. The next Open reports that.
 	return errors.Join(os.RemoveAll(filepath.Join(dir, imagesDir)), os.RemoveAll(filepath.Join(dir, stagingDir)))
 }
 
-// sweepAside removes images that were sent or received, and all states except one.
-func (s *Store) sweepAside(keep string) error {
+// removeAllStatesExcept removes images that were sent or received, and all states except one.
+func (s *Store) removeAllStatesExcept(keep string) error {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return err
@@ -264,7 +264,7 @@ func loadMeta(gen *generation) (*meta, error) {
 
 // loadSmall reads the small tables into memory.
 func (m *meta) loadSmall(txn *badger.Txn) error {
-	m.small = map[byte]map[string][]byte{}
+	m.smallTables = map[byte]map[string][]byte{}
 	n := uint64(0)
 	for _, table := range tables {
 		if !isSmall(table) {
@@ -280,10 +280,10 @@ func (m *meta) loadSmall(txn *badger.Txn) error {
 			return err
 		}
 		n += uint64(len(records))
-		m.small[table] = records
+		m.smallTables[table] = records
 	}
-	if n != m.smalls {
-		return fmt.Errorf("%w: %d of %d records of institutions, keys, nodes and rules can be read; %s", ErrDamaged, n, m.smalls, cure)
+	if n != m.smallTableRecords {
+		return fmt.Errorf("%w: %d of %d records of institutions, keys, nodes and rules can be read; %s", ErrDamaged, n, m.smallTableRecords, cure)
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func (s *Store) checkNetwork(m *meta) error {
 func (s *Store) become(m *meta) {
 	m.gen.versions.begin(m.version())
 	s.soonest = [dueSlots]int64{}
-	s.now.Store(m)
+	s.committed.Store(m)
 	s.inForce.reset()
 }
 
@@ -328,8 +328,8 @@ func (s *Store) scanNewest(answer func(m *meta, txn *badger.Txn) error) error {
 
 func (s *Store) onNewest(ask func(m *meta) error) error {
 	for {
-		m := s.now.Load()
-		if err := ask(m); !errors.Is(err, ErrVersionGone) || s.now.Load() == m {
+		m := s.committed.Load()
+		if err := ask(m); !errors.Is(err, ErrVersionGone) || s.committed.Load() == m {
 			return err
 		}
 	}
@@ -361,31 +361,31 @@ func (s *Store) Close() error {
 		defer s.inForce.mu.Unlock()
 		close(s.ending)
 	})
-	m := s.now.Load()
+	m := s.committed.Load()
 	err := m.gen.closeAt(m.position)
-	s.leaving.Wait()
+	s.backgroundTasks.Wait()
 	return err
 }
 
 // Position returns the position of the state in the log.
-func (s *Store) Position() Position { return s.now.Load().position }
+func (s *Store) Position() Position { return s.committed.Load().position }
 
 // LastAt returns the latest time stamp of a command since the network's time was last reset.
-func (s *Store) LastAt() int64 { return s.now.Load().lastAt }
+func (s *Store) LastAt() int64 { return s.committed.Load().lastAt }
 
 // Version returns the newest version of the state, for a [Reader].
-func (s *Store) Version() uint64 { return s.now.Load().version() }
+func (s *Store) Version() uint64 { return s.committed.Load().version() }
 
 // Head returns the size and the root of the ledger.
-func (s *Store) Head() risk.Head { return s.now.Load().head }
+func (s *Store) Head() risk.Head { return s.committed.Load().head }
 
 // LedgerFrom returns the first leaf that this replica has. An image has only the last leaf, and
 // [Store.AddChunk] adds earlier ones.
-func (s *Store) LedgerFrom() uint64 { return s.now.Load().gen.from.Load() }
+func (s *Store) LedgerFrom() uint64 { return s.committed.Load().gen.from.Load() }
 
 // Digest returns the digest of the state. The next leaf has the same digest if its command changes
 // nothing.
-func (s *Store) Digest() risk.Hash { return s.now.Load().lanes.Digest() }
+func (s *Store) Digest() risk.Hash { return s.committed.Load().lanes.Digest() }
 
 // Count returns the number of listings in the state, including ended ones.
-func (s *Store) Count() uint64 { return s.now.Load().listings }
+func (s *Store) Count() uint64 { return s.committed.Load().listings }

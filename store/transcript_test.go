@@ -281,14 +281,14 @@ func (p *transcript) cutLine() string {
 }
 
 func (p *transcript) state() string {
-	m := p.s.now.Load()
+	m := p.s.committed.Load()
 	scanned, err := p.s.Rescan()
 	p.check(err)
 	if scanned != p.s.Digest() {
 		p.t.Errorf("the records on disk give %s, the state says %s", scanned, p.s.Digest())
 	}
 	return fmt.Sprintf("state index %d size %d listings %d links %d small %d digest %.16s root %.16s",
-		m.version(), m.head.Size, m.listings, m.links, m.smalls, p.s.Digest().String(), m.head.Root.String())
+		m.version(), m.head.Size, m.listings, m.links, m.smallTableRecords, p.s.Digest().String(), m.head.Root.String())
 }
 
 func (p *transcript) describeListings(subject int) string {

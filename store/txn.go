@@ -20,7 +20,7 @@ var errReadOnly = errors.New("this is a question; it changes nothing")
 
 func (r *reader) Record(key []byte) ([]byte, error) {
 	if isSmall(key[0]) {
-		return r.meta.small[key[0]][string(key)], nil
+		return r.meta.smallTables[key[0]][string(key)], nil
 	}
 	return record(r.txn, key)
 }
@@ -54,7 +54,7 @@ type stateTxn struct {
 	added   [dueSlots][]dueEntry // due times that this transaction has added
 	removed map[string]bool      // removed due times, except for listings; see isDropped
 
-	recent    recent                   // the listing that was read or written last
+	recent    cachedListing            // the listing that was read or written last
 	ahead     readAheadState           // the listing that may be read next
 	canGuess  bool                     // links need not always be read; see guessLink
 	created   created                  // a new listing that waits for its body
@@ -93,7 +93,7 @@ func dueSlot(table byte) int {
 const dueSlots = 7
 
 func (s *Store) begin() *stateTxn {
-	m := s.now.Load()
+	m := s.committed.Load()
 	if clear(s.links); s.links == nil {
 		s.links = map[risk.ListingKey]*link{}
 	}
@@ -130,7 +130,7 @@ func (c *stateTxn) delete(key []byte) error {
 // reports that the record does not exist. That is an error if an index says that it must exist.
 func (c *stateTxn) Record(key []byte) ([]byte, error) {
 	if isSmall(key[0]) {
-		return c.meta.small[key[0]][string(key)], nil
+		return c.meta.smallTables[key[0]][string(key)], nil
 	}
 	if err := c.writeCreated(); err != nil {
 		return nil, err
@@ -194,20 +194,20 @@ func (c *stateTxn) Put(ch risk.Change) error {
 
 func (c *stateTxn) putSmall(ch *risk.Change) {
 	table := ch.Key[0]
-	records := c.meta.small[table]
+	records := c.meta.smallTables[table]
 	if !c.changed[table] { // the table still belongs to the published state
 		c.changed[table] = true
 		if records = maps.Clone(records); records == nil {
 			records = map[string][]byte{}
 		}
-		c.meta.small[table] = records
+		c.meta.smallTables[table] = records
 	}
 	if ch.New == nil {
 		delete(records, string(ch.Key))
 	} else {
 		records[string(ch.Key)] = ch.New
 	}
-	recount(&c.meta.smalls, ch)
+	recount(&c.meta.smallTableRecords, ch)
 }
 
 func recount(n *uint64, ch *risk.Change) {

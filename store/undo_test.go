@@ -29,8 +29,9 @@ func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string
 // work on a store restored from a snapshot.
 func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	log := newTestLog()
-	var linkedTokens []TokenChange
-	s := openStore(t, t.TempDir(), Options{OnCut: func(changes TransactionChanges) { linkedTokens = changes.Linked }})
+	var changedSubjects []TokenChange
+	// OnCut is called with the changes of each committed transaction.
+	s := openStore(t, t.TempDir(), Options{OnCut: func(changes TransactionChanges) { changedSubjects = changes.Linked }})
 	defer func() { mustClose(t, s) }()
 	log.publish(log.acquirer, "original", 1, 2, 3)
 	mustApply(t, s, log.entries)
@@ -46,7 +47,7 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	}
 	verifyAll(t, s)
 
-	snapshotStore := openImageOf(t, filepath.Join(t.TempDir(), "restored"), s)
+	snapshotStore := openFromSnapshotOf(t, filepath.Join(t.TempDir(), "restored"), s)
 	defer func() { mustClose(t, snapshotStore) }()
 	verifyAll(t, snapshotStore)
 
@@ -67,7 +68,7 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	}
 	requireSameState(t, "the restored snapshot", snapshotStore, s)
 	for _, subject := range []int{1, 2} { // filters and caches must refresh these subjects
-		if !slices.ContainsFunc(linkedTokens, func(change TokenChange) bool { return change.Key == Key{risk.KindIP, tokenOf(subject)} }) {
+		if !slices.ContainsFunc(changedSubjects, func(change TokenChange) bool { return change.Key == Key{risk.KindIP, tokenOf(subject)} }) {
 			t.Errorf("the transaction does not report that subject %d has changed", subject)
 		}
 	}

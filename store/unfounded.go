@@ -19,7 +19,7 @@ import (
 
 // IgnoredAllCommands reports whether the state is empty even though commands were read from the log.
 func (s *Store) IgnoredAllCommands() bool {
-	m := s.now.Load()
+	m := s.committed.Load()
 	return m.head.Size == 0 && m.lastAt > 0
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// foundNetworkWithNewerProtocol returns a command that founds a network with an unsupported protocol
+// newerProtocolFoundingCommand returns a command that founds a network with an unsupported protocol
 // version.
-func foundNetworkWithNewerProtocol() (*testLog, *risk.Signed) {
+func newerProtocolFoundingCommand() (*testLog, *risk.Signed) {
 	log := &testLog{hub: newAuthor('h', 2), now: startTime}
 	return log, log.propose(log.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
@@ -18,7 +18,7 @@ func foundNetworkWithNewerProtocol() (*testLog, *risk.Signed) {
 
 // A node that skipped the founding command would silently stay empty forever.
 func TestApplyStopsAtUnsupportedFoundingProtocol(t *testing.T) {
-	log, founding := foundNetworkWithNewerProtocol()
+	log, founding := newerProtocolFoundingCommand()
 	s, err := Open(t.TempDir(), Options{Network: founding.ID()})
 	if err != nil {
 		t.Fatal(err)
@@ -39,11 +39,11 @@ func TestStateWithNewerProtocolIsRefused(t *testing.T) {
 	}
 	defer s.Close()
 	s.Apply(log.entries)
-	m := s.now.Load().copyFor()
+	m := s.committed.Load().copyFor()
 	if err := s.checkNetwork(m); err != nil {
 		t.Fatal(err)
 	}
-	for _, records := range m.small {
+	for _, records := range m.smallTables {
 		for key, record := range records {
 			for i := range record {
 				incremented := slices.Clone(record)
@@ -66,7 +66,7 @@ func TestStateWithNewerProtocolIsRefused(t *testing.T) {
 
 func TestCloseAndDiscardEmpty(t *testing.T) {
 	dir := t.TempDir()
-	log, _ := foundNetworkWithNewerProtocol()
+	log, _ := newerProtocolFoundingCommand()
 	s, err := Open(dir, Options{}) // without a network id, checkFounding is skipped
 	if err != nil {
 		t.Fatal(err)

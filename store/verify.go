@@ -43,16 +43,16 @@ func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 
 // verifier verifies one version. Every error in the data that it reads is damage.
 type verifier struct {
-	ctx    context.Context
-	meta   *meta
-	txn    *badger.Txn
-	hasher *lthash.Hasher
-	lanes  Lanes
-	smalls uint64
-	keyed  *lthash.KeyedHasher
-	due    lthash.Multiset // sum over the due times of the records
-	scan   *listingScan
-	seen   Verified
+	ctx               context.Context
+	meta              *meta
+	txn               *badger.Txn
+	hasher            *lthash.Hasher
+	lanes             Lanes
+	smallTableRecords uint64
+	keyed             *lthash.KeyedHasher
+	due               lthash.Multiset // sum over the due times of the records
+	scan              *listingScan
+	seen              Verified
 }
 
 func damage(format string, args ...any) error {
@@ -143,8 +143,8 @@ func (v *verifier) record(item *badger.Item, raw []byte) error {
 	v.seen.Records++
 	table := key[0]
 	if isSmall(table) {
-		v.smalls++
-		if string(v.meta.small[table][string(key)]) != string(value) {
+		v.smallTableRecords++
+		if string(v.meta.smallTables[table][string(key)]) != string(value) {
 			return damage("record %x is not what it is in memory", key)
 		}
 	}
@@ -205,8 +205,8 @@ func (v *verifier) numbers() error {
 	switch {
 	case v.seen.Listings != m.listings:
 		return damage("%d of %d listings can be read", v.seen.Listings, m.listings)
-	case v.smalls != m.smalls:
-		return damage("%d of %d records of the small tables can be read", v.smalls, m.smalls)
+	case v.smallTableRecords != m.smallTableRecords:
+		return damage("%d of %d records of the small tables can be read", v.smallTableRecords, m.smallTableRecords)
 	case v.lanes != m.lanes:
 		return damage("its %d records do not give the digest %s", v.seen.Records, m.lanes.Digest())
 	}

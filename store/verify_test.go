@@ -196,7 +196,7 @@ func TestAListingWithoutALinkAfterAResetOfTimeIsNoDamage(t *testing.T) {
 	if v := verifyAll(t, s); v.Listings != 2 || v.Links != 1 {
 		t.Errorf("verified %+v; want the older listing without a link", v)
 	}
-	imaged := openImageOf(t, t.TempDir(), s)
+	imaged := openFromSnapshotOf(t, t.TempDir(), s)
 	defer imaged.Close()
 	verifyAll(t, imaged)
 }

@@ -51,7 +51,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 	if err := s.Reader().Tokens(version, nil); !errors.Is(err, ErrVersionGone) {
 		t.Errorf("after the scan the version answers %v", err)
 	}
-	if _, err := s.now.Load().gen.versions.pin(version); !errors.Is(err, ErrVersionGone) {
+	if _, err := s.committed.Load().gen.versions.pin(version); !errors.Is(err, ErrVersionGone) {
 		t.Errorf("a version that is gone can be pinned: %v", err)
 	}
 }
@@ -142,7 +142,7 @@ func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 	if err := group.Wait(); err != nil || told != 1 {
 		t.Fatalf("%v; OnRestore was called %d times", err, told)
 	}
-	s.leaving.Wait() // a state that was replaced is closed when its readers are done
+	s.backgroundTasks.Wait() // a state that was replaced is closed when its readers are done
 	if _, _, err := old.Standing(version, risk.KindIP, tokenOf(1)); !errors.Is(err, ErrVersionGone) {
 		t.Errorf("the old reader answers %v", err)
 	}
@@ -167,7 +167,7 @@ func TestReadIsRepeatedAfterARestore(t *testing.T) {
 			if err := install(s, image, source.Position()); err != nil {
 				return err
 			}
-			s.leaving.Wait()
+			s.backgroundTasks.Wait()
 		}
 		return m.gen.view(m.version(), func(*badger.Txn) error { return nil })
 	})
@@ -213,7 +213,7 @@ func (log *testLog) publishedBy(a author) *risk.Signed {
 }
 
 func FuzzMeta(f *testing.F) {
-	m := &meta{position: Position{Index: 7, Term: 2, Configuration: []byte("c"), ConfigurationIndex: 3}, lastAt: 5, listings: 1, links: 1, smalls: 9}
+	m := &meta{position: Position{Index: 7, Term: 2, Configuration: []byte("c"), ConfigurationIndex: 3}, lastAt: 5, listings: 1, links: 1, smallTableRecords: 9}
 	m.edge.Append(nil, [32]byte{1})
 	raw, err := m.encode()
 	if err != nil {

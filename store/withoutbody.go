@@ -17,10 +17,10 @@ import (
 // This happens only after a replay of the ledger. A replay rebuilds an earlier state, but some
 // bodies may have been destroyed since then.
 //
-// The argument ownBody lets visit identify the listing's subject. It is the listing's own body if
-// that still exists, or else the body of an earlier version. If neither exists, ownBody.Erased() is
+// The argument bodyWithSubject lets visit identify the listing's subject. It is the listing's own body if
+// that still exists, or else the body of an earlier version. If neither exists, bodyWithSubject.Erased() is
 // true.
-func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit func(l *risk.Listing, ownBody risk.Body) error) error {
+func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit func(l *risk.Listing, bodyWithSubject risk.Body) error) error {
 	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			if err := ctx.Err(); err != nil {
@@ -34,25 +34,25 @@ func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit f
 				if err != nil {
 					return damage("listing %x: %w", key, err)
 				}
-				ownBody, err := readBody(txn, l.Rev)
+				bodyWithSubject, err := readBody(txn, l.Rev)
 				if err != nil {
 					return err
 				}
-				body := ownBody
+				body := bodyWithSubject
 				if overrideID := l.ContentItem(); overrideID != (risk.ItemID{}) {
 					if body, err = readBody(txn, overrideID); err != nil {
 						return err
 					}
 				}
-				if !ownBody.Erased() && !body.Erased() {
+				if !bodyWithSubject.Erased() && !body.Erased() {
 					return nil
 				}
-				if ownBody.Erased() {
-					if ownBody, err = earlierBody(txn, l.ID); err != nil {
+				if bodyWithSubject.Erased() {
+					if bodyWithSubject, err = earlierBody(txn, l.ID); err != nil {
 						return err
 					}
 				}
-				return visit(l, ownBody)
+				return visit(l, bodyWithSubject)
 			})
 		})
 	})
@@ -83,7 +83,7 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 func (s *Store) ProtectionsWithoutBody(now int64) (list []*risk.Protection, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list = nil
-		records := m.small[risk.TableProtections]
+		records := m.smallTables[risk.TableProtections]
 		for _, key := range slices.Sorted(maps.Keys(records)) {
 			p, err := risk.ReadProtection([]byte(key), records[key])
 			if err != nil {

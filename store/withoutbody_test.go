@@ -15,7 +15,9 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	lifted := log.publish(log.acquirer, "", 1)
 	current := log.publish(log.acquirer, "", 2)
 	twoSubjects := log.report(log.bank, "", 0, 4, 5)
-	log.report(log.bank, "again", 0, 4) // also overrides the body of subject 5
+	// The numbers 4 and 5 are subjects. The report above listed both as one case, so this report about 4
+	// also replaces the body of 5.
+	log.report(log.bank, "again", 0, 4)
 	log.protect(7, 30*day)
 	mustApply(t, original, log.entries)
 	size, replayTime, from := original.Head().Size, log.now, len(log.entries)
@@ -65,8 +67,8 @@ func replayWithoutBodies(t *testing.T, original *Store, size uint64, now int64) 
 			t.Fatal(err)
 		}
 	}
-	err := replayed.VisitListingsWithoutBody(ctx, now, func(l *risk.Listing, ownBody risk.Body) error {
-		if incomplete = append(incomplete, l.ID); !ownBody.Erased() {
+	err := replayed.VisitListingsWithoutBody(ctx, now, func(l *risk.Listing, bodyWithSubject risk.Body) error {
+		if incomplete = append(incomplete, l.ID); !bodyWithSubject.Erased() {
 			withSubject = append(withSubject, l.ID)
 		}
 		return nil

@@ -44,7 +44,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	if err := s.decodeRequest(decoded, request); err != nil {
 		return err
 	}
-	if !decoded.hasPayment && len(decoded.subjects) == 0 && !s.historical {
+	if !decoded.hasPayment && len(decoded.subjects) == 0 && !s.isReplayingPast { // nodes used to accept empty requests
 		return errEmptyRequest
 	}
 	if decoded.minSize > s.checker.Load().Head.Size {
@@ -85,7 +85,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
 	s.countPayment(scratch)
-	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) {
+	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
 		scratch.unrecorded++
 	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
@@ -111,7 +111,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution = scratch.caller.Institution
-	if q.Foreign = nil; !scratch.isServed {
+	if q.Foreign = nil; !scratch.isOwnInstitution {
 		q.Foreign = &scratch.foreign
 	}
 	var unread unreadableSubjects
@@ -128,7 +128,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 			s.noteUnknownCode(q, i, subject, keys.codes)
 		}
 		if subject.kind == risk.KindIP && token.UnroutedIP(subject.value) {
-			s.addNote(q, "subjects.value", unspecificNote(i, token.Unrouted))
+			s.addNote(q, "subjects.value", nonIdentifyingValueNote(i, token.Unrouted))
 			tokens = nil
 		}
 		q.Subjects = append(q.Subjects, check.Subject{Kind: subject.kind, Role: subject.role, Asked: tokens})

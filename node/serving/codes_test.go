@@ -26,6 +26,7 @@ func TestMerchantIsFoundUnderEachAcquirerName(t *testing.T) {
 	before := f.keys.Current().ScopesVersion
 	f.addInstitutionCode(1, 1<<risk.KindMerchant, "48021000", "嘉联", "JIALIAN")
 	f.addListing(f.Members[0], 2, risk.KindMerchant, "jialian/2")
+	// A new name changes the tokens that clients must compute. ScopesVersion grows with each such change.
 	if after := f.keys.Current().ScopesVersion; after <= before {
 		t.Errorf("after adding a name: old keyring version %d, new version %d; want an increase", before, after)
 	}

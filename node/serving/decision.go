@@ -30,18 +30,18 @@ func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 // because those institutions store them at their own nodes.
 func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	message, advice := &response.message, scratch.verdict.Advice
-	message.BrakedRules = scratch.verdict.BrakedRules
+	message.BrakedRules = scratch.verdict.BrakedRules // rules that were reverted for stopping too many payments
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
-	if s.config.Decisions == nil || !scratch.isServed || !s.config.Decisions.IsEnabled() {
+	if s.config.Decisions == nil || !scratch.isOwnInstitution || !s.config.Decisions.IsEnabled() {
 		return
 	}
 	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)
 	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(&scratch.verdict))
 }
 
-// isStepUpWaived reports whether the advice step_up was waived because the payer's identity had
-// been verified. Such an answer is never left unstored to save capacity, as other answers with the
-// advice allow may be.
+// isStepUpWaived reports whether the advice step_up was waived because the payer's identity had been
+// verified. Such an answer is always stored. Other answers with the advice allow may be skipped to save
+// capacity.
 func isStepUpWaived(v *risk.Verdict) bool {
 	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity
 }

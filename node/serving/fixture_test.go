@@ -38,6 +38,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 		CallerOf:   func(context.Context) identity.Identity { return nodeCaller },
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
+	// Nobody is the callback that detects placeholder values, such as "unknown".
 	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountNote}
 	for _, edit := range edits {
 		edit(&config, &checkConfig)
@@ -46,6 +47,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	if config.Checker, err = check.New(checkConfig); err != nil {
 		t.Fatal(err)
 	}
+	// OnCut is called with the changes of each committed transaction.
 	if f.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: f.applyChanges}); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +66,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	config.Checker.Begin(Source(f.Store.Reader()), view)
 	config.Checker.SetFresh(f.At)
 	f.Service = New(config)
-	f.Found(secret.Secret)
+	f.Found(secret.Secret) // founds the network
 	return f
 }
 

@@ -17,11 +17,13 @@ type TokenKey struct {
 	Secret [32]byte
 }
 
-// Keys holds everything needed to turn identifiers into tokens: the token keys, the institution
-// codes and the scopes. A scope is an address prefix length or a parent domain level that some
-// listing (blacklist entry) uses.
+// Keys holds everything needed to turn identifiers into tokens: the token keys, the institution codes and
+// the scopes. A listing (blacklist entry) can cover an IP range or a parent domain. Its scope is the size
+// of that range, or the level of that domain.
 type Keys struct {
-	Permits Permits // the products that acquirers may use
+	// Permits records which payment products, such as App payment, each acquirer may offer to its
+	// merchants.
+	Permits Permits
 
 	secrets   []TokenKey
 	ownScopes func() []risk.Scope
@@ -37,11 +39,11 @@ type KeyState struct {
 	Scopes        token.ScopesInUse
 	ScopesVersion uint64 // see risk.Scopes and ownScopesShift; at least 1
 
-	keys             []TokenKey
-	codes            *token.Codes // built from directory; nil if directory is empty
-	directory        *risk.InstitutionCodes
-	ownScopes        []risk.Scope // scopes used by the institution's local overrides
-	unspecificTokens *unspecificTokens
+	keys                 []TokenKey
+	codes                *token.Codes // built from directory; nil if directory is empty
+	directory            *risk.InstitutionCodes
+	ownScopes            []risk.Scope          // scopes used by the institution's local overrides
+	nonIdentifyingTokens *nonIdentifyingTokens // of values such as "unknown"
 }
 
 // KeyState.ScopesVersion combines two numbers. The lower ownScopesShift bits hold the ledger size
@@ -109,7 +111,7 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 	if err = state.loadCodes(st, previous); err != nil {
 		return nil, err
 	}
-	state.unspecificTokens = loadUnspecificTokens(state.Ring, previous)
+	state.nonIdentifyingTokens = loadNonIdentifyingTokens(state.Ring, previous)
 	scopes, err := st.Scopes()
 	if err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 	}
 	scratch := s.scratch.Get().(*checkScratch)
 	defer s.scratch.Put(scratch)
-	scratch.caller, scratch.isServed, scratch.mayUseRaw = caller, s.config.IsServed(caller), false
+	scratch.caller, scratch.isOwnInstitution, scratch.mayUseRaw = caller, s.config.IsServed(caller), false
 	if err := s.decodeRequest(&scratch.decoded, request); err != nil {
 		return 0, 0, err
 	}
@@ -42,8 +42,9 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 		if err := s.checker.Review(&scratch.query, &scratch.verdict); err != nil {
 			return 0, 0, status.Error(codes.InvalidArgument, err.Error())
 		}
+		// ScopesVersion changes whenever an identifier may need other tokens than before.
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
-			break // the scopes did not change meanwhile; see Service.answer
+			break // the tokens are still complete
 		}
 	}
 	if v := &scratch.verdict; v.Stale {

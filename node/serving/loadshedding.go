@@ -52,10 +52,10 @@ const (
 	minQueueToShed = 64
 	// A refused caller is told to retry after retryDelayFactor * maxWait.
 	retryDelayFactor = 5
-	// A call whose deadline is more than maxRefusedDeadline away is refused when it is dequeued
-	// rather than on arrival. That is slower, but for a call refused on arrival, gRPC keeps a
-	// 300-byte timer until the deadline passes.
-	maxRefusedDeadline = 5 * time.Second
+	// If a call has more than maxTimeLeftForEarlyRefusal left until its deadline, it is not refused on arrival,
+	// but when it is dequeued. That is slower. But for a call refused on arrival, gRPC keeps a 300-byte
+	// timer until the deadline passes.
+	maxTimeLeftForEarlyRefusal = 5 * time.Second
 	// callerCheckInterval is the number of checks after which a batch tests whether its caller has
 	// given up.
 	callerCheckInterval = 8
@@ -71,6 +71,7 @@ func newLoadShedder(maxWait time.Duration, clock func() int64, counters *prometh
 	var answer wire.RawResponse
 	answer.Add(&apiv1.CheckResponse{Error: text, ErrorCode: uint32(codes.ResourceExhausted), RetryAfterMs: retryDelay.Milliseconds()})
 	return &loadShedder{maxWait: maxWait, clock: clock, errOverloaded: refusal.Err(), refusedAnswer: answer.Data,
+		// The label "door" means refused on arrival.
 		refusedOnArrival: counters.WithLabelValues("door"), refusedLate: counters.WithLabelValues("late"), expired: counters.WithLabelValues("expired")}
 }
 
@@ -109,7 +110,7 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 	ahead := l.arrived.Load() - l.started.Load()
 	if l.isOverloaded(now, ahead) {
 		l.refusedOnArrival.Inc()
-		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) > maxRefusedDeadline {
+		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) > maxTimeLeftForEarlyRefusal {
 			return &arrival{Context: ctx, refused: true}, nil
 		}
 		return ctx, l.errOverloaded

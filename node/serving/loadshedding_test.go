@@ -26,7 +26,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const checkWait = 10 * time.Millisecond
+const maxQueueTime = 10 * time.Millisecond
 
 // testShedder is a loadShedder with a settable clock.
 type testShedder struct {
@@ -37,7 +37,7 @@ type testShedder struct {
 
 func newTestShedder(t *testing.T) *testShedder {
 	shedder := &testShedder{t: t, now: time.Hour}
-	shedder.loadShedder = newLoadShedder(checkWait, func() int64 { return int64(shedder.now) }, NewMetrics(prometheus.NewRegistry()).refused)
+	shedder.loadShedder = newLoadShedder(maxQueueTime, func() int64 { return int64(shedder.now) }, NewMetrics(prometheus.NewRegistry()).refused)
 	return shedder
 }
 
@@ -69,9 +69,9 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 		want         codes.Code
 	}{
 		{"a call that starts at once", context.Background(), 0, 0, codes.OK},
-		{"the maximum wait with a long queue", context.Background(), minQueueToShed, checkWait, codes.OK},
+		{"the maximum wait with a long queue", context.Background(), minQueueToShed, maxQueueTime, codes.OK},
 		{"an excessive wait with a short queue", context.Background(), minQueueToShed - 1, time.Second, codes.OK},
-		{"an excessive wait with a long queue", context.Background(), minQueueToShed, checkWait + 1, codes.ResourceExhausted},
+		{"an excessive wait with a long queue", context.Background(), minQueueToShed, maxQueueTime + 1, codes.ResourceExhausted},
 		{"a call after its deadline", expired, 0, 0, codes.DeadlineExceeded},
 		{"a call whose caller has gone", canceled, 0, 0, codes.Canceled},
 	} {
@@ -110,7 +110,7 @@ func TestCallsAreRefusedOnArrivalOnlyUnderOverload(t *testing.T) {
 		}
 		waiting = append(waiting, call)
 	}
-	if wait := time.Duration(len(waiting)) * callDuration; refused == 0 || wait > 2*checkWait || len(waiting) < minQueueToShed {
+	if wait := time.Duration(len(waiting)) * callDuration; refused == 0 || wait > 2*maxQueueTime || len(waiting) < minQueueToShed {
 		t.Fatalf("got %d queued calls (a wait of %v) and %d refused; want some refusals and a bounded queue", len(waiting), wait, refused)
 	}
 	shedder.startAll(waiting, callDuration)
@@ -132,12 +132,12 @@ func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 	if _, err := shedder.arrive(context.Background(), checkCallInfo); status.Code(err) != codes.ResourceExhausted {
 		t.Fatalf("a call is accepted although 10,000 calls seem to wait (%v)", err)
 	}
-	shedder.now += checkWait
+	shedder.now += maxQueueTime
 	shedder.startAll(shedder.arriveAll(context.Background(), 1), 0)
 	shedder.arriveAll(context.Background(), minQueueToShed)
 }
 
-// See maxRefusedDeadline for the reason.
+// See maxTimeLeftForEarlyRefusal for the reason.
 func TestLongDeadlineCallsAreRefusedWhenDequeued(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
@@ -174,7 +174,7 @@ func TestOnlyChecksAreRefusedUnderLoad(t *testing.T) {
 }
 
 func TestOverloadErrorHasRetryDelay(t *testing.T) {
-	checks := newFixture(t, func(c *Config, _ *check.Config) { c.CheckWait = checkWait }).Service
+	checks := newFixture(t, func(c *Config, _ *check.Config) { c.CheckWait = maxQueueTime }).Service
 	shedder := checks.shedder
 	shedder.clock = func() int64 { return int64(time.Hour) }
 	shedder.lastStart.Store(int64(time.Hour))
@@ -205,7 +205,7 @@ func TestOverloadErrorHasRetryDelay(t *testing.T) {
 	if got.Code() != codes.ResourceExhausted || !strings.Contains(got.Message(), "limits.check_wait") || len(got.Details()) != 1 {
 		t.Fatalf("got error %v, want ResourceExhausted with retry details", err)
 	}
-	if hint, ok := got.Details()[0].(*errdetails.RetryInfo); !ok || hint.RetryDelay.AsDuration() != retryDelayFactor*checkWait {
+	if hint, ok := got.Details()[0].(*errdetails.RetryInfo); !ok || hint.RetryDelay.AsDuration() != retryDelayFactor*maxQueueTime {
 		t.Errorf("the error has the details %v", got.Details())
 	}
 	if _, err := healthpb.NewHealthClient(conn).Check(t.Context(), &healthpb.HealthCheckRequest{}); err != nil {
@@ -257,11 +257,12 @@ func (stream *messageStream) SendMsg(m any) error {
 func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 	s := newFixture(t)
 	now := int64(0)
-	s.shedder = newLoadShedder(checkWait, func() int64 { return now }, s.metrics.refused)
+	s.shedder = newLoadShedder(maxQueueTime, func() int64 { return now }, s.metrics.refused)
 	const messageCount, checksPerMessage = 100, 2
-	stream := &messageStream{ctx: t.Context(), allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() { now = int64(checkWait) + 1 }}
+	stream := &messageStream{ctx: t.Context(), allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() { now = int64(maxQueueTime) + 1 }}
 	batch := &apiv1.CheckBatchRequest{}
 	for range checksPerMessage {
+		// A huge ScopesVersion claims that the client has computed all the tokens that are needed.
 		batch.Checks = append(batch.Checks, &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone"}}})
 	}
 	data, err := batch.MarshalVT()
@@ -279,7 +280,7 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 		if len(answer.Checks) != checksPerMessage {
 			t.Fatalf("answer %d has %d checks", i, len(answer.Checks))
 		}
-		isRefused := answer.Checks[0].ErrorCode == uint32(codes.ResourceExhausted) && answer.Checks[0].RetryAfterMs == (retryDelayFactor*checkWait).Milliseconds()
+		isRefused := answer.Checks[0].ErrorCode == uint32(codes.ResourceExhausted) && answer.Checks[0].RetryAfterMs == (retryDelayFactor*maxQueueTime).Milliseconds()
 		if queuedBehind := messageCount - 1 - i; isRefused != (i > 0 && queuedBehind*checksPerMessage >= minQueueToShed) {
 			t.Fatalf("answer %d, with %d messages after it: %v", i, queuedBehind, answer.Checks[0])
 		}
@@ -347,7 +348,7 @@ func TestBatchStopsWhenCanceled(t *testing.T) {
 }
 
 func BenchmarkAdmission(b *testing.B) {
-	shedder := newLoadShedder(checkWait, newMonotonicClock(), NewMetrics(prometheus.NewRegistry()).refused)
+	shedder := newLoadShedder(maxQueueTime, newMonotonicClock(), NewMetrics(prometheus.NewRegistry()).refused)
 	b.ReportAllocs()
 	for b.Loop() {
 		ctx, err := shedder.arrive(context.Background(), checkCallInfo)

@@ -18,7 +18,7 @@ type Metrics struct {
 	rules           atomic.Pointer[ruleCounts]
 	failed          prometheus.Counter     // checks without an answer
 	errors          *prometheus.CounterVec // checks without an answer, by code and field
-	notedFields     *prometheus.CounterVec // unreadable or ignored fields of checks, by field
+	ignoredFields   *prometheus.CounterVec // unreadable or ignored fields of checks, by field
 	refused         *prometheus.CounterVec // calls refused by loadShedder, by reason
 	latency         prometheus.Histogram
 
@@ -45,7 +45,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m.registerAnswers(newCounter)
 	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: bad input, or a min_size that was not reached in time.").WithLabelValues()
 	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
-	m.notedFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
+	m.ignoredFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
 	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load, because too many were waiting (door), this one had waited too long (late), or its caller had stopped waiting (expired).", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
@@ -82,8 +82,9 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// CountNote counts a request field that was unreadable or ignored.
-func (m *Metrics) CountNote(field string) { m.notedFields.WithLabelValues(field).Inc() }
+// CountNote counts a request field that was unreadable or ignored. It is named after the note that reports
+// such a field in the answer.
+func (m *Metrics) CountNote(field string) { m.ignoredFields.WithLabelValues(field).Inc() }
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
 func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {

@@ -140,7 +140,7 @@ func TestErrorsAreCountedByCodeAndField(t *testing.T) {
 	expectError(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{phone[0], {Kind: "telephone", Value: "1"}}})
 	expectError(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{phone[0], {Kind: "telefax", Value: "1"}}})
 	expectError(&apiv1.CheckRequest{})
-	f.config.SizeWait = 1
+	f.config.SizeWait = 1 // wait only 1 ns for the ledger to reach MinSize
 	expectError(&apiv1.CheckRequest{Subjects: phone, MinSize: 1 << 40})
 	expectCounts(t, "errors", counterValues(t, newGatherer(f.metrics.errors), "risknet_check_errors_total"), map[string]float64{
 		"InvalidArgument payment.phase": 1, "InvalidArgument subjects.kind": 2, "InvalidArgument request": 1, "Unavailable min_size": 1})

@@ -31,7 +31,7 @@ func newFieldError(field, chinese, english string, args ...any) error {
 // metrics.
 func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 	err := req.decode(request)
-	if err == nil && !s.historical {
+	if err == nil && !s.isReplayingPast { // past requests were accepted under looser rules
 		err = s.validatePayment(req)
 	}
 	if err == nil && req.amountText != "" {
@@ -41,7 +41,7 @@ func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 		return nil
 	}
 	if fieldErr := (*fieldError)(nil); errors.As(err, &fieldErr) {
-		s.metrics.CountNote(fieldErr.field)
+		s.metrics.CountNote(fieldErr.field) // counts the invalid field
 	}
 	return wire.Refuse(codes.InvalidArgument, err)
 }
@@ -55,7 +55,7 @@ func (s *Service) validatePayment(req *decodedRequest) error {
 			return err
 		}
 	}
-	if req.hasKnownCodes {
+	if req.matchesLastValidCodes {
 		return nil
 	}
 	switch {
@@ -69,7 +69,7 @@ func (s *Service) validatePayment(req *decodedRequest) error {
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
 			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.PayerCountry)
 	}
-	req.knownCodes.Set(p)
+	req.lastValidCodes.Set(p)
 	return nil
 }
 
@@ -125,19 +125,19 @@ func (req *decodedRequest) readAmount() error {
 
 // validateCodes validates the amount and the format of the currency, country and merchant category
 // codes. It converts lower case to upper case instead of refusing it, because a refused check
-// protects nobody. If hasKnownCodes is true, the currency and the countries were already validated
+// protects nobody. If matchesLastValidCodes is true, the currency and the countries were already validated
 // for an earlier payment.
-func validateCodes(p *risk.Payment, hasKnownCodes bool) error {
+func validateCodes(p *risk.Payment, matchesLastValidCodes bool) error {
 	switch {
 	case p.Amount < 0:
 		return newFieldError("payment.amount", "金额 %d 为负数，请填写 0 或正数（以分等最小货币单位计）", "%d is negative; give minor units, 0 or more", p.Amount)
-	case !hasKnownCodes && !normaliseCode(&p.Currency, risk.IsCurrency):
+	case !matchesLastValidCodes && !normaliseCode(&p.Currency, risk.IsCurrency):
 		return newFieldError("payment.currency", "币种 %q 不正确，请填写三位代码，如 CNY", "%q is not three capital letters (ISO 4217)", p.Currency)
 	case p.Amount != 0 && p.Currency == "":
 		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "is empty; an amount needs its ISO 4217 currency")
 	case p.MCC != "" && !risk.IsMCC(p.MCC):
 		return newFieldError("payment.mcc", "商户类别码 %q 不正确，请填写四位数字，如 5411", "%q is not four digits (ISO 18245)", p.MCC)
-	case hasKnownCodes:
+	case matchesLastValidCodes:
 	case !normaliseCode(&p.Country, risk.IsCountry):
 		return newFieldError("payment.country", "国家或地区 %q 不正确，请填写两位代码，如 CN", "%q is not two capital letters (ISO 3166)", p.Country)
 	case !normaliseCode(&p.PayerCountry, risk.IsCountry):

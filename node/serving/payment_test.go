@@ -32,11 +32,12 @@ rules:
 // currency PTS.
 func newFieldValueFixture(t *testing.T) *fixture {
 	f := newFixture(t, func(nodeConfig *Config, checks *check.Config) {
+		// Words lists the institution's custom values for payment fields.
 		nodeConfig.Words = config.Words{Scene: []string{"counter"}, Currency: []string{"PTS"}}
 		checks.Known = nodeConfig.Words.Contains
 	})
 	f.At = time.Date(2026, 3, 1, 12, 0, 0, 0, time.FixedZone("", 8*3600))
-	f.checker.SetFresh(f.At)
+	f.checker.SetFresh(f.At) // the node's data is up to date at this time
 	f.activateRules(fieldValueRules)
 	return f
 }
@@ -95,9 +96,9 @@ func TestPaymentFieldValidation(t *testing.T) {
 			test.payment.Phase = "in"
 		}
 		if test.countedField != "" {
-			before = testutil.ToFloat64(f.metrics.notedFields.WithLabelValues(test.countedField))
+			before = testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues(test.countedField))
 		}
-		countedFields := testutil.CollectAndCount(f.metrics.notedFields)
+		countedFields := testutil.CollectAndCount(f.metrics.ignoredFields)
 		resp, err := f.Answer(t.Context(), newPayeeCheck(&test.payment), nodeCaller)
 		got := resp.GetAdvice()
 		if err != nil {
@@ -106,10 +107,10 @@ func TestPaymentFieldValidation(t *testing.T) {
 		if !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: got %q, want %q; %v", test.name, got, test.want, resp.GetReasons())
 		}
-		if test.countedField == "" && testutil.CollectAndCount(f.metrics.notedFields) != countedFields {
+		if test.countedField == "" && testutil.CollectAndCount(f.metrics.ignoredFields) != countedFields {
 			t.Errorf("%s: a field was counted in the metrics, want none", test.name)
 		}
-		if test.countedField != "" && testutil.ToFloat64(f.metrics.notedFields.WithLabelValues(test.countedField)) != before+1 {
+		if test.countedField != "" && testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues(test.countedField)) != before+1 {
 			t.Errorf("%s: the field was not counted in the metrics", test.name)
 		}
 	}
@@ -172,7 +173,8 @@ func TestPaymentTimeDefaultsToNodeClock(t *testing.T) {
 	}
 }
 
-// Nodes used to accept these payments, so Historical must too.
+// A Historical answers past requests again, as a node did at that time. Earlier versions accepted these
+// payments, so it must accept them too.
 func TestHistoricalAcceptsOldTimesAndCodes(t *testing.T) {
 	f := newFieldValueFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)

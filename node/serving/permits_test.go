@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// In the rule, payment.products_in_use is a bool. It is true if any acquirer has a permit for any product.
 const appRule = `
 name: products
 on_error: {pre: step_up, in: step_up, post: observe}

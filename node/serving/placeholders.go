@@ -9,34 +9,35 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// NonIdentifyingNote reports whether a blacklisted value is unspecific, and if so returns a note
-// for the answer. An unspecific value identifies no single person or company, like the placeholder
+// NonIdentifyingNote reports whether a blacklisted value is non-identifying, and if so returns a note
+// for the answer. An non-identifying value identifies no single person or company, like the placeholder
 // "null" or a mail provider's domain; see [token.NonIdentifyingReason]. subject is the value's
 // index in q.Subjects, and lookup is its token (keyed hash). If the request contains only the
-// token, it is compared with the tokens of all known unspecific values.
+// token, it is compared with the tokens of all known non-identifying values.
 func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.TokenLookup) (check.Note, bool) {
 	querySubject := &q.Subjects[subject]
 	value := ""
 	if scratch, ok := q.Origin.(*checkScratch); ok && subject < len(scratch.decoded.subjects) {
 		value = scratch.decoded.subjects[subject].value
 	}
-	reason := k.Current().unspecificReason(querySubject.Kind, value, lookup)
+	reason := k.Current().whyNonIdentifying(querySubject.Kind, value, lookup)
 	if reason == token.Identifying {
 		return check.Note{}, false
 	}
-	return unspecificNote(subject, reason), true
+	return nonIdentifyingValueNote(subject, reason), true
 }
 
-func unspecificNote(subject int, reason token.NonIdentifyingReason) check.Note {
+// For a value that identifies nobody, only the hub's listings count, and not those of member institutions.
+func nonIdentifyingValueNote(subject int, reason token.NonIdentifyingReason) check.Note {
 	return check.Note{Subject: subject,
 		Text:   "the value " + reason.String() + ", so the listings of members do not count",
 		TextZH: "该值" + reason.Chinese() + "，成员机构对其的报送不计入"}
 }
 
-// unspecificReason returns why a value is unspecific, or token.Identifying if it is specific.
-func (k *KeyState) unspecificReason(kind risk.Kind, value string, lookup *risk.TokenLookup) token.NonIdentifyingReason {
+// whyNonIdentifying returns why a value identifies nobody, or token.Identifying if it identifies someone.
+func (k *KeyState) whyNonIdentifying(kind risk.Kind, value string, lookup *risk.TokenLookup) token.NonIdentifyingReason {
 	if value != "" {
-		if reason, isKnown := k.quickUnspecificReason(kind, value, lookup); isKnown {
+		if reason, isKnown := k.quickWhyNonIdentifying(kind, value, lookup); isKnown {
 			return reason
 		}
 		normalised, err := token.Normalise(kind, value)
@@ -45,16 +46,16 @@ func (k *KeyState) unspecificReason(kind risk.Kind, value string, lookup *risk.T
 		}
 		return token.WhyLookupIgnored(normalised, *lookup)
 	}
-	reason := k.unspecificTokens.reasons[*lookup]
+	reason := k.nonIdentifyingTokens.reasons[*lookup]
 	if reason == token.MailProvider && kind != risk.KindEmail {
 		return token.Identifying
 	}
 	return reason
 }
 
-// quickUnspecificReason is a fast path for unspecificReason that avoids normalising the identifier.
+// quickWhyNonIdentifying is a fast path for whyNonIdentifying that avoids normalising the identifier.
 // isKnown is false if it cannot decide.
-func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, lookup *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
+func (k *KeyState) quickWhyNonIdentifying(kind risk.Kind, value string, lookup *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
 	switch kind {
 	case risk.KindDomain, risk.KindEmail, risk.KindURL: // 163.com contains digits, but is a mail provider
 		return token.Identifying, false
@@ -62,8 +63,8 @@ func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, lookup *r
 	switch {
 	case lookup.Kind != kind:
 		return token.Identifying, false
-	case k.unspecificTokens.isValueMissing(lookup):
-		return k.unspecificTokens.reasons[*lookup], true
+	case k.nonIdentifyingTokens.isValueMissing(lookup):
+		return k.nonIdentifyingTokens.reasons[*lookup], true
 	case kind == risk.KindIP:
 		return token.Identifying, !token.UnroutedIP(value)
 	}
@@ -87,6 +88,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 		}
 	}
 	if firstMissing >= 0 {
+		// Fails raises the advice to at least the rule set's advice for errors.
 		s.addNote(q, "subjects.value", check.Note{Subject: firstMissing, Fails: true,
 			Text:   fmt.Sprintf("subjects[%d].value: is a placeholder, and the payee has no other identifier, so no listing was looked up; give the payee's account, merchant or phone", firstMissing),
 			TextZH: fmt.Sprintf("第%d个主体的标识为占位符，且收款方没有其他标识，未查询名单；请提供收款方的账户、商户号或手机号", firstMissing+1)})
@@ -97,7 +99,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 // holds the subject's tokens.
 func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLookup) bool {
 	for i := range tokens {
-		if lookup := &tokens[i]; lookup.Kind == subject.kind && k.unspecificTokens.isValueMissing(lookup) {
+		if lookup := &tokens[i]; lookup.Kind == subject.kind && k.nonIdentifyingTokens.isValueMissing(lookup) {
 			return true
 		}
 	}
@@ -119,8 +121,8 @@ func countsAsMissing(reason token.NonIdentifyingReason) bool {
 	return reason == token.Placeholder || reason == token.Unrouted
 }
 
-// unspecificTokens holds the tokens of all known unspecific values.
-type unspecificTokens struct {
+// nonIdentifyingTokens holds the tokens of all known non-identifying values.
+type nonIdentifyingTokens struct {
 	reasons map[risk.TokenLookup]token.NonIdentifyingReason
 	// missing is a bitmap, indexed by missingBit, that has a bit set for each token that counts as
 	// missing. If a token's bit is clear, the map lookup can be skipped.
@@ -135,18 +137,18 @@ func missingBit(t *risk.Token) uint32 {
 	return uint32(t[0])<<8 | uint32(t[1])
 }
 
-func (set *unspecificTokens) isValueMissing(lookup *risk.TokenLookup) bool {
+func (set *nonIdentifyingTokens) isValueMissing(lookup *risk.TokenLookup) bool {
 	bit := missingBit(&lookup.Token)
 	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*lookup])
 }
 
-// loadUnspecificTokens computes the tokens of all known unspecific values. It reuses the tokens of
+// loadNonIdentifyingTokens computes the tokens of all known non-identifying values. It reuses the tokens of
 // previous if the keys are unchanged, because it runs often during large imports.
-func loadUnspecificTokens(ring *token.Keyring, previous *KeyState) *unspecificTokens {
+func loadNonIdentifyingTokens(ring *token.Keyring, previous *KeyState) *nonIdentifyingTokens {
 	if previous != nil && slices.Equal(previous.Ring.Epochs(), ring.Epochs()) {
-		return previous.unspecificTokens
+		return previous.nonIdentifyingTokens
 	}
-	set := &unspecificTokens{reasons: ring.NonIdentifyingTokens()}
+	set := &nonIdentifyingTokens{reasons: ring.NonIdentifyingTokens()}
 	for lookup, reason := range set.reasons {
 		if countsAsMissing(reason) {
 			bit := missingBit(&lookup.Token)

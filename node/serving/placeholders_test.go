@@ -42,7 +42,7 @@ func TestListedPlaceholdersDoNotStopPayments(t *testing.T) {
 			t.Errorf("SISMEMBER risk:%s %s: %v, %v", test.kind, test.value, listed, err)
 		}
 		if test.kind == "merchant" {
-			continue // a merchant's token does not reveal a placeholder
+			continue // the node cannot recognise a hashed merchant placeholder
 		}
 		tokens, err := f.keys.Current().Ring.Ask(nil, kind, test.value, f.keys.Current().Scopes)
 		if err != nil {
@@ -122,8 +122,8 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	return result
 }
 
-// The fast path quickUnspecificReason must agree with token.WhyLookupIgnored.
-func TestQuickUnspecificReasonMatchesSlowPath(t *testing.T) {
+// The fast path quickWhyNonIdentifying must agree with token.WhyLookupIgnored.
+func TestQuickWhyNonIdentifyingMatchesSlowPath(t *testing.T) {
 	f := newFixture(t)
 	keys := f.keys.Current()
 	fastPathCount := 0
@@ -140,7 +140,7 @@ func TestQuickUnspecificReasonMatchesSlowPath(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i := range tokens {
-				reason, isKnown := keys.quickUnspecificReason(kind, value, &tokens[i])
+				reason, isKnown := keys.quickWhyNonIdentifying(kind, value, &tokens[i])
 				if want := token.WhyLookupIgnored(s, tokens[i]); isKnown && reason != want {
 					t.Errorf("%s %q: got %q, want %q", kind, value, reason, want)
 				} else if isKnown {

@@ -17,9 +17,9 @@ import (
 // any string that must live longer.
 type decodedRequest struct {
 	requestContent
-	knownCodes    risk.PaymentWords         // currency and countries of the last valid payment
-	hasKnownCodes bool                      // the current payment matches knownCodes
-	layouts       [maxLayouts]subjectLayout // earlier subjects, by position
+	lastValidCodes        risk.PaymentWords // currency and country codes of the last valid payment
+	matchesLastValidCodes bool
+	layouts               [maxLayouts]subjectLayout // earlier subjects, by position
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -32,7 +32,7 @@ type requestContent struct {
 	tokens        []risk.TokenLookup
 	minSize       uint64
 	maxAgeMillis  int64
-	scopesVersion uint64
+	scopesVersion uint64 // version of the keyring that made the client's tokens
 	explain       bool
 	hasPayment    bool // the payment is not empty
 	noSubjects    bool // the caller omitted the subjects on purpose
@@ -169,13 +169,13 @@ func (q *decodedRequest) completePayment() (err error) {
 			return &fieldError{"payment.purpose", fmt.Errorf("payment.%w", err)}
 		}
 	}
-	q.hasKnownCodes = q.knownCodes.Matches(p)
-	return validateCodes(p, q.hasKnownCodes)
+	q.matchesLastValidCodes = q.lastValidCodes.Matches(p)
+	return validateCodes(p, q.matchesLastValidCodes)
 }
 
 func (q *decodedRequest) readSubject(data []byte) error {
 	subject := requestSubject{role: risk.RoleOther, from: len(q.tokens)}
-	var unread string
+	var unreadReason string
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
 	data = q.readShortTokens(data)
@@ -194,7 +194,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 				return fmt.Errorf("tokens[%d].%w", len(q.tokens)-subject.from, err)
 			}
 		case 5:
-			unread = fields.text()
+			unreadReason = fields.text()
 		case 6:
 			subject.acquirer = fields.text()
 		default:
@@ -220,7 +220,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 		}
 	}
 	subject.to = len(q.tokens)
-	if err := subject.validate(unread); err != nil {
+	if err := subject.validate(unreadReason); err != nil {
 		return err
 	}
 	for i := subject.from; i < subject.to; i++ {
@@ -237,22 +237,22 @@ func (q *decodedRequest) readSubject(data []byte) error {
 }
 
 // validate returns an error if the subject has more than one of the fields value, tokens and
-// unread. It stores a non-empty unread in s.value.
-func (s *requestSubject) validate(unread string) error {
+// unread. It stores a non-empty unreadReason in s.value.
+func (s *requestSubject) validate(unreadReason string) error {
 	hasTokens := s.to > s.from
 	switch {
 	case s.acquirer != "" && (s.kind != risk.KindMerchant || len(s.acquirer) > risk.MaxInstitutionNameBytes):
 		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: must be the code before the slash of a merchant; leave it out for others")
 	case s.value != "" && hasTokens:
 		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: give either the identifier or its tokens, not both")
-	case unread == "":
+	case unreadReason == "":
 		return nil
 	case s.value != "" || hasTokens:
 		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: the identifier is given too; leave out one of them")
-	case len(unread) > maxUnreadBytes:
-		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: has %d bytes; at most %d are allowed", len(unread), maxUnreadBytes)
+	case len(unreadReason) > maxUnreadBytes:
+		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadBytes)
 	}
-	s.unreadable, s.value = true, unread
+	s.unreadable, s.value = true, unreadReason
 	return nil
 }
 

@@ -50,15 +50,16 @@ type Info struct {
 
 const (
 	redisKeyPrefix = "risk:"
-	// maxRedisMembers is the maximum number of values in one SMISMEMBER.
-	maxRedisMembers = 1024
+	// maxRedisBatchSize is the maximum number of values in one SMISMEMBER.
+	maxRedisBatchSize = 1024
 	// maxRedisCommandBytes is the maximum size of one command, in bytes.
 	maxRedisCommandBytes = 1 << 20
 	redisIdleTimeout     = 10 * time.Minute
 )
 
-// CachedMembers is the size of the cache of listed tokens (keyed hashes of identifiers) on a node
-// that serves Redis. Each token takes 20 bytes. See check.Config.Members.
+// CachedMembers is the number of listed tokens that a node caches if it serves Redis. A token is a keyed
+// hash of an identifier, and a member of the Redis set. Each token takes 20 bytes. See
+// check.Config.Members.
 const CachedMembers = 2 << 20
 
 // NewRedis returns a Redis server backed by checks.
@@ -122,7 +123,7 @@ func (r *Redis) answer(c *respConn, args [][]byte) {
 
 func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 	switch {
-	case name == "SISMEMBER" && len(args) == 2, name == "SMISMEMBER" && len(args) >= 2 && len(args) <= 1+maxRedisMembers:
+	case name == "SISMEMBER" && len(args) == 2, name == "SMISMEMBER" && len(args) >= 2 && len(args) <= 1+maxRedisBatchSize:
 		kind, ok := r.kinds[string(args[0])]
 		if !ok {
 			c.appendError(fmt.Sprintf("ERR key: %q is not risk:KIND with a kind such as ip, phone or account", args[0]))
@@ -140,7 +141,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 		r.check(c, args)
 	default:
 		c.appendError("ERR wrong number of arguments; use SISMEMBER risk:KIND VALUE, SMISMEMBER risk:KIND VALUE … (up to " +
-			strconv.Itoa(maxRedisMembers) + "), RISK.CHECK [ROLE.]KIND=VALUE … [FIELD=VALUE …]")
+			strconv.Itoa(maxRedisBatchSize) + "), RISK.CHECK [ROLE.]KIND=VALUE … [FIELD=VALUE …]")
 	}
 }
 
@@ -214,21 +215,23 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	scratch.tokens = scratch.tokens[:0]
 	for i := range lookups {
 		lookup := &lookups[i]
+		// Ask computes the identifier's tokens.
 		scratch.tokens, lookup.err = keys.Ring.Ask(scratch.tokens, lookup.kind, unsafeString(lookup.value), keys.Scopes)
 		lookup.end = len(scratch.tokens)
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
 	stale, err := r.checks.checker.LookupTokens(scratch.tokens, scratch.tokenStates)
-	// If the keys or scopes have changed, scratch.tokens may lack some tokens; see Service.answer.
+	// ScopesVersion changes whenever an identifier may need other tokens. scratch.tokens may then be
+	// incomplete; see Service.answer.
 	isCurrent := err == nil && r.checks.keys.Err() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
 	for i := range lookups {
 		lookup := &lookups[i]
 		state := check.Unlisted
 		for j, tokenState := range scratch.tokenStates[firstToken:lookup.end] {
-			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
+			if tokenState == check.Listed && keys.whyNonIdentifying(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
 				// The value is a placeholder or similar. Only some of its listings count, so leave
 				// the decision to isListed.
-				tokenState = check.Unread
+				tokenState = check.Unread // undecided until the listings are read
 			}
 			state = max(state, tokenState)
 		}

@@ -167,9 +167,10 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	for _, arg := range args {
 		copied, txn.bytes = append(copied, append([]byte(nil), arg...)), txn.bytes+len(arg)
 	}
-	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisMembers {
+	// A transaction may have as many commands as one SMISMEMBER may have values.
+	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisBatchSize {
 		txn.failed = true
-		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisMembers, maxRedisCommandBytes))
+		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisBatchSize, maxRedisCommandBytes))
 		return
 	}
 	txn.queued = append(txn.queued, copied)

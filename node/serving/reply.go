@@ -46,10 +46,10 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 // overrides (exceptions). institution is the name of the institution that runs this node.
 func foreignMessage(institution string, f *check.ForeignDetails) *apiv1.OtherInstitution {
 	m := &apiv1.OtherInstitution{Name: institution, OnError: f.OnError.String()}
-	for i := range f.Unlisted {
+	for i := range f.Unlisted { // the reasons that would apply if no subject were listed
 		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i], true))
 	}
-	for _, listing := range f.Standing {
+	for _, listing := range f.Standing { // the subjects' current listings
 		m.Standing = append(m.Standing, &apiv1.StandingListing{Token: listing.Token[:], Reporter: listing.Reporter.String(), ReportedAtMs: listing.ReportedAt, ReportedAtLeaf: listing.Leaf})
 	}
 	return m
@@ -64,13 +64,14 @@ func weightMessage(w *risk.SubjectWeight) *apiv1.Weight {
 func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	m := &apiv1.Reason{
 		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
+		// Exit tells a listed subject how to appeal.
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.Exit(r.Exit), Subject: int32(r.Subject),
 		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.OfPayer,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
-		m.Taken = wire.MeasureCounts(&r.Taken)
+		m.Taken = wire.MeasureCounts(&r.Taken) // actions that institutions took because of the listing
 	}
 	return m
 }

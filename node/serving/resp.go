@@ -27,9 +27,9 @@ type respConn struct {
 	closing  bool
 	deadline time.Time // an idle connection is closed at this time
 
-	resp3       bool
-	transaction *transaction // nil outside a transaction
-	counts      [redisAnswerKinds]uint32
+	resp3        bool
+	transaction  *transaction // nil outside a transaction
+	answerCounts [redisAnswerKinds]uint32
 }
 
 const (
@@ -89,7 +89,7 @@ func (c *respConn) serve(r *Redis) error {
 		if err != nil {
 			c.appendError("ERR " + singleLine(err))
 		}
-		r.checks.metrics.countRedisAnswers(&c.counts, time.Since(started))
+		r.checks.metrics.countRedisAnswers(&c.answerCounts, time.Since(started))
 		if err := errors.Join(c.flush(), err); err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (c *respConn) answer(r *Redis) error {
 		if len(args) > 0 {
 			r.answer(c, args)
 		}
-		if cap(c.args) > 2*maxRedisMembers {
+		if cap(c.args) > 2*maxRedisBatchSize {
 			c.args = nil
 		}
 		if len(c.out) > flushBytes {
@@ -182,7 +182,7 @@ func (c *respConn) flush() error {
 }
 
 func (c *respConn) appendError(text string) {
-	c.counts[redisError]++
+	c.answerCounts[redisError]++
 	c.out = redcon.AppendError(c.out, text)
 }
 
@@ -193,10 +193,10 @@ func (c *respConn) appendArray(count int)    { c.out = redcon.AppendArray(c.out,
 // appendMember appends 1 if a value is listed, and 0 if not.
 func (c *respConn) appendMember(listed bool) {
 	if listed {
-		c.counts[redisListed]++
+		c.answerCounts[redisListed]++
 		c.out = append(c.out, ":1\r\n"...)
 	} else {
-		c.counts[redisNotListed]++
+		c.answerCounts[redisNotListed]++
 		c.out = append(c.out, ":0\r\n"...)
 	}
 }

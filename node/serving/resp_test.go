@@ -157,10 +157,10 @@ func FuzzCommand(f *testing.F) {
 		if size > len(data) && args != nil || size == 0 && err == nil {
 			t.Fatalf("%d bytes of %d, %q, %v", size, len(data), args, err)
 		}
-		if kind, value, shortSize := server.readFastSISMEMBER(data); shortSize > 0 {
-			if err != nil || shortSize != size || len(args) != 3 || !strings.EqualFold(string(args[0]), "SISMEMBER") ||
+		if kind, value, fastPathSize := server.readFastSISMEMBER(data); fastPathSize > 0 {
+			if err != nil || fastPathSize != size || len(args) != 3 || !strings.EqualFold(string(args[0]), "SISMEMBER") ||
 				string(args[1]) != redisKeyPrefix+kind.String() || !bytes.Equal(args[2], value) {
-				t.Fatalf("readFastSISMEMBER reads %d bytes as %s %q; readCommand reads %d bytes as %q, %v", shortSize, kind, value, size, args, err)
+				t.Fatalf("readFastSISMEMBER reads %d bytes as %s %q; readCommand reads %d bytes as %q, %v", fastPathSize, kind, value, size, args, err)
 			}
 		}
 		if len(args) == 0 || data[0] != '*' {
@@ -206,7 +206,7 @@ func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	}
 	client.Close()
 	<-done
-	if n := cap(c.args); n > 2*maxRedisMembers {
+	if n := cap(c.args); n > 2*maxRedisBatchSize {
 		t.Errorf("the connection still holds memory for %d arguments", n)
 	}
 }

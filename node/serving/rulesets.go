@@ -55,7 +55,9 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimit = sets, staged.ActiveStopLimit
-	if activation.Since != 0 && activation.TookBack == 0 { // a set restored by a rollback is never reverted
+	// TookBack is the version that a rollback replaced, or zero. A set restored by a rollback is never
+	// reverted.
+	if activation.Since != 0 && activation.TookBack == 0 {
 		setPreviousSet(b, activation.Since)
 	}
 	if staged.Version != 0 {

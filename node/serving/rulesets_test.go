@@ -48,7 +48,7 @@ func TestFillRulesDuringRollout(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Store.Close()
-	l.Found([32]byte{1})
+	l.Found([32]byte{1}) // founds the network
 	for _, text := range []string{"a", "b", "c", "b"} {
 		body := risk.NewBody([]byte(text))
 		l.Apply(l.Hub, &risk.PublishRules{Hash: sha256.Sum256(body.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: body.Commit()}}, []risk.Body{body})
@@ -65,7 +65,8 @@ func TestFillRulesDuringRollout(t *testing.T) {
 		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r", "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r"},
 		// After a rollback, there is no previous set to revert to.
 		{&risk.RollbackRules{From: 3}, "runs 2b 1a, off r", "runs 2b 1a, off r"},
-		// Version 4 has the text of version 2.
+		// Version 4 has the same text as version 2. So it does not count as a new set: the previous set is
+		// still 1a, and the rule r stays off.
 		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r", "runs 4b 2b 1a, previous 1a since 8, limit 10000, off r"},
 	} {
 		l.At = l.At.Add(time.Millisecond)

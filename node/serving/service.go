@@ -23,7 +23,7 @@ type Config struct {
 
 	Checker *check.Checker
 	Keys    *Keys
-	Stage   *Stage
+	Stage   *Stage // whether and how the institution may use answers
 	Metrics *Metrics
 
 	// CallerOf returns the identity in the caller's certificate.
@@ -51,21 +51,21 @@ type Config struct {
 // request.
 type Service struct {
 	apiv1.UnimplementedChecksServer
-	config     Config
-	checker    *check.Checker
-	keys       *Keys
-	metrics    *Metrics
-	shedder    *loadShedder
-	scratch    sync.Pool // of *checkScratch
-	historical bool      // the service belongs to a Historical
+	config          Config
+	checker         *check.Checker
+	keys            *Keys
+	metrics         *Metrics
+	shedder         *loadShedder
+	scratch         sync.Pool // of *checkScratch
+	isReplayingPast bool      // answers past requests again; see [Historical]
 }
 
 // checkScratch is the reusable working memory for the checks of one request.
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
-	caller    identity.Identity
-	isServed  bool // result of Config.IsServed
-	mayUseRaw bool // Config.MaySendRaw already succeeded
+	caller           identity.Identity
+	isOwnInstitution bool // result of Config.IsServed
+	mayUseRaw        bool // Config.MaySendRaw already succeeded
 	// heldResponses is set on a stream. Its finished responses must be sent before a check waits.
 	heldResponses *streamHandler
 
@@ -97,7 +97,7 @@ func New(config Config) *Service {
 // takeScratch takes a checkScratch from the pool and prepares it for a request.
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
-	scratch.caller, scratch.isServed, scratch.mayUseRaw = caller, s.historical || s.config.IsServed(caller), false
+	scratch.caller, scratch.isOwnInstitution, scratch.mayUseRaw = caller, s.isReplayingPast || s.config.IsServed(caller), false
 	scratch.query.Now = s.config.Now() // one reading serves all checks of the request
 	scratch.recorderState.Begin(scratch.query.Now)
 	return scratch

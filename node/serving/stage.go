@@ -7,9 +7,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Stage tracks how the institution that runs this node may use answers. An institution may be on
-// trial (生产验证), be suspended, or have left the network. It then gets normal answers, but must not
-// act on them. The zero value permits enforcement and all purposes.
+// Stage holds the permissions that follow from an institution's stage of admission. They say how the
+// institution that runs this node may use answers. An institution may be on trial (生产验证), be suspended, or
+// have left the network. It then gets normal answers, but must not act on them. The zero value permits
+// enforcement and all purposes.
 type Stage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all

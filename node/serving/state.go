@@ -14,6 +14,8 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
 
+// Standing returns a token's current listings, and a checksum by which the checker detects changes to
+// them.
 func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.Sum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }
@@ -57,7 +59,8 @@ func toKeySums(list []store.TokenChange) []check.KeySum {
 // it does not affect answers.
 func WholeState(st *store.Store) (check.Batch, error) { return StateAt(st, "") }
 
-// StateAt is like WholeState, but returns the rule sets for the nodes of an institution.
+// StateAt returns the state as it applies at the given institution. It differs from WholeState only in the
+// rule sets.
 func StateAt(st *store.Store, institution string) (check.Batch, error) {
 	batch := check.Batch{Version: st.Version(), Head: st.Head()}
 	if err := FillRules(&batch, st, institution); err != nil {

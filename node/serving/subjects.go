@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// Payer returns the subjects that identify the payer or the payer's device, with their tokens
-// (keyed hashes). If the payer has no device, any terminals and stores take the device's place. A
-// placeholder such as "null" gets no tokens, and an unreadable identifier is an error.
+// Payer returns the subjects that identify the payer or the payer's device, with their tokens (keyed
+// hashes). Without a device, it also returns the terminals and stores, because they show where the payer
+// is. A placeholder such as "null" gets no tokens, and an unreadable identifier is an error.
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]
 		if !subject.IsPayer() && !subject.IsPayersDevice() && (hasDevice || !subject.IsPlace()) {
 			continue
 		}
-		subject.Asked, err = s.subjectTokens(scratch, requested, keys)
+		subject.Asked, err = s.subjectTokens(scratch, requested, keys) // Asked holds the tokens
 		if err != nil {
 			if _, hasStatus := status.FromError(err); hasStatus {
 				return nil, err

@@ -35,7 +35,7 @@ func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	if v.Advice > risk.Allow {
 		t.countCause(v)
 	}
-	for _, id := range v.Shadow {
+	for _, id := range v.Shadow { // rules that matched, but are only being observed
 		t.countRule(id)
 	}
 }

@@ -14,6 +14,8 @@ import (
 // lacks: one for another key, institution name, address prefix length or parent domain level.
 func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
+	// The bits of ScopesVersion below ownScopesShift hold a ledger size. At that size, the way of
+	// computing tokens last changed.
 	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
 }
 

@@ -8,8 +8,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// The scopes last changed at ledger size 100. ledgerSize is the size at which the query's tokens
-// were computed.
+// A scope is a size of IP range, or a level of parent domain, that some blacklist entry uses. A query
+// covers all listings if it has a token for each scope. Here the scopes last changed at ledger size 100.
+// ledgerSize is the size at which the query's tokens were computed.
 func TestCoversAllListings(t *testing.T) {
 	newSubject := func(kind risk.Kind, epochs ...risk.Epoch) check.Subject {
 		s := check.Subject{Kind: kind}
@@ -37,6 +38,7 @@ func TestCoversAllListings(t *testing.T) {
 		"a merchant whose acquirer has several names":          {newSubject(risk.KindMerchant, 1, 2), 99, noScopes, severalNames, false},
 	} {
 		k := NewKeys(nil, nil)
+		// The low bits of ScopesVersion hold the ledger size. The 3 in the high bits must be ignored.
 		k.current.Store(&KeyState{ScopesVersion: 3<<ownScopesShift | 100, Scopes: c.scopes, keys: []TokenKey{{Epoch: 1}, {Epoch: 2}},
 			directory: &risk.InstitutionCodes{List: c.codes}})
 		if got := k.CoversAllListings([]check.Subject{c.subject}, c.ledgerSize); got != c.want {

@@ -36,6 +36,7 @@ func (s *Service) noteUnreadable(q *check.Query, unread *unreadableSubjects, sub
 	if unread.count++; unread.firstErr == nil {
 		unread.firstErr = unreadableError(subjectIndex, kind, err)
 	}
+	// Fails raises the advice to at least the rule set's advice for errors.
 	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
 		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
 		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
@@ -72,7 +73,7 @@ func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, i
 	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && isConfirmed:
 		return nil
 	case len(q.Subjects) > 0:
-		if s.historical {
+		if s.isReplayingPast { // nodes used to answer such requests
 			return nil
 		}
 		return wire.Refuse(codes.InvalidArgument, unread.firstErr)

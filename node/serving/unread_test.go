@@ -85,12 +85,13 @@ func TestEmptyRequestIsRefused(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
 		for name, req := range map[string]*apiv1.CheckRequest{
-			"no fields":                              {},
-			"an empty payment":                       {Payment: &apiv1.Payment{}},
-			"only options for the answer":            {MaxAgeMs: 1000, ScopesVersion: 5, Explain: true},
-			"only no_subjects":                       {NoSubjects: true},
-			"a phone that cannot be read":            {Subjects: newPhonePayees(damagedPhone)},
-			"a phone without its value":              {Subjects: newPhonePayees("")},
+			"no fields":                   {},
+			"an empty payment":            {Payment: &apiv1.Payment{}},
+			"only options for the answer": {MaxAgeMs: 1000, ScopesVersion: 5, Explain: true},
+			"only no_subjects":            {NoSubjects: true},
+			"a phone that cannot be read": {Subjects: newPhonePayees(damagedPhone)},
+			"a phone without its value":   {Subjects: newPhonePayees("")},
+			// A huge ScopesVersion claims that the client has computed all the tokens that are needed.
 			"a phone with neither value nor token":   {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
 			"a phone that the caller could not read": {ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone", Unread: "has no country code"}}},
 		} {
@@ -139,7 +140,7 @@ func TestIncompleteCheckGetsOnErrorAdvice(t *testing.T) {
 			}
 		}
 	}
-	if n := testutil.ToFloat64(f.metrics.notedFields.WithLabelValues("subjects")); n != 6 {
+	if n := testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues("subjects")); n != 6 {
 		t.Errorf("%v payments without subjects are counted, want 6", n)
 	}
 }
@@ -256,7 +257,8 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 	}
 }
 
-// Nodes used to answer these requests, so Historical must too.
+// A Historical answers past requests again, as a node did at that time. Earlier versions answered these
+// requests, so it must answer them too.
 func TestHistoricalAnswersRequestsThatNodesRefuseToday(t *testing.T) {
 	f := newStrictFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)

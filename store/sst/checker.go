@@ -88,16 +88,16 @@ func (c *Checker) CheckEnds(path string, compression options.CompressionType) (f
 	defer func() { err = errors.Join(err, c.f.Close()) }()
 	defer recoverBadger(&err)
 	size := len(c.data)
-	tail := max(0, size-tableTail)
-	if err := c.read(tail, size); err != nil {
+	tailOffset := max(0, size-tableTail)
+	if err := c.read(tailOffset, size); err != nil {
 		return nil, nil, err
 	}
-	index, length, err := findIndex(c.data, tail)
+	index, length, err := findIndex(c.data, tailOffset)
 	if err != nil {
 		return nil, nil, err
 	}
-	if index < tail {
-		if err := c.read(index, tail); err != nil {
+	if index < tailOffset {
+		if err := c.read(index, tailOffset); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -137,11 +137,11 @@ func recoverBadger(err *error) {
 	}
 }
 
-// findIndex returns the offset and length of a table's index. It reads only data[tail:].
-func findIndex(data []byte, tail int) (start, length int, err error) {
+// findIndex returns the offset and length of a table's index. It reads only data[tailOffset:].
+func findIndex(data []byte, tailOffset int) (start, length int, err error) {
 	offset := len(data)
 	for _, sectionSize := range []*int{new(int), &length} { // skip the checksum, then find the index
-		if offset -= 4; offset < tail {
+		if offset -= 4; offset < tailOffset {
 			return 0, 0, errors.New("it is cut short")
 		}
 		size := binary.BigEndian.Uint32(data[offset:])
