@@ -63,7 +63,7 @@ const (
 	maxPaymentsRecord = binary.MaxVarintLen64 + 1 + entriesPerSet*8
 )
 
-var errBadPortion = errors.New("is not saved data about payments")
+var errBadPortion = errors.New("the data does not have the format of saved payment counters")
 
 // appendSubjects appends the changed subjects of a group, and removes those that were idle for too
 // long. If concurrent writes prevent a consistent read, the subject stays dirty for the next call.

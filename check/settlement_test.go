@@ -84,7 +84,7 @@ func settlementCases() []settlementCase {
 		{name: "other purpose", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
 		{name: "other phase", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
 		// "observe" is the mildest advice after "allow".
-		{name: "reporter wants observe", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
+		{name: "reporter advises only to observe", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
 		{name: "late answer to a complaint", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.Dispute.Late = 1 }), want: "step_up warned"},
 		{name: "two copies of a list", listings: append(prepaymentReport(asCopy), newProvenReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
 		// An origin is an independent source of reports.

@@ -48,7 +48,7 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		"a victim, and a suspect on another list": {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
 		"a suspect, and a victim on another list": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
 		// Risk type 1013 is one of the types that apply only to persons.
-		"a suspect with a risk type of persons":        {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect with a person's risk type":          {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
 		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), newListing(99, risk.PartVictim, risk.Deny)}, risk.Deny, true, true},
 		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.PartVictim, risk.Deny), newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, true, true},
 	} {

@@ -18,7 +18,7 @@ func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.
 		}
 		record, err := risk.ReadMeasureRecord(key, raw)
 		if err != nil {
-			return damage("a measure because of listing %s: %w", id, err)
+			return damage("the record of an action taken because of listing %s: %w", id, err)
 		}
 		action = record.Action
 		return nil

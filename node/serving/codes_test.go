@@ -28,7 +28,7 @@ func TestMerchantIsFoundUnderEachAcquirerName(t *testing.T) {
 	f.addListing(f.Members[0], 2, risk.KindMerchant, "jialian/2")
 	// A new name changes the tokens that clients must compute. ScopesVersion grows with each such change.
 	if after := f.keys.Current().ScopesVersion; after <= before {
-		t.Errorf("after adding a name: old keyring version %d, new version %d; want an increase", before, after)
+		t.Errorf("after adding a name: ScopesVersion went from %d to %d; want an increase", before, after)
 	}
 	for value, listed := range map[string]bool{"嘉联/1": true, "jialian/1": true, "48021000/1": true, "嘉联/2": true, "48021000/2": true, "jialian/3": false, "other/1": false} {
 		answer := f.checkSubject(otherCaller, &apiv1.Subject{Kind: "merchant", Role: "payee", Value: value})

@@ -99,7 +99,7 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 			return bilingual.Errorf("规则集 %s 中没有规则 %q；请按应答的 braked_rules 填写", "braked: rule set %s has no rule %q; copy the names from braked_rules of the answer", fmt.Sprint(program.Version), id)
 		}
 		if len(ids) > 0 && version != formerVersion {
-			return bilingual.Errorf("braked: 所有规则须按同一规则集运行，%q 与前一条不同", "braked: all braked rules run as in one rule set, but %q names another rule set than the rule before it", entry)
+			return bilingual.Errorf("braked: 所有规则须按同一规则集运行，%q 与前一条不同", "braked: all entries must name the same rule set, but %q names a different one", entry)
 		}
 		ids, formerVersion = append(ids, id), version
 	}

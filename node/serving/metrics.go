@@ -43,10 +43,10 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		return c
 	}
 	m.registerAnswers(newCounter)
-	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: bad input, or a min_size that was not reached in time.").WithLabelValues()
+	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
 	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
 	m.ignoredFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
-	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load, because too many were waiting (door), this one had waited too long (late), or its caller had stopped waiting (expired).", "why")
+	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label why is door if too many were waiting on arrival, late if this one had waited too long, and expired if its caller had stopped waiting.", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
 		Buckets: latencyBuckets,

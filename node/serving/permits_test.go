@@ -19,7 +19,7 @@ rules:
     phase: [pre, in]
     when: merchant.present && payment.products_in_use && !payment.products.contains("app")
     advice: deny
-    reason: {en: App payment is not open., zh: 未开通 App 支付。}
+    reason: {en: App payment is not enabled., zh: 未开通 App 支付。}
 `
 
 // permitProduct grants an acquirer a product for the given number of days.

@@ -83,7 +83,7 @@ func TestPayeeWithOnlyPlaceholdersCountsAsMissing(t *testing.T) {
 		"a placeholder without a role":             {[]*apiv1.Subject{newSubject("", "device", "NULL")}, "allow"},
 		"a mail provider as the payee":             {[]*apiv1.Subject{newSubject("payee", "domain", "qq.com")}, "allow"},
 		"a mailbox at a mail provider":             {[]*apiv1.Subject{newSubject("payee", "email", "someone@qq.com")}, "allow"},
-		"an empty mailbox at a company":            {[]*apiv1.Subject{newSubject("payee", "email", "***@example.com")}, "limit"},
+		"a masked address at a company":            {[]*apiv1.Subject{newSubject("payee", "email", "***@example.com")}, "limit"},
 	} {
 		payment := &apiv1.Payment{Amount: 100, Currency: "CNY"}
 		for method, check := range f.grpcMethods() {
@@ -96,7 +96,7 @@ func TestPayeeWithOnlyPlaceholdersCountsAsMissing(t *testing.T) {
 		for _, s := range c.subjects {
 			asTokens.Subjects = append(asTokens.Subjects, f.toTokens(s))
 		}
-		if answer, err := f.grpcMethods()["Check"](asTokens); name != "an empty mailbox at a company" && (err != nil || answer.Advice != c.wantAdvice) {
+		if answer, err := f.grpcMethods()["Check"](asTokens); name != "a masked address at a company" && (err != nil || answer.Advice != c.wantAdvice) {
 			t.Errorf("as tokens: %s: %v, %v; want %s", name, answer, err, c.wantAdvice)
 		}
 	}

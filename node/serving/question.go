@@ -242,7 +242,7 @@ func (s *requestSubject) validate(unreadReason string) error {
 	hasTokens := s.to > s.from
 	switch {
 	case s.acquirer != "" && (s.kind != risk.KindMerchant || len(s.acquirer) > risk.MaxInstitutionNameBytes):
-		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: must be the code before the slash of a merchant; leave it out for others")
+		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: only for merchants; give the code before the slash, such as 0102 in 0102/4711")
 	case s.value != "" && hasTokens:
 		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: give either the identifier or its tokens, not both")
 	case unreadReason == "":

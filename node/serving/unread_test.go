@@ -124,7 +124,7 @@ func TestIncompleteCheckGetsOnErrorAdvice(t *testing.T) {
 			"an empty phone": {&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone, "")}, "limit", true, "subjects[1].value: this phone was not looked up: it is empty"},
 			"a card that the caller could not read": {&apiv1.CheckRequest{Subjects: append(newPhonePayees(listedPhone), &apiv1.Subject{Kind: "card", Unread: "has a wrong check digit"})}, "limit", true,
 				"subjects[1].value: this card was not looked up: it has a wrong check digit"},
-			"an IP address without tokens, if none is listed": {&apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "ip"}}}, "allow", false, ""},
+			"an IP address without tokens, if no IP is listed": {&apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "ip"}}}, "allow", false, ""},
 			"a complete check": {&apiv1.CheckRequest{Subjects: newPhonePayees(cleanPhone)}, "allow", false, ""},
 		} {
 			resp, err := check(c.request)
